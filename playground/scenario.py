@@ -141,7 +141,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
         spec = with_workloads(spec, root.table("workload"))
     lines = tuple(_lines(root, spec))
     _refuse_draws_of_strangers(root, spec, lines)
-    chaos = read_chaos(root.table("chaos"), spec) if root.has("chaos") else None
+    chaos = _with_draws(root, spec) if root.has("chaos") else None
     expect = _expectations(root.table("expect"))
     compare = root.flag("compare", False)
     root.finish()
@@ -183,7 +183,7 @@ def _first_line(root: Table, line: int) -> int:
 
 
 def read_chaos(table: Table, spec: Spec) -> Chaos:
-    """Read the table [chaos]. Raises BadInput."""
+    """Read the times and kinds of a uniform storm. The caller finishes the table. Raises BadInput."""
     usual, kinds = Chaos(), kinds_for(spec)
     only = table.all_of("only", kinds, kinds)
     without = table.all_of("without", kinds, ())
@@ -193,14 +193,27 @@ def read_chaos(table: Table, spec: Spec) -> Chaos:
         table.duration("gap", usual.gap, PERIOD),
         table.duration("longest", usual.longest),
         tuple(each for each in kinds if each in only and each not in without),
-        table.one_of("profile", tuple(PROFILES), UNIFORM),
-        table.all_of("fixed", CHOICES, ()),
-        table.flag("unfair", False),
+        UNIFORM,
     )
     if not chaos.kinds:
         raise table.wrong("without", "nothing is left that this storm could be made of")
-    table.finish()
     return chaos
+
+
+def _with_draws(root: Table, spec: Spec) -> Chaos:
+    """The storm of a scenario. A file that has not asked for a profile keeps every value that it states."""
+    table, cluster = root.table("chaos"), root.table("cluster")
+    stated = tuple(each for each in CHOICES if any(each in place.values for place in (root, cluster, table)))
+    chaos = replace(
+        read_chaos(table, spec),
+        profile=table.one_of("profile", tuple(PROFILES), Chaos().profile),
+        fixed=table.all_of("fixed", CHOICES, ()),
+        unfair=table.flag("unfair", False),
+    )
+    table.finish()
+    if table.has("profile"):
+        return chaos
+    return replace(chaos, fixed=(*chaos.fixed, *stated, *(("kinds",) if table.has("only") else ())))
 
 
 def _expectations(table: Table) -> Expectations:

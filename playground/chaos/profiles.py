@@ -55,6 +55,7 @@ OF_THE_LEADER = {
 VICTIMS = ("one", "leader", "minority", "majority", "all")
 CHOICES = (
     "nodes", "clients", "network", "disk", "workload", "settings", "kinds", "victims", "gap", "longest", "aim", "core",
+    "duration",
 )  # fmt: skip
 """What a scenario can keep from being drawn."""
 
@@ -139,7 +140,7 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[Climate
     climate = Climate(
         kinds,
         ("leader",) if chaos.profile == "leaders" else tuple(pick("victims", victims, "one").split()),
-        min(chaos.duration - core, LONGEST_STORM),
+        min(chaos.duration - core, chaos.duration if "duration" in chaos.fixed else LONGEST_STORM),
         pick("gap", [each * MS for each in (10, 30, 60, 100, 100, 200, 300, 1_000)], chaos.gap),
         pick("longest", [chaos.longest // each for each in (1, 1, 2, 2, 2, 4, 4, 8, 8, 100)], chaos.longest),
         0 if chaos.unfair else budget_of(spec),

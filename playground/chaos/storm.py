@@ -50,7 +50,7 @@ class Chaos(Record, frozen=True):
     gap: int = 400 * MS
     longest: int = 4 * SECOND
     kinds: tuple[str, ...] = OF_ALL
-    profile: str = UNIFORM
+    profile: str = "swarm"
     """One of `profiles.PROFILES`."""
     fixed: tuple[str, ...] = ()
     """Those of `profiles.CHOICES` that are not drawn."""

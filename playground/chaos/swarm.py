@@ -117,9 +117,6 @@ class Swarm(Weather, Watchful):
         if self.climate.core:
             yield from self._leave_a_core()
 
-    def has_killed(self, node: str) -> bool:
-        return any(each.begin == _on("kill", node) for each in self._under_way())
-
     def _schedule(self, at: int, what: Moment | Blow) -> None:
         heappush(self._plan, (min(at, self.end), next(self._tickets), what))
 

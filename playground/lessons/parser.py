@@ -64,7 +64,9 @@ def _setup(table: Table, seed: int) -> Setup:
     spec = read_spec(table.table("cluster"))
     if table.has("workload"):
         spec = with_workloads(spec, table.table("workload"))
-    chaos = read_chaos(table.table("chaos"), spec) if table.has("chaos") else None
+    storm = table.table("chaos")
+    chaos = read_chaos(storm, spec) if table.has("chaos") else None
+    storm.finish()
     setup = Setup(spec, table.whole("seed", seed), chaos, table.text("plant", ""))
     if setup.bug:
         try:

@@ -39,7 +39,7 @@ from playground.language.steps import (
     Wait,
     WaitUntil,
 )
-from playground.language.values import Group, Named, OnPoint, Who
+from playground.language.values import Group, Named, OnNodes, OnPoint, Who
 from playground.runs.predicates import evaluate, explain
 from playground.runs.scenario_requests import Asked, NotDone, complaint, not_done
 from playground.runs.shown import Showing, Shown
@@ -92,10 +92,6 @@ class Watchful:
     used_its_budget: bool | None = None
     """Whether as many servers were out at once as the system can do without; None if it had no means to try."""
 
-    def has_killed(self, node: str) -> bool:
-        """Whether this node is down because of the storm. No step is to blame if it refuses a request."""
-        return False
-
 
 class Script:
     """Runs `lines` in sequence, and alongside them the `storm`, whose lines are sorted by time."""
@@ -125,6 +121,8 @@ class Script:
         self._threads: list[tuple[int, int, Thread]] = []
         self._awaited: list[tuple[Line, str]] = []
         """The commands that wait for a point, resolved, with their lines."""
+        self._killed_by_a_storm: dict[Who, bool] = {}
+        """By node: whether it is down because of a storm. No step is to blame if it refuses a request."""
         self._has_ended = False
         """Whether the last step has ended. What it and others began may still continue."""
         self._tickets = 0
@@ -291,8 +289,10 @@ class Script:
                     raise
                 self._claim(line, True, str(error))
                 continue
+            if isinstance(deed.command, OnNodes) and deed.command.fault in ("kill", "restart"):
+                self._killed_by_a_storm |= dict.fromkeys(done.nodes, line is None and deed.command.fault == "kill")
             if line is not None and done.request_id is not None:
-                excused = done.client is not None and self.storm.has_killed(done.client)
+                excused = self._killed_by_a_storm.get(Named(done.client or ""), False)
                 self.asked.append(Asked(line.number, done.text, self.now, done.request_id, deed.refused, excused))
             elif line is not None and deed.refused:
                 self._claim(line, False, "it was not refused")

@@ -63,7 +63,7 @@ def shortened(service: ServiceSpec, seconds: int = 15) -> Scenario:
     """The scenario of random chaos with another Raft service and a shorter duration."""
     whole = load("raft-random-chaos")
     spec = msgspec.structs.replace(whole.spec, services=(service,))
-    return msgspec.structs.replace(whole, spec=spec, chaos=Chaos(duration=seconds * SECOND))
+    return msgspec.structs.replace(whole, spec=spec, chaos=Chaos(duration=seconds * SECOND, profile="uniform"))
 
 
 SAFE = load("raft-random-chaos").spec.services[0]

@@ -119,6 +119,7 @@ def test_a_file_is_read_whole() -> None:
         usual.gap,
         usual.longest,
         tuple(each for each in kinds_for(scenario.spec) if each not in ("members", "transfer")),
+        fixed=("nodes", "clients", "workload", "duration"),
     )
 
 

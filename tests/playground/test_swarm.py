@@ -167,3 +167,20 @@ def test_a_step_is_not_to_blame_when_the_storm_has_killed_its_client() -> None:
     result = run(replace(stormy(steps="\n".join(["wait 300ms\nput a 1"] * 9)), climate=of("client-crash").climate))
     assert "c1 is down" in [each.reason for each in result.not_done]
     assert result.verdict == "pass"
+
+
+def test_nor_when_the_storm_of_a_system_has() -> None:
+    steps = "\n".join(f"wait 300ms\ncreate /n{each} 1" for each in range(12))
+    chaos = 'profile = "uniform"\nonly = ["kill-client"]\nduration = "3s"'
+    text = f'title = "t"\nsteps = """{steps}"""\n[cluster]\nservices = ["keeper"]\nclients = 1\n[chaos]\n{chaos}'
+    result = run(read_scenario(text, "t", "t"))
+    assert "c1 is down" in [each.reason for each in result.not_done]
+    assert result.verdict == "pass"
+
+
+def test_without_a_profile_a_swarm_draws_only_what_the_file_leaves_open() -> None:
+    text = 'title = "t"\n[cluster]\nnodes = 4\n[chaos]\nduration = "30s"\nonly = ["cut", "lose"]'
+    drawn = [read_scenario(text, "t", "t").under(seed) for seed in range(9)]
+    stated = {(len(each.spec.nodes), each.climate.duration, each.climate.kinds) for each in drawn}
+    assert stated == {(4, 30 * SECOND, ("cut", "lose"))}
+    assert len({each.climate.gap for each in drawn}) > 1

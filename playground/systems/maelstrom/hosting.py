@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import WORKLOADS
-from playground.chaos.storm import Chaos, kinds_for
+from playground.chaos.storm import UNIFORM, Chaos, kinds_for
 from playground.errors import BadInput, nearest
 from playground.language import read_duration
 from playground.language.steps import Wait
@@ -180,6 +180,8 @@ def _under(scenario: Scenario, faults: list[str]) -> Scenario:
             hint = nearest(kind, (*FAULTS, *possible)) or f"; there are {', '.join((*FAULTS, *possible))}"
             raise BadInput(f'there is no fault "{brief(kind)}"{hint}')
     duration = _duration(scenario)
-    chaos = Chaos(duration // 10, duration * 8 // 10, min(max(1, duration // 8), 2 * SECOND), 3 * SECOND, kinds)
+    chaos = Chaos(
+        duration // 10, duration * 8 // 10, min(max(1, duration // 8), 2 * SECOND), 3 * SECOND, kinds, UNIFORM
+    )
     spec = scenario.spec if all(each in FAULTS for each in faults) else _changed(scenario.spec, availability=0)
     return replace(scenario, spec=spec, chaos=chaos if kinds else None)

@@ -64,3 +64,10 @@ def test_a_swarm_reaches_the_rules_that_no_scenario_does(bug: str, seed: int, se
     """After a change of the swarm, `playground museum run BUG` finds a new seed."""
     with planted(exhibit(bug).mutation):
         assert any(sentence in each.detail for each in run(load(exhibit(bug).storm).with_profile("swarm"), seed).checks)
+
+
+def test_a_client_must_give_up_an_earlier_lock_too() -> None:
+    steps = "lock /a\nwait 2s\nlock /b\nwait 1s\nunlock /b\nwait 1s\npause c1\nwait 20s\nresume c1\nwait 3s"
+    text = f'title = "t"\nsteps = """{steps}"""\n[cluster]\nservices = ["keeper"]'
+    with planted(exhibit("lock-outlives-its-session").mutation):
+        assert any("still holds /a" in each.detail for each in run(read_scenario(text, "t", "t")).checks)

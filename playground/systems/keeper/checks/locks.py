@@ -58,8 +58,8 @@ class LockRules:
         """By election: the newest token of a leader, and the leader."""
         self._holders: dict[str, list[Holder]] = {}
         """By lock: the real clients that hold it."""
-        self._sessions: dict[str, tuple[int, KeeperClient, LockRecipe]] = {}
-        """By client: the session in which it got its latest lock or won its latest election."""
+        self._sessions: dict[str, tuple[int, KeeperClient]] = {}
+        """By client: the session in which it got its locks and won its elections."""
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
@@ -79,10 +79,11 @@ class LockRules:
     def client_turn(self, turn: Turn) -> None:
         """A client gives up what it holds in the turn in which it learns that its session has ended."""
         if (held := self._sessions.get(turn.node)) is not None and held[1].state.session_id != held[0]:
-            _, machine, recipe = self._sessions.pop(turn.node)
-            if self._believer(turn.node, recipe.name, recipe.path) == (machine, recipe):
-                what = f"{turn.node} knows that its session has ended, and still holds {recipe.path}"
-                self._findings.add(LOCKS if recipe.name == "lock" else ELECTIONS, what, (turn.node,))
+            _, machine = self._sessions.pop(turn.node)
+            for (name, path), recipe in machine.state.recipes.items():
+                if self._believer(turn.node, name, path) == (machine, recipe):
+                    what = f"{turn.node} knows that its session has ended, and still holds {path}"
+                    self._findings.add(LOCKS if name == "lock" else ELECTIONS, what, (turn.node,))
 
     def ended(self, client: str, command: Record, outcome: Record) -> None:
         """Take the outcome of a client's command."""
@@ -101,7 +102,7 @@ class LockRules:
         self.elected += check is ELECTIONS
         mine = self._believer(client, recipe, command.path)
         if mine is not None:
-            self._sessions[client] = mine[0].state.session_id, *mine
+            self._sessions[client] = mine[0].state.session_id, mine[0]
         if check is ELECTIONS and mine is not None and self._is_valid(*mine):
             self._leads(client, command.path, mine[1].token)
         holders = 1

@@ -42,6 +42,7 @@ keep_slots = 5
 keys = 3
 rate = 40
 [chaos]
+profile = "uniform"
 start = "500ms"
 duration = "12s"
 gap = "150ms"

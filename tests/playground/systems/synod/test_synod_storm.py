@@ -25,6 +25,7 @@ latency = "1ms..40ms"
 backoff_shortest = "10ms"
 backoff_longest = "100ms"
 [chaos]
+profile = "uniform"
 start = "200ms"
 duration = "4s"
 gap = "100ms"
