@@ -9,12 +9,13 @@ from msgspec.structs import replace
 
 from playground.histories.workload import WorkloadSpec
 from playground.spec import ServiceSpec, Spec, service_of
-from playground.systems.registry import names, system_of
+from playground.systems.registry import BUILT_IN, SIDE_BY_SIDE, names, system_of
 
 
 def side_by_side() -> Spec:
     """One service of each participating system. The clients send no requests by themselves."""
-    services = tuple(service_of(name) for name in names() if system_of(name).demo_workload is not None)
+    candidates = (name for name in names() if name in SIDE_BY_SIDE or name not in BUILT_IN)
+    services = tuple(service_of(name) for name in candidates if system_of(name).demo_workload is not None)
     return Spec(clients=("c1", "c2", "c3"), services=services)
 
 

@@ -22,6 +22,8 @@ if TYPE_CHECKING:
 
 BUILT_IN = ("raft", "ring", "paxos", "synod", "broker", "keeper", "primary_backup", "balancer", "maelstrom")
 """The rooms of this package, in the order of help texts. A cluster that names no service runs the first."""
+SIDE_BY_SIDE = ("raft", "ring", "paxos", "broker", "keeper")
+"""Those with a `demo_workload`. Loading the others only to ask would delay the first screen."""
 ROOMS = ("store", "replicated", "servers", "ring", "broker", "synod", "paxos", "keeper", "primary_backup", "balancer")
 """The rooms that add commands or questions to the command language, in the order of help texts."""
 HOSTS = ("trio_program",)

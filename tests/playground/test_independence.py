@@ -13,6 +13,7 @@ from nodes.observation import Observation, Turn
 from playground.histories.workload import WorkloadSpec
 from playground.session import Session
 from playground.side_by_side import side_by_side
+from playground.systems.registry import BUILT_IN, SIDE_BY_SIDE, system_of
 
 SECOND = 1_000_000
 
@@ -77,3 +78,7 @@ def test_an_operation_of_one_client_changes_nothing_that_another_client_draws(se
         return found
 
     assert asked() == asked(f"{service}: put k1 mine on c1")
+
+
+def test_the_registry_knows_which_systems_run_side_by_side() -> None:
+    assert tuple(each for each in BUILT_IN if system_of(each).demo_workload is not None) == SIDE_BY_SIDE

@@ -155,6 +155,10 @@ class LiveRun:
         is_due = self.session.world.turns >= (last.turns if last is not None else 0) + FEWEST_TURNS
         self._work_until_keyframe = inf if is_due and not self.keep() else WORK_PER_KEYFRAME * (perf_counter() - began)
 
+    def put_off_keyframes(self, seconds: float) -> None:
+        """Keep none during this much work."""
+        self._work_until_keyframe += seconds
+
     def keep(self) -> bool:
         """Keep a keyframe of this moment. Returns False if another package's watcher cannot be pickled."""
         try:

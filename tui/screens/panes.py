@@ -197,7 +197,7 @@ class PanesScreen(ClusterScreen):
         self.pane = pane
         if pane in self.systems:
             self.look_at(self.of_kind(pane))
-        self.update_classes({"away": pane not in LEFT} | {f"at-{each.name}": each.name == pane for each in self.panes})
+        self.update_classes(self.arrangement(pane))
         for each in self.query(ServicePane):
             each.set_class(each.id == pane, "at")
         self.set_focus(self.query_one(f"#{pane}"))  # At once: the next key may open the console.
@@ -223,9 +223,12 @@ class PanesScreen(ClusterScreen):
         self.service = service
         for each in self.query(ServicePane):
             each.set_class(each.id == self._system, "shown")
-        self.update_classes(
-            {"both": len(self.systems) > 1, "crowded": self._crowded, "tall": not pane_of(self._system).compact}
-        )
+        self.update_classes(self.arrangement(self.pane))
+
+    def arrangement(self, pane: str) -> dict[str, bool]:
+        """The screen's classes for the selected service, with the focus in this pane."""
+        sizes = {"both": len(self.systems) > 1, "crowded": self._crowded, "tall": not pane_of(self._system).compact}
+        return sizes | {"away": pane not in LEFT} | {f"at-{each.name}": each.name == pane for each in self.panes}
 
     @property
     def _system(self) -> str:

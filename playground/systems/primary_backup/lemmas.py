@@ -1,6 +1,9 @@
 """The rules that a primary and its backups keep even when there are two primaries."""
 
 from __future__ import annotations
+from playground.checks.lemmas import sent
+from algorithms.machine import Received
+from algorithms.replicated.messages import ClientRequest, ClientResponse
 
 from collections.abc import Mapping
 
@@ -37,7 +40,19 @@ class PrimaryBackupLemmas(Lemmas[PrimaryBackupMachine]):
 
     def promise_changed(self, turn: Turn, state: PrimaryBackupMachine, before: Place) -> None:
         now = state.state
+        if type(turn.event) is Received and type(turn.event.message) is ClientRequest:
+            self._applied(turn, state)
         if turn.event == TimerFired("takeover") and now.epoch <= before[0]:
             self.broken(turn.node, f"takes over without leaving epoch {now.epoch}", SOURCE)
         elif now.order < before:
             self.broken(turn.node, f"goes back to version {now.version} of epoch {now.epoch}", SOURCE)
+
+    def turn(self, turn: Turn, state: PrimaryBackupMachine) -> None:
+        if state.is_primary and state.state.primary != turn.node:
+            self.broken(turn.node, f"acts as the primary of epoch {state.state.epoch}, which is not its own", SOURCE)
+
+    def _applied(self, turn: Turn, state: PrimaryBackupMachine) -> None:
+        """No backup can have a write in the turn that makes it."""
+        heard = [name for name, each in state.backups.items() if not each.silent]
+        if heard and state.settings.replication == "synchronous" and any(sent(turn, ClientResponse)):
+            self.broken(turn.node, f"acknowledges a write without waiting for {heard[0]}", SOURCE)

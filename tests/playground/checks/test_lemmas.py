@@ -30,6 +30,7 @@ def lemmas(bug: Mutation, scenario: str) -> str:
         ("new-leader-acknowledged-early", "keeper-leader-crash", "before its disk has synced"),
         ("old-generation-commits", "broker-zombie-commit", "which has ended"),
         ("epoch-not-raised", "primary-backup-synchronous-crash", "without leaving epoch"),
+        ("backups-not-awaited", "primary-backup-synchronous-crash", "without waiting for"),
     ],
 )
 def test_a_lemma_names_the_rule_that_a_planted_bug_breaks(bug: str, scenario: str, sentence: str) -> None:
@@ -39,6 +40,17 @@ def test_a_lemma_names_the_rule_that_a_planted_bug_breaks(bug: str, scenario: st
 def test_a_server_must_come_back_with_its_vote() -> None:
     change = {"target": "algorithms.raft.recovery:boot", "old": "hard_state.voted_for", "new": "None"}
     assert "as term and vote" in lemmas(replace(exhibit("vote-not-saved").mutation, **change), "raft-leader-crash")
+
+
+def test_a_primary_must_record_its_takeover() -> None:
+    bug = replace(exhibit("epoch-not-raised").mutation, old="self._save(", new="(")
+    assert "not its own" in lemmas(bug, "primary-backup-synchronous-crash")
+
+
+def test_a_broker_must_come_back_with_the_start_of_its_log() -> None:
+    target = "algorithms.broker.log.partition_log:PartitionLog.restore"
+    bug = replace(exhibit("old-generation-commits").mutation, target=target, old="min(start,", new="max(start,")
+    assert "as start of" in lemmas(bug, "broker-leader-crash")
 
 
 def test_a_ring_node_must_come_back_with_its_keys() -> None:
