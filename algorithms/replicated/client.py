@@ -137,13 +137,16 @@ class LogClient(Client):
         """No answer: the server may be down, cut off, or waiting for a majority. The command may still be applied."""
         silent, waited = request.server, _milliseconds(self._try_timeout(request))
         request.silences += 1
+        self._turn_away_from(silent)
+        self._try(request)
+        again = "it again" if request.server == silent else request.server
+        self._note(f"{request.words}: no answer from {silent} in {waited}, tries {again}", rules.FIND_LEADER)
+
+    def _turn_away_from(self, silent: str) -> None:
         if self._leader == silent:
             self._leader = None
         if self._leader is None and self._servers[self._turn % len(self._servers)] == silent:
             self._turn += 1
-        self._try(request)
-        again = "it again" if request.server == silent else request.server
-        self._note(f"{request.words}: no answer from {silent} in {waited}, tries {again}", rules.FIND_LEADER)
 
     # ------------------------------------------------------------ answers
 
@@ -254,6 +257,9 @@ class LogClient(Client):
         return not request.unanswered and (self._settings.refusals_are_final or request.is_change)
 
     def _give_up(self, request: Request) -> None:
+        """If requests end before their first try does, nothing else would make the client leave a dead leader."""
+        if request.tries == 1 and request.unanswered:
+            self._turn_away_from(request.server)
         reason = request.refusal or _why(request)
         self._end(request, Failed(reason) if self._surely_not_done(request) else Unknown(reason))
 

@@ -133,8 +133,10 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[Climate
         return fixed if choice in chaos.fixed else among[_dice(chaos, seed, choice).below(len(among))]
 
     rows = (row for choice, row in _variations(spec, steps) if choice not in chaos.fixed)
-    spec, settings = _applied(spec, [row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows])
     kinds = _kinds(chaos, _dice(chaos, seed, "kinds"), any(system_of(each.kind).errands for each in spec.services))
+    unfair = [] if chaos.unfair else _unfair_settings(spec, kinds)
+    drawn = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)
+    spec, settings = _applied(spec, [[each for each in group if each not in unfair] for group in drawn])
     core = pick("core", (_core_time(chaos, spec, kinds),), 0)
     victims = ("one", "leader", "leader one", "leader minority", "leader one one majority", " ".join(VICTIMS))
     climate = Climate(
@@ -163,6 +165,11 @@ def _dice(chaos: Chaos, seed: int | str, *choice: str) -> Dice:
     lineage: tuple[int | str, ...] = (*chaos.like, seed)
     varied = (each for each in lineage[:0:-1] if Dice(each, "varied", *choice).random() < VARIED)
     return Dice(next(varied, lineage[0]), "swarm", *choice)
+
+
+def _unfair_settings(spec: Spec, kinds: tuple[str, ...]) -> list[str]:
+    pairs = ((each.name, *pair) for each in spec.services for pair in system_of(each.kind).unfair_with)
+    return [f"{service}.{setting}" for service, kind, setting in pairs if kind in kinds]
 
 
 def _applied(spec: Spec, drawn: list[list[str]]) -> tuple[Spec, tuple[str, ...]]:

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable
 from typing import Literal
 
 from algorithms.machine import Record
-from playground.checks.model import Atom, atom
+from playground.checks.model import Atom, arguments, atom, expected, observes
 from playground.checks.search import Search, never
 from playground.checks.steps import Problem
 from playground.checks.witness import Witness, refuted, shortest
@@ -118,9 +118,35 @@ class _Rounds:
         self.steps -= search.visited - before
         self.waiting[key] = search
         is_stuck = legal is None and 0 < before < search.visited and search.furthest == furthest
-        if is_stuck and refuted(operations, search.end_of_prefix, size // 4, self.expired, self.initial):
+        if is_stuck and self._is_legal_with_fewer(operations, size // 4):
+            legal = True
+        elif is_stuck and refuted(operations, search.end_of_prefix, size // 4, self.expired, self.initial):
             legal = False
         if legal is not None:
             del self.waiting[key]
         if legal is False:
             self.wrong[key] = search.end_of_prefix, search.visited
+
+    def _is_legal_with_fewer(self, operations: list[Operation], steps: int) -> bool:
+        """An operation with an unknown end may have done nothing, so an order without some explains the whole."""
+        fewer = _without_unseen_cas(operations)
+        return len(fewer) < len(operations) and bool(
+            Search(Problem(fewer, initial=self.initial), self.expired).run(steps)
+        )
+
+
+def _without_unseen_cas(operations: list[Operation]) -> list[Operation]:
+    """Omit each cas with an unknown end that leads to no value that was seen, not even through others.
+
+    In an outage clients make long chains of them, which the search would try in every combination.
+    """
+    unseen: dict[Atom, list[Operation]] = {}
+    for each in operations:
+        if each.f == "cas" and each.outcome == "info":
+            unseen.setdefault(arguments(each)[1], []).append(each)
+    seen = [expected(each) for each in operations if each.outcome == "ok" and observes(each)]
+    while seen:
+        seen += map(expected, unseen.pop(seen.pop(), ()))
+    return [
+        each for each in operations if (each.f, each.outcome) != ("cas", "info") or arguments(each)[1] not in unseen
+    ]

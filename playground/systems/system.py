@@ -347,6 +347,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     variations: tuple[tuple[str, ...], ...] = ()
     """Settings under which it keeps its guarantee, for a swarm to draw from. Each tuple has alternatives to the
     default, such as `("reads=log", "reads=lease lease_drift_bound=50ms")` or `("client.linger=5ms",)`."""
+    unfair_with: tuple[tuple[str, str], ...] = ()
+    """A kind of misfortune, and a setting of `variations` under which the system does not claim to survive it."""
     errands: tuple[str, ...] = ()
     """Steps with requests that no workload makes, for a swarm to throw in. `{service}` stands for its name."""
     budget: Callable[[Any], int | None] = _nothing

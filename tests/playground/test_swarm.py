@@ -184,3 +184,10 @@ def test_without_a_profile_a_swarm_draws_only_what_the_file_leaves_open() -> Non
     stated = {(len(each.spec.nodes), each.climate.duration, each.climate.kinds) for each in drawn}
     assert stated == {(4, 30 * SECOND, ("cut", "lose"))}
     assert len({each.climate.gap for each in drawn}) > 1
+
+
+def test_raft_keeps_its_defence_against_removed_servers_while_its_members_change() -> None:
+    scenario = stormy()
+    drawn = [scenario.under(seed).climate for seed in range(60)]
+    assert {"members" in each.kinds for each in drawn if "raft.pre_vote=false" in each.settings} == {False, True}
+    assert {"members" in each.kinds for each in drawn if "raft.leader_stickiness=false" in each.settings} == {False}

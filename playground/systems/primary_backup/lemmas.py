@@ -1,17 +1,15 @@
 """The rules that a primary and its backups keep even when there are two primaries."""
 
 from __future__ import annotations
-from playground.checks.lemmas import sent
-from algorithms.machine import Received
-from algorithms.replicated.messages import ClientRequest, ClientResponse
 
 from collections.abc import Mapping
 
-from algorithms.machine import Record, TimerFired
+from algorithms.machine import Received, Record, TimerFired
 from algorithms.primary_backup.machine import STATE, PrimaryBackupMachine
 from algorithms.primary_backup.messages import StateUpdate
+from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.checks.lemmas import Lemmas
+from playground.checks.lemmas import Lemmas, sent
 from playground.systems.primary_backup.checks import Place
 
 SOURCE = "Alsberg and Day 1976"

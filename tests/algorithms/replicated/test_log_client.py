@@ -196,6 +196,15 @@ def test_a_write_that_nobody_took_has_failed_where_refusals_are_final() -> None:
     assert outcome(fire(machine, "deadline 7")) == Failed("no server accepted it in 1 try")
 
 
+def test_a_leader_that_is_silent_for_a_whole_request_is_forgotten() -> None:
+    machine = client(request_timeout=50_000)
+    ask(machine)
+    reply(machine, "n1", "ok")
+    ask(machine)
+    fire(machine, "deadline 7")
+    assert [each.target for each in ask(machine) if isinstance(each, Send)] == ["n2"]
+
+
 def test_a_late_no_clears_an_earlier_try() -> None:
     machine = client(refusals_are_final=True)
     ask(machine)

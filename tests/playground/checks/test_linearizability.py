@@ -296,6 +296,16 @@ def test_an_outage_after_which_many_writes_are_open_at_once_is_judged_quickly() 
     assert stale.run(10_000) is False
 
 
+def test_chains_of_cas_that_nobody_has_seen_do_not_hide_an_order() -> None:
+    """The search explains the refusal by a chain, and would try every use of the others before it thinks again."""
+    chains = [put(10 * each, 10 * each, None, "info") for each in range(1, 30)]
+    chains += [cas(at, at + 1, at + 1, None, "info") for each in chains for at in range(each.began, each.began + 4)]
+    rest = [put("a", 500, 501), cas("a", "c", 502, None, "info"), cas("a", "d", 503, 504, "refused"), get("c", 505, 506)]
+    history = sorted([*chains, *rest], key=lambda each: each.began)
+    assert Search(Problem(history), never).run(1_000) is None
+    assert judge(history, steps=50_000).linearizable
+
+
 def test_the_number_of_steps_decides_and_not_the_clock(simulate) -> None:
     history = simulate(1, 2_000, fs="get put cas", unknown=0.1)
     verdicts = [judge(history, steps=steps).linearizable for steps in (10, 100, 100_000)]
