@@ -84,6 +84,11 @@ class Producers:
         """The number of open transactions."""
         return len(self._open)
 
+    @property
+    def newest_offset(self) -> int:
+        """The base offset of the newest batch that is remembered; -1 if none is."""
+        return max((each.batches[-1][2] for each in self._known.values() if each.batches), default=-1)
+
     def is_open(self, producer_id: int) -> bool:
         """Whether the producer has an open transaction here."""
         return producer_id in self._open

@@ -40,6 +40,7 @@ class RaftLemmas(LogLemmas[State]):
         self.receiving[RequestVote] = self._asked_to_vote
         self.receiving[RequestVoteResponse] = self._counts
         self.receiving[AppendEntries] = self._follows
+        self.receiving[AppendEntriesResponse] = self._hears
 
     def promised(self, state: State) -> tuple[int, str | None]:
         return state.current_term, state.voted_for
@@ -98,13 +99,26 @@ class RaftLemmas(LogLemmas[State]):
     def _follows(self, turn: Turn, state: State, request: AppendEntries) -> None:
         if request.term != state.current_term and any(each.success for each in sent(turn, AppendEntriesResponse)):
             self.broken(turn.node, f"follows a leader of term {request.term} in term {state.current_term}", "Raft 5.1")
+        log = state.log
+        if request.entries and log.configuration_index > max(request.prev_log_index, log.base_index):
+            index = log.configuration_index
+            if index > log.last_index or log.entry(index).payload != log.configuration:
+                self.broken(turn.node, f"keeps the voters of entry {index}, which was overwritten", "dissertation 4.1")
         if state.commit_index > self.commit_indexes[turn.node]:
             known = min(request.leader_commit, request.prev_log_index + len(request.entries))
             if state.commit_index > known:
                 what = f"commits up to {state.commit_index}, though its leader vouches only for {known}"
                 self.broken(turn.node, what, "Raft Figure 2")
 
+    def _hears(self, turn: Turn, state: State, response: AppendEntriesResponse) -> None:
+        if response.term < state.current_term and turn.effects:
+            self.broken(
+                turn.node, f"acts on an answer of term {response.term} in term {state.current_term}", "Raft 5.1"
+            )
+
     def committed(self, turn: Turn, state: State, before: int) -> None:
+        if state.leading is not None and self._configurations[turn.node].old_voters:
+            self._commits_jointly(turn.node, state.commit_index, state.leading.match_indexes())
         snapshot, log = state.snapshot, state.log
         is_new = snapshot is not None and snapshot.last_included_index > before
         if snapshot and is_new and snapshot.configuration != log.configuration_at(snapshot.last_included_index):
@@ -124,6 +138,12 @@ class RaftLemmas(LogLemmas[State]):
             self._configurations[turn.node] = new
             if state.role == "leader":
                 self._reconfigures(turn.node, new, state.log.configuration_at(state.commit_index))
+
+    def _commits_jointly(self, name: str, index: int, matched: Mapping[str, int]) -> None:
+        joint = self._configurations[name]
+        for voters in (joint.voters, joint.old_voters):
+            if 2 * sum(matched.get(each, index) >= index for each in voters) <= len(voters):
+                self.broken(name, f"commits {index} without a majority of {' '.join(voters)}", "Raft 6")
 
     def _reconfigures(self, name: str, new: Configuration, committed: Configuration) -> None:
         """Two configurations that may be in effect at once must have majorities that overlap."""

@@ -89,8 +89,11 @@ def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history
 
 
 def election_timeout(settings: RaftSettings) -> int | None:
-    """Without both extensions, one deaf server can stop a majority (Howard and Abraham 2020)."""
-    is_live = settings.pre_vote and settings.check_quorum and settings.leader_stickiness
+    """Without both extensions, one deaf server can stop a majority (Howard and Abraham 2020).
+
+    Without `fast_backup`, a leader needs a round trip for each entry that a follower lacks, which no timeout bounds.
+    """
+    is_live = settings.pre_vote and settings.check_quorum and settings.leader_stickiness and settings.fast_backup
     return settings.election_timeout_longest if is_live else None
 
 

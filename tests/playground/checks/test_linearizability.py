@@ -300,7 +300,12 @@ def test_chains_of_cas_that_nobody_has_seen_do_not_hide_an_order() -> None:
     """The search explains the refusal by a chain, and would try every use of the others before it thinks again."""
     chains = [put(10 * each, 10 * each, None, "info") for each in range(1, 30)]
     chains += [cas(at, at + 1, at + 1, None, "info") for each in chains for at in range(each.began, each.began + 4)]
-    rest = [put("a", 500, 501), cas("a", "c", 502, None, "info"), cas("a", "d", 503, 504, "refused"), get("c", 505, 506)]
+    rest = [
+        put("a", 500, 501),
+        cas("a", "c", 502, None, "info"),
+        cas("a", "d", 503, 504, "refused"),
+        get("c", 505, 506),
+    ]
     history = sorted([*chains, *rest], key=lambda each: each.began)
     assert Search(Problem(history), never).run(1_000) is None
     assert judge(history, steps=50_000).linearizable

@@ -5,8 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from algorithms.broker.discovery import GROUP, partition_of
+from algorithms.broker.errors import Error
 from algorithms.broker.machine import BrokerMachine
-from algorithms.broker.messages import FetchRequest, OffsetCommitRequest, WriteTxnMarkersRequest
+from algorithms.broker.messages import (
+    FetchRequest,
+    FetchResponse,
+    OffsetCommitRequest,
+    WriteTxnMarkersRequest,
+    WriteTxnMarkersResponse,
+)
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Leading, Replica
 from algorithms.broker.state import State
@@ -26,6 +33,8 @@ class BrokerLemmas(Lemmas[State]):
         self.receiving[FetchRequest] = self._fetched
         self.receiving[OffsetCommitRequest] = self._commits
         self.receiving[WriteTxnMarkersRequest] = self._marks
+        self.receiving[WriteTxnMarkersResponse] = self._marked
+        self.receiving[FetchResponse] = self._copies
 
     def persistent(self, state: State) -> Mapping[str, object]:
         return {f"start of {partition}": each.log.start_offset for partition, each in state.replicas.items()}
@@ -36,12 +45,43 @@ class BrokerLemmas(Lemmas[State]):
             return
         for replica in state.replicas.values():
             leading = replica.leading
-            if leading is not None and leading.proposed is not None:
+            if leading is None:
+                continue
+            if leading.proposed is not None:
                 self._joining(turn.node, replica, leading)
-            if leading is not None and request.broker_epoch < known.broker_epoch:
+            if replica.high_watermark < leading.epoch_start_offset:
+                self._inherits(turn.node, state, replica)
+            if request.broker_epoch < known.broker_epoch:
                 following = leading.followers.get(request.replica)
                 if following and (following.last_fetch, following.broker_epoch) == (state.now, request.broker_epoch):
                     self.broken(turn.node, f"believes a fetch from an earlier life of {request.replica}", "KIP-903")
+
+    def _inherits(self, name: str, state: State, replica: Replica) -> None:
+        """A decision of the last coordinator that is not committed yet may still be lost."""
+        coordinated = state.transactions.coordinated.get(replica.partition)
+        if coordinated is not None and coordinated.epoch == replica.leader_epoch and not coordinated.is_loading:
+            self.broken(name, f"coordinates by records of {replica.partition} that are not committed", "KIP-98")
+
+    def _copies(self, turn: Turn, state: State, response: FetchResponse) -> None:
+        for effect in turn.effects:
+            if type(effect) is Append and not effect.records:
+                for partition, replica in state.replicas.items():
+                    if replica.producers.newest_offset >= replica.log.end_offset:
+                        self.broken(turn.node, f"remembers a batch that it has cut from {partition}", "KIP-98")
+
+    def _marked(self, turn: Turn, state: State, response: WriteTxnMarkersResponse) -> None:
+        """A marker that was refused stays due, unless an earlier request has written it."""
+        refused = [each.partition for each in response.partitions if each.error is not Error.NONE]
+        serving = (each for each in state.transactions.coordinated.values() if refused and not each.is_loading)
+        for transaction in (each for of in serving for each in of.transactions.values() if each.is_decided):
+            now = transaction.now
+            for partition in (
+                each for each in refused if each in now.partitions and each not in transaction.markers_due
+            ):
+                copies = (each.replicas[partition] for each in self.states.values() if partition in each.replicas)
+                newest = max((each.producers.epoch_of(now.producer_id) for each in copies), default=now.producer_epoch)
+                if newest < now.producer_epoch and partition in state.image.partitions:
+                    self.broken(turn.node, f"gives up the marker of {now.transactional_id} in {partition}", "KIP-98")
 
     def _joining(self, name: str, replica: Replica, leading: Leading) -> None:
         """The controller may elect a replica from the moment at which the leader proposes it."""

@@ -12,7 +12,7 @@ from algorithms.keeper.state import State
 from algorithms.keeper.zab.messages import Ack, AckEpoch, AckNewLeader, Durable, Epochs, PeerSegment, Transaction
 from algorithms.keeper.zab.state import EPOCHS, Leading
 from algorithms.keeper.zxid import ZERO, Zxid
-from algorithms.machine import Append, Effect, Record, Save
+from algorithms.machine import Append, Effect, Record, Save, Trim
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.lemmas import Lemmas, source_of
@@ -25,6 +25,10 @@ class KeeperLemmas(Lemmas[State]):
     cell = EPOCHS
 
     def __init__(self, world: World, service: str) -> None:
+        self._logged: dict[str, int] = {}
+        """By server: the length of its log before the turn that is being judged."""
+        self._reigning: dict[str, int] = {}
+        """By server: the last epoch in which it has led."""
         super().__init__(world, service)
         self._initial: dict[int, Zxid] = {}
         """By epoch: the end of its initial history."""
@@ -60,6 +64,20 @@ class KeeperLemmas(Lemmas[State]):
             self._begins(turn.node, zab.leading, current)
         elif zab.current_epoch != current:
             self._joins(turn, zab.current_epoch, zab.last_logged)
+
+    def booted(self, name: str, state: State) -> None:
+        zab = state.zab.state
+        self._logged[name], self._reigning[name] = len(zab.log.transactions), zab.current_epoch
+
+    def turn(self, turn: Turn, state: State) -> None:
+        name, zab = turn.node, state.zab.state
+        before, self._logged[name] = self._logged[name], len(zab.log.transactions)
+        if self._logged[name] < before and not any(type(each) in (Append, Trim) for each in turn.effects):
+            self.broken(name, "shortens its log, but not on its disk", "ZOOKEEPER-1154")
+        if state.reign is not None and self._reigning[name] != zab.current_epoch:
+            self._reigning[name] = zab.current_epoch
+            if state.tree.sessions.keys() - state.reign.tracker.expires_at.keys():
+                self.broken(name, "inherits sessions that can never expire", "Hunt, Konar, Junqueira, Reed 2010, 4.4")
 
     def _connects(self, turn: Turn, state: State, segment: Segment) -> None:
         request = segment.carried

@@ -70,6 +70,9 @@ class PaxosLemmas(LogLemmas[State]):
         LogLemmas.turn(self, turn, state)
         if state.leading is not None:
             self._leading[turn.node] = state.ballot
+            if state.preparation is not None and state.commit_index < state.preparation.known:
+                what = f"leads without knowing what was chosen up to slot {state.preparation.known}"
+                self.broken(turn.node, what, f"{PAPER} 3")
 
     def committed(self, turn: Turn, state: State, before: int) -> None:
         """Values may have been proposed up to alpha slots ahead, so the acceptors of these slots are fixed."""

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from algorithms.machine import Erase, Record, Save, TimerFired
 from algorithms.ring.machine import RingMachine
-from algorithms.ring.messages import Accept, Accepted, KeysFetched, Promise, StillKept, Stored
+from algorithms.ring.messages import Accept, Accepted, KeysFetched, Promise, RingResponse, StillKept, Store, Stored
 from algorithms.ring.proposal import NO_BALLOT, Acceptor
 from algorithms.ring.state import State
 from nodes.observation import Turn
@@ -31,6 +31,8 @@ class RingLemmas(Lemmas[State]):
         self.receiving[StillKept] = self._hears
         self.receiving[Promise] = self._proposes
         self.receiving[KeysFetched] = self._hands_over
+        self.receiving[Store] = self._stores
+        self.receiving[Stored] = self._counts
 
     def promised(self, state: State) -> Acceptor | None:
         return None if state.acceptor.promised == NO_BALLOT else state.acceptor
@@ -39,7 +41,7 @@ class RingLemmas(Lemmas[State]):
         return type(message) in (Stored, Promise, Accepted)
 
     def persistent(self, state: State) -> Mapping[str, object]:
-        return {"epoch": state.ring.epoch, "number of keys": len(state.storage.keys)}
+        return {"epoch": state.ring.epoch, "number of keys": len(state.storage.keys), "hints": state.hints.counts()}
 
     def promise_changed(self, turn: Turn, state: State, before: Acceptor | None) -> None:
         now = state.acceptor
@@ -60,6 +62,18 @@ class RingLemmas(Lemmas[State]):
             self.broken(turn.node, f"proposes epoch {promise.epoch} without the promises of a majority", PAXOS)
         elif rings and rings[max(rings)] not in (None, accept.ring):
             self.broken(turn.node, f"proposes another ring for epoch {promise.epoch} than the one reported", PAXOS)
+
+    def _stores(self, turn: Turn, state: State, store: Store) -> None:
+        if store.epoch < state.ring.epoch and any(sent(turn, Stored)):
+            self.broken(turn.node, f"acknowledges a write to the owners of the past epoch {store.epoch}", "Dynamo 4.9")
+
+    def _counts(self, turn: Turn, state: State, stored: Stored) -> None:
+        """While a range moves, a write needs W of the next owners too."""
+        write = state.operations.get(stored.operation)
+        if write is not None and write.is_write and write.next_owners and any(sent(turn, RingResponse)):
+            heard = {*write.responses, *map(write.stand_ins.get, write.responses)}
+            if len(heard & {*write.next_owners}) < min(write.wanted, len(write.next_owners)):
+                self.broken(turn.node, f"acknowledges {write.key} without its next owners", "Dynamo 4.9")
 
     def _hands_over(self, turn: Turn, state: State, message: KeysFetched) -> None:
         """Every home has a stray that is erased, unless it has a newer ring and may have passed it on."""
