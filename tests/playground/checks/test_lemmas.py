@@ -83,3 +83,68 @@ def test_a_client_must_give_up_an_earlier_lock_too() -> None:
     text = f'title = "t"\nsteps = """{steps}"""\n[cluster]\nservices = ["keeper"]'
     with planted(exhibit("lock-outlives-its-session").mutation):
         assert any("still holds /a" in each.detail for each in run(read_scenario(text, "t", "t")).checks)
+
+
+CHANGES = {
+    "raft.commitment:append_entries_response": (
+        "message.term != state.current_term",
+        "message.term > state.current_term",
+        4008,
+        "acts on an answer of term",
+    ),
+    "raft.log:Log.truncate": ("[0] >= index", "[0] > index", 4036, "which was overwritten"),
+    "raft.commitment:advance_commit_index": (
+        "agreed(state.log.configuration,",
+        "agreed(type(state.log.configuration)(state.log.configuration.voters),",
+        4006,
+        "without a majority of",
+    ),
+    "paxos.proposer:is_prepared": ("state.commit_index < preparation.known", "False", 4016, "leads without knowing"),
+    "broker.storage:truncate": ("replica.producers.rebuild(", "(", 4002, "remembers a batch"),
+    "broker.transactions.markers:markers_answered": (
+        "(Error.NONE,",
+        "(Error.NONE, Error.NOT_LEADER_OR_FOLLOWER,",
+        4004,
+        "gives up the marker",
+    ),
+    "broker.transactions.coordinator:elected": (
+        "replica.high_watermark >= replica.log.end_offset",
+        "True",
+        4006,
+        "that are not committed",
+    ),
+    "keeper.zab.history:truncate": (
+        "state.effects.append(Append(LOG, state.log.truncate(zxid), ()))",
+        "state.log.truncate(zxid)",
+        4002,
+        "not on its disk",
+    ),
+    "keeper.leader:begin": (
+        "reign.tracker.begin(session.session_id, session.timeout, state.now)",
+        "pass",
+        4002,
+        "can never expire",
+    ),
+    "ring.machine:_load": ("state.hints.load(saved)", "pass", 4014, "as hints"),
+    "ring.operation:Operation.has_quorum": (
+        " and (not self.next_owners or self._are_enough(self.next_owners))",
+        "",
+        4002,
+        "without its next owners",
+    ),
+    "ring.machine:_is_of_this_epoch": (
+        "return False",
+        "return isinstance(message, Store | Fetch)",
+        4002,
+        "of the past epoch",
+    ),
+}
+"""By function: a piece of it, what replaces that, a seed of the swarm, and what a lemma then says."""
+
+
+@pytest.mark.parametrize("function", CHANGES)
+def test_a_lemma_notices_a_bug_that_is_not_in_the_museum(function: str) -> None:
+    old, new, seed, sentence = CHANGES[function]
+    storm = load(f"{function.partition('.')[0]}-random-chaos").with_profile("swarm")
+    with planted(replace(exhibit("vote-not-saved").mutation, target=f"algorithms.{function}", old=old, new=new)):
+        assert any(sentence in each.detail for each in run(storm, seed).checks)
