@@ -191,3 +191,7 @@ def test_raft_keeps_its_defence_against_removed_servers_while_its_members_change
     drawn = [scenario.under(seed).climate for seed in range(60)]
     assert {"members" in each.kinds for each in drawn if "raft.pre_vote=false" in each.settings} == {False, True}
     assert {"members" in each.kinds for each in drawn if "raft.leader_stickiness=false" in each.settings} == {False}
+
+
+def test_a_ring_is_at_rest_if_a_power_loss_took_the_only_table_by_which_ranges_move() -> None:
+    assert run(load("ring-random-chaos").with_profile("swarm"), 20846).verdict == "pass"

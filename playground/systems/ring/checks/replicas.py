@@ -145,7 +145,7 @@ def replicas_placed(evidence: Evidence) -> CheckResult:
     ring = evidence.tables.newest
     if ring is None or evidence.calm_since is None:
         return CheckResult(REPLICAS_PLACED, "unknown", "the run ended before everything had healed")
-    if ring.coming:
+    if evidence.tables.is_moving:
         return CheckResult(REPLICAS_PLACED, "unknown", f"ranges were moving still at the end, in epoch {ring.epoch}")
     zones = {member.name: member.zone for member in ring.members}
     keys, wrong, busy = 0, [], 0

@@ -46,6 +46,11 @@ class Tables:
         self._hash_ring = placement(ring.members, self.settings)
         return True
 
+    @property
+    def is_moving(self) -> bool:
+        """Whether ranges move. A power loss may have taken `newest` from the only node that had it."""
+        return bool(max(self._believed.values(), key=lambda each: each.epoch).coming)
+
     def homes(self, key: str) -> tuple[str, ...]:
         """The home nodes of the key according to the newest table; empty while none is known."""
         ring = self._hash_ring
