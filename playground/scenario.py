@@ -141,7 +141,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
         spec = with_workloads(spec, root.table("workload"))
     lines = tuple(_lines(root, spec))
     _refuse_draws_of_strangers(root, spec, lines)
-    chaos = _with_draws(root, spec) if root.has("chaos") else None
+    chaos = _storm_of(root, spec) if root.has("chaos") else None
     expect = _expectations(root.table("expect"))
     compare = root.flag("compare", False)
     root.finish()
@@ -200,7 +200,7 @@ def read_chaos(table: Table, spec: Spec) -> Chaos:
     return chaos
 
 
-def _with_draws(root: Table, spec: Spec) -> Chaos:
+def _storm_of(root: Table, spec: Spec) -> Chaos:
     """The storm of a scenario. A file that has not asked for a profile keeps every value that it states."""
     table, cluster = root.table("chaos"), root.table("cluster")
     stated = tuple(each for each in CHOICES if any(each in place.values for place in (root, cluster, table)))

@@ -257,8 +257,8 @@ class LogClient(Client):
         return not request.unanswered and (self._settings.refusals_are_final or request.is_change)
 
     def _give_up(self, request: Request) -> None:
-        """If requests end before their first try does, nothing else would make the client leave a dead leader."""
         if request.tries == 1 and request.unanswered:
+            # The deadline came before the try timed out, so nothing else makes the client leave a dead leader.
             self._turn_away_from(request.server)
         reason = request.refusal or _why(request)
         self._end(request, Failed(reason) if self._surely_not_done(request) else Unknown(reason))

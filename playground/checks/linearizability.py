@@ -128,7 +128,7 @@ class _Rounds:
             self.wrong[key] = search.end_of_prefix, search.visited
 
     def _is_legal_with_fewer(self, operations: list[Operation], steps: int) -> bool:
-        """An operation with an unknown end may have done nothing, so an order without some explains the whole."""
+        """A cas with an unknown end may have done nothing, so a history that is legal without it is legal with it."""
         fewer = _without_unseen_cas(operations)
         return len(fewer) < len(operations) and bool(
             Search(Problem(fewer, initial=self.initial), self.expired).run(steps)
@@ -136,7 +136,7 @@ class _Rounds:
 
 
 def _without_unseen_cas(operations: list[Operation]) -> list[Operation]:
-    """Omit each cas with an unknown end that leads to no value that was seen, not even through others.
+    """Omit each cas with an unknown end whose value nobody saw, either directly or through a later cas.
 
     In an outage clients make long chains of them, which the search would try in every combination.
     """

@@ -169,7 +169,7 @@ def test_a_step_is_not_to_blame_when_the_storm_has_killed_its_client() -> None:
     assert result.verdict == "pass"
 
 
-def test_nor_when_the_storm_of_a_system_has() -> None:
+def test_a_step_is_not_to_blame_when_the_keepers_own_storm_has_killed_its_client() -> None:
     steps = "\n".join(f"wait 300ms\ncreate /n{each} 1" for each in range(12))
     chaos = 'profile = "uniform"\nonly = ["kill-client"]\nduration = "3s"'
     text = f'title = "t"\nsteps = """{steps}"""\n[cluster]\nservices = ["keeper"]\nclients = 1\n[chaos]\n{chaos}'

@@ -156,7 +156,7 @@ class LiveRun:
         self._work_until_keyframe = inf if is_due and not self.keep() else WORK_PER_KEYFRAME * (perf_counter() - began)
 
     def put_off_keyframes(self, seconds: float) -> None:
-        """Keep none during this much work."""
+        """Keep no keyframe until the world has run for this many more real seconds."""
         self._work_until_keyframe += seconds
 
     def keep(self) -> bool:

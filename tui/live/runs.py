@@ -46,7 +46,7 @@ def go_to_work(run: LiveRun) -> None:
     Without this, the user would watch half a minute of start-up. Going back in time still shows it. A cluster that is
     not ready by `LONGEST_START` is shown as it is then.
     """
-    run.put_off_keyframes(0.3)  # They would delay the first picture, and so little is soon played again.
+    run.put_off_keyframes(0.3)  # They would delay the first picture, and the start is quick to replay.
     while run.now < LONGEST_START and not _ready(run):
         run.run_to(run.now + LOOK)
 

@@ -72,7 +72,7 @@ class MainScreen(InquiryScreen):
         super().__init__(run, config, heading)
         self.beside = beside
         self.coach: Coach | None = None
-        self.update_classes(self.arrangement("map"), update=False)  # Once mounted, every widget would be styled again.
+        self.update_classes(self.arrangement(), update=False)  # Once mounted, every widget would be styled again.
 
     def start_when_ready(self, coached: bool) -> None:
         """Skip the start of a new cluster and select its leader. Call this before the screen is shown."""

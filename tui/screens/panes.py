@@ -197,7 +197,7 @@ class PanesScreen(ClusterScreen):
         self.pane = pane
         if pane in self.systems:
             self.look_at(self.of_kind(pane))
-        self.update_classes(self.arrangement(pane))
+        self.update_classes(self.arrangement())
         for each in self.query(ServicePane):
             each.set_class(each.id == pane, "at")
         self.set_focus(self.query_one(f"#{pane}"))  # At once: the next key may open the console.
@@ -223,10 +223,11 @@ class PanesScreen(ClusterScreen):
         self.service = service
         for each in self.query(ServicePane):
             each.set_class(each.id == self._system, "shown")
-        self.update_classes(self.arrangement(self.pane))
+        self.update_classes(self.arrangement())
 
-    def arrangement(self, pane: str) -> dict[str, bool]:
-        """The screen's classes for the selected service, with the focus in this pane."""
+    def arrangement(self) -> dict[str, bool]:
+        """The screen's classes for the selected service and the focused pane."""
+        pane = self.pane
         sizes = {"both": len(self.systems) > 1, "crowded": self._crowded, "tall": not pane_of(self._system).compact}
         return sizes | {"away": pane not in LEFT} | {f"at-{each.name}": each.name == pane for each in self.panes}
 

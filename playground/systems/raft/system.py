@@ -128,9 +128,8 @@ SYSTEM = store_on_a_log(
         ("client.request_timeout=400ms",),
         ("snapshot_after=10 keep_entries=2",),
     ),
-    unfair_with=(
-        ("members", "leader_stickiness=false"),
-    ),  # A removed server deposes every leader (dissertation 4.2.3).
+    # Without stickiness, a removed server deposes every leader (dissertation 4.2.3).
+    unfair_with=(("members", "leader_stickiness=false"),),
     election_timeout=election_timeout,
     models="playground.systems.raft.models",
     mutations="playground.systems.raft.mutations",

@@ -17,6 +17,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Leading, Replica
 from algorithms.broker.state import State
+from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append
 from nodes.observation import Turn
 from nodes.world import World
@@ -75,13 +76,15 @@ class BrokerLemmas(Lemmas[State]):
         serving = (each for each in state.transactions.coordinated.values() if refused and not each.is_loading)
         for transaction in (each for of in serving for each in of.transactions.values() if each.is_decided):
             now = transaction.now
-            for partition in (
-                each for each in refused if each in now.partitions and each not in transaction.markers_due
-            ):
-                copies = (each.replicas[partition] for each in self.states.values() if partition in each.replicas)
-                newest = max((each.producers.epoch_of(now.producer_id) for each in copies), default=now.producer_epoch)
-                if newest < now.producer_epoch and partition in state.image.partitions:
+            dropped = [each for each in refused if each in now.partitions and each not in transaction.markers_due]
+            for partition in dropped:
+                if partition in state.image.partitions and self._lacks(partition, now.producer_id, now.producer_epoch):
                     self.broken(turn.node, f"gives up the marker of {now.transactional_id} in {partition}", "KIP-98")
+
+    def _lacks(self, partition: TopicPartition, producer_id: int, epoch: int) -> bool:
+        """Whether the partition has replicas, and none of them has seen this epoch of the producer."""
+        copies = (each.replicas[partition] for each in self.states.values() if partition in each.replicas)
+        return max((each.producers.epoch_of(producer_id) for each in copies), default=epoch) < epoch
 
     def _joining(self, name: str, replica: Replica, leading: Leading) -> None:
         """The controller may elect a replica from the moment at which the leader proposes it."""
