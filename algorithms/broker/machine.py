@@ -21,6 +21,7 @@ from algorithms.broker.lifecycle import boot, heartbeat, heartbeat_answered, reg
 from algorithms.broker.messages import (
     AdministrationResponse,
     AllocateProducerIdsResponse,
+    AlterPartitionRequest,
     AlterPartitionResponse,
     BrokerHeartbeatResponse,
     BrokerRegistrationResponse,
@@ -128,24 +129,27 @@ ControllerResponse = (
 
 
 def controller_answered(state: State, source: str, response: ControllerResponse) -> None:
-    """End the request, unless the broker that answered is not the controller: then another one is asked."""
+    """End the request, unless the broker that answered is not the controller, or a change of an ISR is still open."""
     number = response.correlation_id
     if response.client_id != state.client_id or number not in state.asked:
         return
     if response.error is Error.NOT_CONTROLLER:
         state.timer(f"controller {number}", CONTROLLER_RETRY)
         return
+    if isinstance(response, AlterPartitionResponse):
+        request = state.asked[number]
+        assert isinstance(request, AlterPartitionRequest), f"{response} is no answer to {request}"
+        if not leader.partition_altered(state, request, response):
+            return
     del state.asked[number]
     state.cancel(f"controller {number}")
     match response:
         case BrokerRegistrationResponse():
             registered(state, response)
-        case AlterPartitionResponse():
-            leader.partition_altered(state, response)
         case AllocateProducerIdsResponse():
             transactions.producer_ids_allocated(state, response)
-        case AdministrationResponse():
-            pass  # A topic that this broker requested arrives with the metadata.
+        case AdministrationResponse() | AlterPartitionResponse():
+            pass  # A topic or an ISR that this broker requested arrives with the metadata.
         case _:
             assert_never(response)
 

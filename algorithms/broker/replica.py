@@ -140,21 +140,25 @@ class Leading:
         """As committed by the controller."""
         self.partition_epoch = -1
         self.proposed: tuple[str, ...] | None = None
-        """The in-sync replicas requested from the controller, while it has not answered."""
+        """The in-sync replicas requested from the controller, until the metadata have a later partition epoch."""
         self.followers: dict[str, Following] = {}
         self.delayed: list[Delayed] = []
 
     def adopt(self, record: PartitionRecord, name: str, now: int) -> None:
-        """Take over what the controller has committed. A new replica starts as if it had caught up now."""
+        """Take over what the controller has committed. A new replica starts as if it had caught up now.
+
+        A snapshot, or a change of the topic's settings, brings the same record again. That decides no proposal.
+        """
+        if record.partition_epoch != self.partition_epoch:
+            self.proposed = None
         self.in_sync_replicas, self.partition_epoch = record.in_sync_replicas, record.partition_epoch
-        self.proposed = None
         known = self.followers
         self.followers = {each: known.get(each) or Following(now) for each in record.replicas if each != name}
 
     def maximal_isr(self) -> tuple[str, ...]:
         """Every replica that is in sync, or would be if the proposed change were accepted (KIP-497).
 
-        Until the controller answers, the leader cannot know which of the two sets counts. Waiting for one replica too
+        Until the metadata say it, the leader cannot know which of the two sets counts. Waiting for one replica too
         many costs time; waiting for one too few could commit a record that the next leader lacks.
         """
         if not self.proposed:

@@ -116,6 +116,12 @@ class Channels:
         found = self._live.get((peer, connection))
         return found.moved(self.now) if found is not None and (found.queue or found.is_partial) else None
 
+    def counts(self, peer: str, connection: int) -> tuple[int, int] | None:
+        """How many payloads and fragments were sent, and how many have arrived here in order; None if the connection
+        has ended."""
+        found = self._live.get((peer, connection))
+        return (found.sent, found.expected - 1) if found is not None else None
+
     def close(self, peer: str, connection: int) -> None:
         """End a connection. What is under way may arrive or not."""
         found = self._live.pop((peer, connection), None)

@@ -94,12 +94,23 @@ def _has_moved(state: State, reign: Reign, source: str, session_id: int) -> bool
     return session_id in state.tree.sessions and reign.tracker.owner.setdefault(session_id, source) != source
 
 
+def _has_ended(state: State, reign: Reign, session_id: int) -> bool:
+    """Whether the end of the session is proposed or committed."""
+    return session_id in reign.processor.closing or session_id not in state.tree.sessions
+
+
 def _sync(state: State, reign: Reign, source: str, message: ForwardedRequest) -> None:
     """Answer once everything proposed so far is committed.
 
     As in ZooKeeper, this does not ask a quorum whether we still lead. So a leader that was replaced and has not noticed
     yet may answer with an old state, unless `sync_is_quorum` sends the sync through the log.
+
+    A session that has ended is refused, as it is for a write. The leader no longer knows its server, so `_has_moved`
+    lets a late sync pass, which would take effect after the session's later requests.
     """
+    if _has_ended(state, reign, message.session_id):
+        state.broadcast(message.session_id, message.xid, source, ErrorTxn(Error.SESSIONEXPIRED))
+        return
     if state.settings.sync_is_quorum:
         state.broadcast(message.session_id, message.xid, source, SyncTxn())
         return
@@ -149,7 +160,7 @@ def _revalidate(state: State, reign: Reign, source: str, message: Revalidate) ->
 
 
 def _close_session(state: State, reign: Reign, source: str, session_id: int, xid: int) -> None:
-    if session_id in reign.processor.closing or session_id not in state.tree.sessions:
+    if _has_ended(state, reign, session_id):
         state.broadcast(session_id, xid, source, ErrorTxn(Error.SESSIONEXPIRED))
         return
     if _has_moved(state, reign, source, session_id):

@@ -111,6 +111,8 @@ def _is_current(progress: Progress, message: AppendEntriesResponse, newer: bool)
     One at or below match_index was overtaken by an acknowledgement, unless it answers a newer round than any answer
     before. Then the follower has lost entries that it had acknowledged, as after a disk that lied or was wiped.
     """
+    if message.match_index == 0:  # All logs agree there: what was refused is a term that this server led earlier.
+        return False
     if progress.probing:
         return message.match_index == progress.next_index - 1
     return newer or message.match_index > progress.match_index

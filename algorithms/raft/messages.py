@@ -113,6 +113,7 @@ class AppendEntriesResponse(Record, frozen=True):
     On success, `match_index` is the last index known to agree with the leader's log. On refusal, it is the
     `prev_log_index` that was refused. The leader then continues after its own last entry of `conflict_term`, or, if it
     has none, at `conflict_index`. With `conflict_term` 0 the follower's log is too short. `round` is the request's.
+    The refusal of an old term has 0 in every number but `term`.
     """
 
     term: int

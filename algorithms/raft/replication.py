@@ -160,8 +160,7 @@ def install_snapshot(state: State, source: str, message: InstallSnapshot) -> Non
         state.effects.append(state.election_timer)
         receive_chunk(state, source, message)
     else:
-        index, term = message.last_included_index, state.current_term
-        state.send(source, InstallSnapshotResponse(term, index, 0, False, message.round))
+        state.send(source, InstallSnapshotResponse(state.current_term, 0, 0, False, 0))  # As in `_refuse_term`.
 
 
 def accept_leader(state: State, message: AppendEntries | InstallSnapshot) -> bool:
@@ -183,10 +182,14 @@ def accept_leader(state: State, message: AppendEntries | InstallSnapshot) -> boo
 
 
 def _refuse_term(state: State, source: str, message: AppendEntries) -> None:
-    """Receiver rule 1: reply false if the sender's term is old. The reply tells it the newer one."""
-    prev, term = message.prev_log_index, state.current_term
+    """Receiver rule 1: reply false if the sender's term is old. The reply tells it the newer one, and nothing else.
+
+    The sender may lead the newer term too, and would then take the reply for an answer to that term's messages. Rounds
+    begin at 1 in every term, so an old round could confirm reads and leases that no follower has confirmed.
+    """
+    term = state.current_term
     state.note(f"refuses {source}'s entries of term {message.term}: the current term is {term}", rules.STALE_TERM)
-    state.send(source, AppendEntriesResponse(term, False, prev, message.round, 0, prev))
+    state.send(source, AppendEntriesResponse(term, False, 0, 0))
 
 
 def _refuse(state: State, source: str, message: AppendEntries) -> None:

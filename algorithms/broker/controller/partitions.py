@@ -51,11 +51,18 @@ def _alter(draft: Draft, broker: str, asked: PartitionAlteration) -> Error:
     if broker not in asked.in_sync_replicas or any(each not in record.replicas for each in asked.in_sync_replicas):
         return Error.INVALID_REQUEST
     added = [each for each in asked.in_sync_replicas if each not in record.in_sync_replicas]
-    if any(not draft.image.is_active(each) for each in added):
+    if not all(_is_eligible(draft, each, asked.joining_epoch) for each in added):
+        # The new epoch makes the refusal final: no late copy is accepted, so the leader may stop waiting for it.
+        draft.put(msgspec.structs.replace(record, partition_epoch=record.partition_epoch + 1))
         return Error.INELIGIBLE_REPLICA
     ordered = tuple(each for each in record.replicas if each in asked.in_sync_replicas)
     draft.change(record, finished(draft, with_isr(draft, record, ordered)))
     return Error.NONE
+
+
+def _is_eligible(draft: Draft, name: str, broker_epoch: int) -> bool:
+    """Whether the broker is up, in the life in which it has caught up. A later one may have lost records (KIP-903)."""
+    return draft.image.is_active(name) and broker_epoch in (-1, draft.image.brokers[name].broker_epoch)
 
 
 # ---------------------------------------------------------------- reassignment

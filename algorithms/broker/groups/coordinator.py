@@ -63,10 +63,11 @@ def elected(state: State, partition: TopicPartition, leader_epoch: int) -> None:
 
 def _replay(state: State, groups: dict[str, Group], batch: RecordBatch, record: KeyValue) -> None:
     match record.value:
-        case OffsetStored(name, committed):
+        case OffsetStored(name, committed, written_by):
             group = groups.setdefault(name, Group(name))
             if state.image.is_deleted(committed.partition.topic, committed.topic_id):
                 return
+            group.written_by[committed.partition] = written_by
             if batch.is_transactional:
                 pending = group.pending.setdefault(batch.producer_id, {})
                 pending[committed.partition] = PendingOffset(committed, batch.base_offset)

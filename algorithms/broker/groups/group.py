@@ -44,7 +44,6 @@ class Member:
         "instance_id",
         "is_recorded",
         "joining",
-        "last_commit",
         "member_id",
         "protocols",
         "rebalance_timeout",
@@ -66,8 +65,6 @@ class Member:
         self.deadline = NEVER
         self.is_recorded = True
         """Whether the log has this member id; not at once for a static member that came back under a new one."""
-        self.last_commit = ("", 0)
-        """Client id and correlation id of its newest commit."""
 
     def begin_session(self, now: int) -> None:
         """Restart the session timeout: the member was heard from, or has just been answered."""
@@ -103,6 +100,8 @@ class Group:
         self.offsets: dict[TopicPartition, CommittedOffset] = {}
         self.written_at: dict[TopicPartition, int] = {}
         """The position of each committed offset in the offsets log."""
+        self.written_by: dict[TopicPartition, tuple[str, int]] = {}
+        """Client id and correlation id of each partition's last commit in the offsets log, decided or not."""
         self.pending: dict[int, dict[TopicPartition, PendingOffset]] = {}
         """By producer id: the offsets that count if its transaction commits."""
         self.join_opens = 0
@@ -146,6 +145,7 @@ class Group:
         """Drop every offset committed for the partition."""
         self.offsets.pop(partition, None)
         self.written_at.pop(partition, None)
+        self.written_by.pop(partition, None)
         for pending in self.pending.values():
             pending.pop(partition, None)
 
@@ -212,6 +212,8 @@ class OffsetStored(Record, frozen=True):
 
     group: str
     committed: CommittedOffset
+    written_by: tuple[str, int] = ("", 0)
+    """Client id and correlation id of the request, by which the next coordinator recognises an earlier one."""
 
 
 class MemberStored(Record, frozen=True, omit_defaults=True, repr_omit_defaults=True):

@@ -64,22 +64,24 @@ def commit(state: State, replica: Replica, group: Group, source: str, request: O
         return
     if (member := group.members.get(request.member_id)) is not None:
         member.begin_session(state.now)
-        member.last_commit = asker.header
     offsets = _acceptable(state, request.offsets)
     unknown = (each.partition for each in request.offsets if not _topic_exists(state, each))
     refused = tuple(PartitionError(partition, Error.UNKNOWN_TOPIC_ID) for partition in unknown)
     if offsets:
         then = GroupWritten(group.name, OffsetsWritten(*asker, offsets, replica.log.end_offset, refused))
-        append_as_leader(state, replica, RecordBatch(_records(state, group, offsets)), then)
+        append_as_leader(state, replica, RecordBatch(_store(state, group, asker, offsets)), then)
     else:
         state.send(source, OffsetCommitResponse(*asker.header, partitions=refused))
 
 
-def _is_overtaken(group: Group, request: OffsetCommitRequest) -> bool:
-    """Whether a later commit of the member has arrived. In Kafka, TCP keeps their order; here a link may not."""
-    member = group.members.get(request.member_id)
-    client_id, newest = member.last_commit if member is not None else ("", 0)
-    return client_id == request.client_id and newest > request.correlation_id
+def _is_overtaken(group: Group, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> bool:
+    """Whether the log has a later commit of this client for one of the partitions.
+
+    In Kafka, TCP keeps their order; here a link may not. The order is kept by partition and not by member, because that
+    is what compaction leaves for the next coordinator, and some commits have no member.
+    """
+    last = (group.written_by.get(each.partition, ("", 0)) for each in request.offsets)
+    return any(client_id == request.client_id and number > request.correlation_id for client_id, number in last)
 
 
 def _topic_exists(state: State, committed: CommittedOffset) -> bool:
@@ -100,8 +102,13 @@ def _acceptable(state: State, offsets: tuple[CommittedOffset, ...]) -> tuple[Com
     )
 
 
-def _records(state: State, group: Group, offsets: tuple[CommittedOffset, ...]) -> tuple[KeyValue, ...]:
-    return tuple(KeyValue(_key(group, each.partition), OffsetStored(group.name, each), state.clock) for each in offsets)
+def _store(state: State, group: Group, asker: Asker, offsets: tuple[CommittedOffset, ...]) -> tuple[KeyValue, ...]:
+    """Remember which request writes these offsets, and return their records for the log."""
+    group.written_by.update({each.partition: asker.header for each in offsets})
+    return tuple(
+        KeyValue(_key(group, each.partition), OffsetStored(group.name, each, asker.header), state.clock)
+        for each in offsets
+    )
 
 
 def _key(group: Group, partition: TopicPartition) -> str:
@@ -136,6 +143,8 @@ def commit_in_transaction(
         error = Error.COORDINATOR_NOT_AVAILABLE
     if error is Error.NONE and any(each.topic_id >= state.image.next_topic_id for each in request.offsets):
         error = Error.UNKNOWN_TOPIC_OR_PARTITION  # A new topic, not yet in this broker's metadata: the client retries.
+    if error is Error.NONE and _is_overtaken(group, request):
+        error = Error.REQUEST_TIMED_OUT
     offsets = _acceptable(state, request.offsets)
     if error is not Error.NONE or not offsets:
         state.send(source, TxnOffsetCommitResponse(*asker.header, error))
@@ -143,7 +152,7 @@ def commit_in_transaction(
     at = replica.log.end_offset
     group.pending.setdefault(request.producer_id, {}).update({e.partition: PendingOffset(e, at) for e in offsets})
     batch = RecordBatch(
-        _records(state, group, offsets),
+        _store(state, group, asker, offsets),
         producer_id=request.producer_id,
         producer_epoch=request.producer_epoch,
         is_transactional=True,

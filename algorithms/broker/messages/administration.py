@@ -59,6 +59,8 @@ class PartitionAlteration(Record, frozen=True):
     partition_epoch: int
     in_sync_replicas: tuple[str, ...]
     topic_id: int = NO_TOPIC_ID
+    joining_epoch: int = -1
+    """The broker epoch in which the replica that joins has caught up (KIP-903); -1: none is named."""
 
 
 class AlterPartitionRequest(Request, frozen=True):

@@ -142,7 +142,7 @@ def follower_fetched(state: State, request: FetchRequest, asked: FetchPartition)
         advance_high_watermark(state, replica)
     elif _may_join(state, replica, leading, request.replica, caught_up):
         state.note(f"{request.replica} has caught up with {replica.partition}: back in sync", rules.EXPAND_ISR)
-        _propose(state, [(replica, (*leading.in_sync_replicas, request.replica))])
+        _propose(state, [(replica, (*leading.in_sync_replicas, request.replica))], request.broker_epoch)
 
 
 def _may_join(state: State, replica: Replica, leading: Leading, name: str, caught_up: int) -> bool:
@@ -182,7 +182,7 @@ def _lags(state: State, replica: Replica, leading: Leading, name: str) -> bool:
     return state.now - following.last_caught_up > state.settings.replica_lag_time_max
 
 
-def _propose(state: State, proposals: list[tuple[Replica, tuple[str, ...]]]) -> None:
+def _propose(state: State, proposals: list[tuple[Replica, tuple[str, ...]]], joining_epoch: int = -1) -> None:
     """Request new in-sync replicas from the controller, one change of a partition at a time (KIP-497)."""
     alterations = []
     for replica, in_sync_replicas in proposals:
@@ -191,19 +191,28 @@ def _propose(state: State, proposals: list[tuple[Replica, tuple[str, ...]]]) -> 
         assert leading.proposed is None, f"two changes of {replica.partition} at once"
         leading.proposed = in_sync_replicas
         epochs = replica.leader_epoch, leading.partition_epoch
-        alterations.append(PartitionAlteration(replica.partition, *epochs, in_sync_replicas, replica.topic_id))
+        alterations.append(
+            PartitionAlteration(replica.partition, *epochs, in_sync_replicas, replica.topic_id, joining_epoch)
+        )
     state.ask_controller(AlterPartitionRequest("", 0, state.name, state.broker_epoch, tuple(alterations)))
 
 
-def partition_altered(state: State, response: AlterPartitionResponse) -> None:
-    """The controller has answered. An accepted change arrives with the metadata; a refused one may be requested
-    again."""
-    for each in response.partitions:
-        replica = state.leading(each.partition)
-        if replica is not None and replica.leading is not None and each.error is not Error.NONE:
-            state.note(f"the controller refuses the ISR of {each.partition}: {each.error.value}", rules.REFUSED_ISR)
-            replica.leading.proposed = None
-            advance_high_watermark(state, replica)
+def partition_altered(state: State, request: AlterPartitionRequest, response: AlterPartitionResponse) -> bool:
+    """The controller has answered. Returns whether the request has ended; if not, it is repeated.
+
+    A refusal ends no proposal, because it is about one copy of the request. Another copy may have been accepted, or may
+    still be, and the controller would then elect a replica for which the leader no longer waits. Only a later partition
+    epoch in the metadata ends it. A controller that was deposed may refuse without one, so the leader asks until then.
+    """
+    has_ended = True
+    for asked, answer in zip(request.partitions, response.partitions, strict=True):
+        replica = state.leading(asked.partition)
+        if replica is None or replica.leading is None or answer.error is Error.NONE:
+            continue
+        state.note(f"the controller refuses the ISR of {asked.partition}: {answer.error.value}", rules.REFUSED_ISR)
+        if (asked.topic_id, asked.partition_epoch) == (replica.topic_id, replica.leading.partition_epoch):
+            has_ended = False
+    return has_ended
 
 
 def preferred_replica(state: State, replica: Replica, rack: str, offset: int) -> str:

@@ -81,6 +81,17 @@ COLLECTION = Collection(
             checks=("lost-write", "committed-stays", "lemmas"),
         ),
         Mutation(
+            name="refusal-taken-as-final",
+            forgets="A leader stops waiting for a joining replica when the controller refuses one copy of its request.",
+            breaks="Another copy was accepted, so that replica is elected and lacks records that were acknowledged.",
+            source="KIP-497",
+            rule=rules.REFUSED_ISR,
+            target=f"{LEADER}:partition_altered",
+            old="has_ended = False",
+            new="replica.leading.proposed = None",
+            checks=("lost-write", "committed-stays", "lemmas"),
+        ),
+        Mutation(
             name="epochs-start-not-reached",
             forgets="A follower is in sync when it has reached the high watermark, which may lag after an election.",
             breaks="It is elected without records that were committed before.",

@@ -97,8 +97,8 @@ class RaftLemmas(LogLemmas[State]):
     # ------------------------------------------------------------ commitment
 
     def _follows(self, turn: Turn, state: State, request: AppendEntries) -> None:
-        if request.term != state.current_term and any(each.success for each in sent(turn, AppendEntriesResponse)):
-            self.broken(turn.node, f"follows a leader of term {request.term} in term {state.current_term}", "Raft 5.1")
+        if request.term != state.current_term:
+            self._refuses(turn, state, request)
         log = state.log
         if request.entries and log.configuration_index > max(request.prev_log_index, log.base_index):
             index = log.configuration_index
@@ -109,6 +109,14 @@ class RaftLemmas(LogLemmas[State]):
             if state.commit_index > known:
                 what = f"commits up to {state.commit_index}, though its leader vouches only for {known}"
                 self.broken(turn.node, what, "Raft Figure 2")
+
+    def _refuses(self, turn: Turn, state: State, request: AppendEntries) -> None:
+        terms = f"of term {request.term} in term {state.current_term}"
+        for answer in sent(turn, AppendEntriesResponse):
+            if answer.success:
+                self.broken(turn.node, f"follows a leader {terms}", "Raft 5.1")
+            elif answer.round:
+                self.broken(turn.node, f"confirms heartbeat round {answer.round} {terms}", "dissertation 6.4")
 
     def _hears(self, turn: Turn, state: State, response: AppendEntriesResponse) -> None:
         if response.term < state.current_term and turn.effects:

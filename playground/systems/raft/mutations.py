@@ -170,6 +170,17 @@ COLLECTION = Collection(
             checks=("linearizable",),
         ),
         Mutation(
+            name="old-round-confirmed",
+            forgets="A follower that refuses an old term repeats the heartbeat's round, under the current term.",
+            breaks="A server that led both terms takes its next rounds for confirmed, and serves stale reads.",
+            source="this playground, found by a swarm",
+            rule=shared.READ_INDEX,
+            target=f"{REPLICATION}:_refuse_term",
+            old="False, 0, 0)",
+            new="False, 0, message.round)",
+            checks=("lemmas", "leases-exclusive", "linearizable"),
+        ),
+        Mutation(
             name="deaf-leader-stays",
             forgets="A leader that hears no majority leads on.",
             breaks="Its heartbeats keep the others calm, and nothing is committed until the fault ends.",

@@ -11,9 +11,7 @@ from algorithms.raft.messages import AppendEntriesResponse
 
 def test_1_a_leader_of_an_old_term_is_refused() -> None:
     follower = server(log=(1,), term=5)
-    assert told(hear(follower, "n2", append_entries(4, (1, 1), (4,))), "n2") == AppendEntriesResponse(
-        5, False, 1, 1, 0, 1
-    )
+    assert told(hear(follower, "n2", append_entries(4, (1, 1), (4,))), "n2") == AppendEntriesResponse(5, False, 0, 0)
     assert terms(follower) == (1,)
 
 

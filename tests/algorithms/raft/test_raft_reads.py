@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.raft.server_talk import (
     acknowledge,
     append_entries,
@@ -17,9 +18,9 @@ from helpers.raft.server_talk import (
     told,
 )
 
-from algorithms.machine import Effect
+from algorithms.machine import Effect, Record
 from algorithms.raft.machine import RaftMachine
-from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, RequestVote, TimeoutNow
+from algorithms.raft.messages import AppendEntries, AppendEntriesResponse, InstallSnapshot, RequestVote, TimeoutNow
 from algorithms.replicated.messages import ClientResponse, TransferLeadership
 
 
@@ -42,6 +43,16 @@ def answer_round(machine: RaftMachine, name: str, number: int, now: int = 0) -> 
 
 
 # ---------------------------------------------------------------- ReadIndex
+
+
+@pytest.mark.parametrize(
+    "late", [AppendEntries(0, "n1", 9, 0, (), 0, 70), InstallSnapshot(0, "n1", 9, 0, 0, "", False, 70)]
+)
+def test_the_refusal_of_a_term_that_the_leader_led_earlier_confirms_nothing(late: Record) -> None:
+    machine = with_x()
+    hear(machine, "c1", get())
+    refusal = told(hear(server(name="n2", term=machine.state.current_term), "n1", late), "n1")
+    assert hear(machine, "n2", refusal) == []
 
 
 def test_a_read_is_answered_when_a_majority_has_answered_a_round_that_began_after_it_came() -> None:

@@ -121,7 +121,7 @@ def test_a_crash_while_a_snapshot_was_installed_is_made_good_at_boot(log: tuple[
 
 
 def test_1_a_leader_of_an_old_term_is_refused() -> None:
-    assert told(hear(server(term=5), "n2", FIRST), "n2") == answer(0, term=5)
+    assert told(hear(server(term=5), "n2", FIRST), "n2") == InstallSnapshotResponse(5, 0, 0, False, 0)
 
 
 def test_2_and_3_chunks_are_put_together_and_each_is_answered() -> None:

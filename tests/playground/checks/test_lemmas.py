@@ -24,6 +24,7 @@ def lemmas(bug: Mutation, scenario: str) -> str:
         ("joint-phase-skipped", "raft-grows-from-three-to-five", "may decide"),
         ("log-cut-before-the-snapshot", "raft-snapshot-laggard", "could not boot after a crash"),
         ("read-without-asking", "raft-deposed-leader-read-index", "was committed when it arrived"),
+        ("old-round-confirmed", "raft-deposed-leader-read-index", "confirms heartbeat round"),
         ("leader-counted-early", "paxos-leader-crash", "before its disk has synced"),
         ("alpha-skipped", "paxos-reconfiguration", "count from slot"),
         ("vote-on-the-ring-not-saved", "ring-join", "without syncing"),

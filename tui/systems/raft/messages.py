@@ -45,6 +45,8 @@ def raft_words(message: Record) -> str:
     match message:
         case AppendEntries(prev_log_index=index, entries=entries):
             return _range("append", index + 1, index + len(entries)) if entries else f"beat({index})"
+        case AppendEntriesResponse(term=term, success=False, match_index=0):
+            return f"refuses: T{term}"
         case AppendEntriesResponse(success=success, match_index=index):
             return f"ack({index})" if success else f"refuses({index})"
         case RequestVote(term=term, pre_vote=pre_vote):

@@ -8,12 +8,14 @@ from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.errors import Error
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import (
+    AlterPartitionRequest,
     FetchRequest,
     FetchResponse,
     OffsetCommitRequest,
     WriteTxnMarkersRequest,
     WriteTxnMarkersResponse,
 )
+from algorithms.broker.messages.administration import PartitionAlteration
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Leading, Replica
 from algorithms.broker.state import State
@@ -21,7 +23,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.lemmas import Lemmas
+from playground.checks.lemmas import Lemmas, sent
 
 
 class BrokerLemmas(Lemmas[State]):
@@ -30,12 +32,30 @@ class BrokerLemmas(Lemmas[State]):
     machine = BrokerMachine
 
     def __init__(self, world: World, service: str) -> None:
+        self._proposals: dict[str, list[PartitionAlteration]] = {}
+        """By leader: the ISRs that it has requested after a fetch, while it knows of no later partition epoch."""
         super().__init__(world, service)
         self.receiving[FetchRequest] = self._fetched
         self.receiving[OffsetCommitRequest] = self._commits
         self.receiving[WriteTxnMarkersRequest] = self._marks
         self.receiving[WriteTxnMarkersResponse] = self._marked
         self.receiving[FetchResponse] = self._copies
+
+    def booted(self, name: str, state: State) -> None:
+        self._proposals.pop(name, None)
+
+    def turn(self, turn: Turn, state: State) -> None:
+        """A copy of a request may be accepted until the partition epoch changes, whatever was answered to another."""
+        for asked in self._proposals.pop(turn.node, ()):
+            replica = state.leading(asked.partition)
+            leading = replica.leading if replica is not None and replica.topic_id == asked.topic_id else None
+            if leading is None or leading.partition_epoch != asked.partition_epoch:
+                continue
+            if dropped := [each for each in asked.in_sync_replicas if each not in leading.maximal_isr()]:
+                what = f"stops waiting for {dropped[0]}, which the controller may have in the ISR of {asked.partition}"
+                self.broken(turn.node, what, "KIP-497")
+            else:
+                self._proposals.setdefault(turn.node, []).append(asked)
 
     def persistent(self, state: State) -> Mapping[str, object]:
         return {f"start of {partition}": each.log.start_offset for partition, each in state.replicas.items()}
@@ -50,6 +70,9 @@ class BrokerLemmas(Lemmas[State]):
                 continue
             if leading.proposed is not None:
                 self._joining(turn.node, replica, leading)
+                for each in sent(turn, AlterPartitionRequest):
+                    own = (asked for asked in each.partitions if asked.partition == replica.partition)
+                    self._proposals.setdefault(turn.node, []).extend(own)
             if replica.high_watermark < leading.epoch_start_offset:
                 self._inherits(turn.node, state, replica)
             if request.broker_epoch < known.broker_epoch:

@@ -22,6 +22,8 @@ from algorithms.broker.messages import (
     DeleteTopicsRequest,
     ElectLeadersRequest,
 )
+from algorithms.broker.messages.administration import PartitionAlteration
+from algorithms.broker.metadata import BrokerRegistrationChangeRecord
 from algorithms.broker.topics import TopicConfig
 
 # ---------------------------------------------------------------- brokers that leave and return
@@ -138,6 +140,24 @@ def test_a_fenced_broker_cannot_be_in_sync() -> None:
     brokers.fence(plan, "n3")
     response = partitions.alter_partition(plan, alteration("n1", ("n1", "n2", "n3")))
     assert [each.error for each in response.partitions] == [Error.INELIGIBLE_REPLICA]
+
+
+def test_no_late_copy_of_a_request_is_accepted_after_its_replica_was_found_ineligible() -> None:
+    plan, request = draft(cluster(orders(isr=("n1", "n2")))), alteration("n1", ("n1", "n2", "n3"))
+    brokers.fence(plan, "n3")
+    partitions.alter_partition(plan, request)
+    plan.put(BrokerRegistrationChangeRecord("n3", 3, False, False))
+    partitions.alter_partition(plan, request)
+    assert state_of(plan) == ("n1", ("n1", "n2"), 5, 8)
+
+
+@pytest.mark.parametrize(("life", "error"), [(3, Error.NONE), (2, Error.INELIGIBLE_REPLICA)])
+def test_a_replica_joins_only_in_the_life_in_which_it_has_caught_up(life: int, error: Error) -> None:
+    """KIP-903: it may have lost records while the request was under way."""
+    asked = PartitionAlteration(orders().partition, 5, 7, ("n1", "n2", "n3"), joining_epoch=life)
+    plan = draft(cluster(orders(isr=("n1", "n2"))))
+    response = partitions.alter_partition(plan, AlterPartitionRequest("n1.1", 1, "n1", 1, (asked,)))
+    assert [each.error for each in response.partitions] == [error]
 
 
 # ---------------------------------------------------------------- topics

@@ -30,6 +30,32 @@ def test_a_commit_that_a_later_one_has_overtaken_does_not_set_the_group_back() -
     assert found(talk.fetch()) == [{"orders-0": 24}]
 
 
+@pytest.mark.parametrize("has_member", [True, False])
+@pytest.mark.parametrize("reads_again", [True, False])
+def test_a_late_copy_of_a_commit_is_refused_by_any_coordinator(has_member: bool, reads_again: bool) -> None:
+    talk, who = (GroupTalk().with_one(), (1, "c1.1")) if has_member else (GroupTalk(), (-1, ""))
+    early = OffsetCommitRequest("c1.1", 50, "g", *who, "", (at_offset(22),))
+    talk.hear("c1", early)
+    talk.hear("c1", OffsetCommitRequest("c1.1", 51, "g", *who, "", (at_offset(24),)))
+    if reads_again:
+        talk.reelected()
+    assert errors(talk.hear("c1", early)) == [Error.REQUEST_TIMED_OUT]
+    assert found(talk.fetch()) == [{"orders-0": 24}]
+
+
+@pytest.mark.parametrize("reads_again", [True, False])
+def test_an_overtaken_commit_in_a_transaction_does_not_set_the_group_back(reads_again: bool) -> None:
+    talk = GroupTalk().with_one()
+    talk.number = 50
+    talk.commit_in_transaction("c1", 1, at_offset(24))
+    if reads_again:
+        talk.reelected()
+    talk.number = 49
+    assert errors(talk.commit_in_transaction("c1", 1, at_offset(22))) == [Error.REQUEST_TIMED_OUT]
+    talk.marker(committed=True)
+    assert found(talk.fetch()) == [{"orders-0": 24}]
+
+
 def test_a_partition_without_a_committed_offset_is_left_out() -> None:
     assert found(GroupTalk().fetch(ORDERS)) == [{}]
 

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.talk import NODES, ORDERS, SECOND, Talk, batch, fetched, produced, sent, values
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
     AlterPartitionRequest,
+    AlterPartitionResponse,
     DeleteRecordsRequest,
     FetchRequest,
     ListOffsetsRequest,
@@ -15,7 +17,7 @@ from algorithms.broker.messages import (
     ProduceRequest,
     ProduceResponse,
 )
-from algorithms.broker.messages.administration import PartitionAlteration
+from algorithms.broker.messages.administration import PartitionAlteration, PartitionAltered
 from algorithms.broker.messages.data import LATEST, FetchPartition, OffsetAsked, OffsetListed, PartitionBatch
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicConfig, TopicPartition
@@ -365,6 +367,61 @@ def test_a_replica_that_is_about_to_join_already_counts_for_the_high_watermark()
     talk.produce("a")
     talk.follower_fetches("n2", 1)
     assert talk.replica.high_watermark == 0
+
+
+def n3_is_joining() -> tuple[Talk, int]:
+    """n1 has requested n3 for the ISR, under the correlation id returned. Only n3 lacks a record written since."""
+    talk = leader()
+    talk.partition(isr=("n1", "n2"), partition_epoch=1)
+    talk.follower_fetches("n3", 0)
+    talk.produce("a")
+    talk.follower_fetches("n2", 1)
+    return talk, max(talk.state.asked)
+
+
+def refuse(talk: Talk, number: int, error: Error = Error.INVALID_UPDATE_VERSION) -> None:
+    """The controller refuses a copy of the request with this correlation id."""
+    talk.hear("n2", AlterPartitionResponse(talk.state.client_id, number, partitions=(PartitionAltered(ORDERS, error),)))
+
+
+@pytest.mark.parametrize("error", [Error.INVALID_UPDATE_VERSION, Error.FENCED_LEADER_EPOCH, Error.INELIGIBLE_REPLICA])
+def test_a_joining_replica_counts_after_a_refusal_because_another_copy_may_be_accepted(error: Error) -> None:
+    talk, number = n3_is_joining()
+    refuse(talk, number, error)
+    assert talk.replica.high_watermark == 0
+    assert len(produced(talk.partition(isr=("n1", "n2"), partition_epoch=2))) == 1
+
+
+def test_a_refused_change_is_requested_again_until_the_partition_epoch_changes() -> None:
+    talk, number = n3_is_joining()
+    refuse(talk, number)
+    assert [each.in_sync_replicas for each in proposals(talk, list(talk.fire(f"controller {number}")))] == [NODES]
+    talk.partition(isr=("n1", "n2"), partition_epoch=2)
+    refuse(talk, number)
+    assert proposals(talk, list(talk.fire(f"controller {number}"))) == []
+
+
+def test_the_refusal_of_an_earlier_request_does_not_end_the_next_one() -> None:
+    talk, number = n3_is_joining()
+    talk.partition(isr=("n1", "n2"), partition_epoch=2)
+    talk.follower_fetches("n3", 1)
+    talk.produce("b", number=2)
+    talk.follower_fetches("n2", 2)
+    refuse(talk, number)
+    assert talk.replica.high_watermark == 1
+
+
+def test_a_joining_replica_still_counts_when_the_settings_of_the_topic_change() -> None:
+    talk, _ = n3_is_joining()
+    talk.topic(TopicConfig(flush_messages=1))
+    assert talk.replica.high_watermark == 0
+
+
+def test_a_leader_names_the_life_in_which_a_follower_has_caught_up() -> None:
+    talk = leader()
+    talk.partition(isr=("n1", "n2"), partition_epoch=1)
+    (asked,) = proposals(talk, list(talk.follower_fetches("n3", 0)))
+    assert asked.joining_epoch == talk.state.image.brokers["n3"].broker_epoch
 
 
 def test_with_kip_966_nothing_is_committed_below_the_minimum() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.keeper.talk import SECOND, Client, Talk
 
-from algorithms.keeper.commands import CloseSession, Create, Exists, Mode
+from algorithms.keeper.commands import CloseSession, Create, Exists, Mode, Sync
 from algorithms.keeper.errors import Error
 from algorithms.keeper.forwarding import CloseSessionRequest, ForwardedRequest, OpenSession, Revalidate, Touched
 from algorithms.keeper.messages import ConnectResponse, Gone, Ping, Reply
@@ -264,6 +264,17 @@ def test_a_late_close_through_the_old_server_ends_no_session() -> None:
     led.hear("n1", CloseSessionRequest(session_id, 1))
     assert led.talk.bodies()[-1] == ErrorTxn(Error.SESSIONMOVED)
     assert session_id in led.talk.state.tree.sessions
+
+
+@pytest.mark.parametrize("is_committed", [False, True])
+@pytest.mark.parametrize("sync_is_quorum", [False, True])
+def test_a_late_sync_of_a_session_that_has_ended_is_refused(sync_is_quorum: bool, is_committed: bool) -> None:
+    talk = Talk(KeeperSettings(sync_is_quorum=sync_is_quorum))
+    client = talk.connected("c1")
+    talk.slow, client.xid = not is_committed, 1
+    client.ask(CloseSession())
+    talk.within(lambda application: application.heard("n2", ForwardedRequest(client.session_id, 1, Sync("/"))))
+    assert talk.bodies()[-2:] == [CloseSessionTxn((), expired=False), ErrorTxn(Error.SESSIONEXPIRED)]
 
 
 def test_the_first_server_that_a_new_leader_hears_a_session_through_is_its_own() -> None:
