@@ -14,7 +14,7 @@ from copy import copy
 from enum import Enum
 from functools import cache
 from io import BytesIO
-from itertools import chain
+from itertools import chain, pairwise
 from sys import getsizeof
 from typing import Any
 
@@ -24,8 +24,12 @@ from playground.recording import Intervention
 from playground.session import Session
 from playground.systems.system import System
 
-BUDGET = 32 * 2**20
-"""Bytes of all keyframes together, without the records that they share."""
+BUDGET = 64 * 2**20
+"""Bytes of all keyframes together, with the records that only they keep alive."""
+VALUE = 200
+"""Bytes of a record or an item of a container, roughly. To measure each would cost more than the keyframe."""
+CLOSE = 10_000
+"""In fewer turns than this, too few records are dropped to be worth counting."""
 PLAIN = frozenset((int, str, bool, float, bytes, type(None)))
 CONTAINERS = frozenset((list, dict, deque))
 FEW = 8
@@ -93,6 +97,18 @@ class Keyframe:
         self._content, self._shared = zlib.compress(file.getvalue(), 1), writer.shared
         copies = (self._shared[place] for place, _ in writer.copied.values())
         self.size = sum(map(getsizeof, (self._content, self._shared, *copies)))
+        """Bytes, without the records that it refers to."""
+
+    def size_before(self, later: Keyframe) -> int:
+        """Its `size` with the records that `later` no longer has, such as the entries of a log that was compacted."""
+        if later.turns - self.turns < CLOSE:
+            return self.size
+        return self.size + VALUE * len(self._identities() - later._identities())
+
+    def _identities(self) -> set[int]:
+        containers = [each for each in self._shared if type(each) in CONTAINERS]
+        values = (each.values() for each in containers if type(each) is dict)
+        return set(map(id, chain(self._shared, *containers, *values)))
 
     def restore(self) -> tuple[Session, Any]:
         """A new session in that state, and a copy of the onlookers, which the caller has to attach to its world."""
@@ -116,11 +132,19 @@ class Keyframes:
         self._budget = budget
         self.kept: list[Keyframe] = []
         """In the order of their times."""
+        self._sizes: dict[tuple[Keyframe, Keyframe], int] = {}
+        """By neighbours: the size of the first."""
+
+    @property
+    def size(self) -> int:
+        """Bytes of all that are kept. The records of the last one are those of the running world."""
+        self._sizes = {pair: self._sizes.get(pair) or pair[0].size_before(pair[1]) for pair in pairwise(self.kept)}
+        return sum(self._sizes.values()) + sum(each.size for each in self.kept[-1:])
 
     def add(self, keyframe: Keyframe) -> None:
         """Keep it. Over the budget, those go whose neighbours are closest together, so the gaps stay even."""
         kept = self.kept = sorted((*self.kept, keyframe), key=lambda each: each.at)
-        while len(kept) > 1 and sum(each.size for each in kept) > self._budget:
+        while self.size > self._budget and len(kept) > 1:
             times = [0, *(each.at for each in kept)]
             gaps = [after - before for before, after in zip(times, times[2:], strict=False)]
             del kept[gaps.index(min(gaps))]

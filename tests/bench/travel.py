@@ -56,10 +56,8 @@ def main() -> int:
         run = go(run, dice.randrange(run.end), jumps)
         run = go(run, run.log.previous, steps)
     run.close()
-    kept = run.branches.keyframes.kept
-    print(
-        f"Going back in {chosen.turns:,} turns: {len(kept)} keyframes, {sum(each.size for each in kept) / 1e6:.1f} MB"
-    )
+    keyframes = run.branches.keyframes
+    print(f"Going back in {chosen.turns:,} turns: {len(keyframes.kept)} keyframes, {keyframes.size / 1e6:.1f} MB")
     rows = {
         "any moment, median (s)": (median(jumps), 0.3),
         "any moment, worst (s)": (max(jumps), 1.0),

@@ -13,7 +13,7 @@ from playground.scenario import load, read_scenario
 from playground.session import Session
 from playground.spec import Spec
 from playground.travel.comparison import divergence, figures, median_interval, with_settings
-from playground.travel.keyframes import Keyframe, Keyframes
+from playground.travel.keyframes import CLOSE, VALUE, Keyframe, Keyframes
 from playground.travel.sharing import as_line, as_scenario, from_line, named, played
 
 SECOND = 1_000_000
@@ -87,6 +87,17 @@ def test_keyframes_over_their_budget_are_thinned_out_evenly() -> None:
     assert len(keyframes.kept) <= 9
     assert max(map(int.__sub__, times[1:], times)) <= 10
     assert keyframes.before(40 * SECOND, RUN.interventions) is None
+
+
+@pytest.mark.parametrize(("is_compacted", "kept"), [(False, 6), (True, 3)])
+def test_records_that_only_a_keyframe_keeps_alive_count_against_the_budget(is_compacted: bool, kept: int) -> None:
+    session, log = Session(Spec(), 1), list[str]()
+    keyframes = Keyframes(budget=25_000 * VALUE)
+    for number in range(6):
+        session.world.turns += CLOSE
+        log[0 if is_compacted else len(log) :] = [f"{number} {each}" for each in range(10_000)]
+        keyframes.add(Keyframe(session, log))
+    assert len(keyframes.kept) == kept
 
 
 def test_a_keyframe_shares_nothing_that_can_change_and_keeps_one_list_one() -> None:

@@ -109,7 +109,8 @@ SYSTEM = System(
     usual_workload=WorkloadSpec(get=0, put=0, cas=0, append=0, delete=0, produce=1, keys=20),
     check_workload=check_workload,
     demo_workload=WorkloadSpec(keys=12, get=0, put=0, cas=0, append=0, produce=1, start=1_000_000),
-    demo_settings={"auto_create_topics_enable": True, "num_partitions": 3},
+    # With Kafka's retention of seven days, a screen that stays open would fill the memory.
+    demo_settings={"auto_create_topics_enable": True, "num_partitions": 3, "retention_bytes": 65_536},
     operations=BrokerOperations,
     reading=BrokerReading(),
     verbs=VERBS,
