@@ -227,7 +227,8 @@ class Run:
 
     def _settle(self) -> Iterator[int]:
         """Wait until every service has made progress and settled, up to the time limit."""
-        began, limit = self._now, self._now + self.scenario.expect.settle
+        repair = max(each.kind.repair_time(self.session.world, each.name) for each in self._services)
+        began, limit = self._now, self._now + self.scenario.expect.settle + repair
         waiting = {each.name: each.kind.settling(self.session, each.name) for each in self._services}
         found: dict[str, str] = {}
         while self._now < limit:
@@ -240,7 +241,7 @@ class Run:
             self.session.run_until(min(self._now + GRID, limit))
             self.look()
             yield self._now
-        within = write_duration(self.scenario.expect.settle)
+        within = write_duration(limit - began)
         late = {name: waiting[name].why_not() for name in waiting if name not in found}
         sentence = f"{within} after everything healed {self._joined(late)}"
         self._liveness = CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, self._now),), rule=LIVENESS)

@@ -359,6 +359,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     """The module whose function `models` returns the small worlds for exhaustive search, by name."""
     settling: Callable[[Session, str], Settling] = AllUp
     """Waits until the service is calm again, once everything has healed."""
+    repair_time: Callable[[World, str], int] = lambda world, service: 0
+    """How much longer than the scenario's `settle` that may take (us), if it depends on the damage."""
     mutations: str = ""
     """The module whose `COLLECTION` has the system's planted bugs. Only the museum imports it."""
 

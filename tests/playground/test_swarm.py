@@ -195,3 +195,18 @@ def test_raft_keeps_its_defence_against_removed_servers_while_its_members_change
 
 def test_a_ring_is_at_rest_if_a_power_loss_took_the_only_table_by_which_ranges_move() -> None:
     assert run(load("ring-random-chaos").with_profile("swarm"), 20846).verdict == "pass"
+
+
+@pytest.mark.parametrize(("fast_backup", "verdict"), [("false", "pass"), ("true", "fail")])
+def test_raft_gets_time_for_each_entry_only_if_it_repairs_logs_entry_by_entry(fast_backup: str, verdict: str) -> None:
+    text = f"""title = "t"
+        steps = "kill n3\\nwait 2s\\nrestart n1 n2\\nwait 1s"
+        cluster = {{ nodes = 3, raft.fast_backup = {fast_backup} }}
+        workload = {{ get = 0, until = "2s" }}
+        expect.settle = "10ms"
+    """
+    assert run(read_scenario(text, "t", "t")).verdict == verdict
+
+
+def test_a_fenced_follower_of_a_deposed_leader_may_drop_what_only_the_new_leader_has_committed() -> None:
+    assert run(load("broker-random-chaos").with_profile("swarm"), 50021).verdict == "pass"

@@ -97,6 +97,15 @@ def election_timeout(settings: RaftSettings) -> int | None:
     return settings.election_timeout_longest if is_live else None
 
 
+def repair_time(world: World, service: str) -> int:
+    """Without `fast_backup`, a leader may go back through its whole log, one entry for each round trip."""
+    machines = (world.machine(name, service) for name in world.names)
+    slow = (each.state for each in machines if isinstance(each, RaftMachine) and not each.state.settings.fast_backup)
+    return max(
+        ((each.log.last_index - each.log.base_index) * each.settings.heartbeat_interval for each in slow), default=0
+    )
+
+
 SYSTEM = store_on_a_log(
     "Raft",
     name="raft",
@@ -131,6 +140,7 @@ SYSTEM = store_on_a_log(
     # Without stickiness, a removed server deposes every leader (dissertation 4.2.3).
     unfair_with=(("members", "leader_stickiness=false"),),
     election_timeout=election_timeout,
+    repair_time=repair_time,
     models="playground.systems.raft.models",
     mutations="playground.systems.raft.mutations",
 )

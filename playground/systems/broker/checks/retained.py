@@ -3,7 +3,8 @@
 It follows each log by what its broker writes to disk. Only retention, compaction, the deletion of the topic and a
 reassignment may remove batches below the high watermark, and a replica that is not in sync may start over. After an
 unclean election or a loss of unsynced data, followers may truncate to the new leader's log; the check `lost-write`
-reports the acknowledged records that are gone.
+reports the acknowledged records that are gone. A follower that is out of sync and has not heard of the latest election
+may truncate to a deposed leader's log, and so drop what only the new leader has committed.
 """
 
 from __future__ import annotations
@@ -92,6 +93,8 @@ class Held:
         """By broker and journal."""
         self._committed: defaultdict[Log, BatchIndex] = defaultdict(BatchIndex)
         """The committed batches. Base offset and leader epoch together identify one, even after compaction."""
+        self._high_watermarks: defaultdict[Log, dict[int, int]] = defaultdict(dict)
+        """By log and leader epoch: how far that leader has committed."""
         self._starts: dict[Log, int] = {}
         """The offset up to which some replica of each log has deleted records, by retention or on request."""
         self._lost_committed: dict[tuple[str, Log], None] = {}
@@ -108,6 +111,7 @@ class Held:
     def committed(self, replica: Replica, since: int) -> None:
         """Take the batches between the leader's previous high watermark `since` and its present one."""
         committed, log = self._committed[log_of(replica)], replica.log
+        self._high_watermarks[log_of(replica)][replica.leader_epoch] = replica.high_watermark
         for batch in log.batches[log.place_of(since) :]:
             if batch.next_offset > replica.high_watermark:
                 break
@@ -179,16 +183,24 @@ class Held:
         elif effect.index == journal.first + len(journal.batches):
             journal.batches += _batches(effect)
         else:
-            self._rewrite(turn, journal, effect)
+            self._rewrite(turn, state, journal, effect)
 
-    def _rewrite(self, turn: Turn, journal: _Journal, effect: Append) -> None:
+    def _rewrite(self, turn: Turn, state: State, journal: _Journal, effect: Append) -> None:
         """Handle a truncated or compacted log."""
         place, before = effect.index - journal.first, journal.batches
         journal.batches = [*before[:place], *_batches(effect)]
         if effect.records:
             self._compacted(turn.node, journal, before)
         else:
-            self._missed(turn, journal.log, before[place:])
+            self._missed(turn, journal.log, self._owed(state, journal.log, before[place:]))
+
+    def _owed(self, state: State, log: Log, dropped: list[RecordBatch]) -> list[RecordBatch]:
+        """The batches without those that were committed only in later leader epochs than this follower knows of."""
+        replica, marks = state.replicas.get(log[0]), self._high_watermarks[log]
+        if replica is None or state.name in self._in_sync.get(log, ()) or replica.leader_epoch >= max(marks, default=0):
+            return dropped
+        end = max((mark for epoch, mark in marks.items() if epoch <= replica.leader_epoch), default=0)
+        return [each for each in dropped if each.base_offset < end]
 
     # ------------------------------------------------------------ trimming the front
 

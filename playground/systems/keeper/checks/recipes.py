@@ -1,10 +1,13 @@
 """Checks barriers and queues, and finds clients that are stuck (ZooKeeper recipes and solutions).
 
 The outcomes that clients get are compared with the committed transactions. A client is stuck if it should have
-proceeded `PATIENCE` ago; until then the message that releases it may be on its way.
+proceeded, and has since been in contact with its server for `PATIENCE`; until then the message that releases it may be
+on its way.
 """
 
 from __future__ import annotations
+
+from typing import NamedTuple
 
 from algorithms.keeper.client.machine import KeeperClient
 from algorithms.keeper.client.state import Recipe
@@ -18,15 +21,23 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Failed, Ok, Record
 from nodes.world import World
 from playground.checks.findings import Findings
+from playground.systems.keeper.checks.contact import Contacts
 from playground.systems.keeper.checks.names import BARRIERS, MOVES_ON, QUEUES
 from playground.systems.keeper.checks.sequence import Sequence
 from playground.systems.keeper.overview import client_of
 
 PATIENCE = 1_000_000
-"""How long a client may fail to proceed (virtual us)."""
+"""How long a client that is in contact with its server may fail to proceed (virtual us)."""
 
 Complaint = tuple[str, str, tuple[str, ...]]
 """The check, a sentence, and the clients involved."""
+
+
+class Age(NamedTuple):
+    """Since when a complaint has held, and for how much of that time its clients were in contact (virtual us)."""
+
+    since: int
+    in_contact: int
 
 
 class RecipeRules:
@@ -40,8 +51,10 @@ class RecipeRules:
         self._locks: dict[str, None] = {}
         self._barriers: dict[str, int] = {}
         """By path: the size of the barrier in the latest request."""
-        self._since: dict[Complaint, int] = {}
-        """The present complaints, and the time since which each has held."""
+        self._contacts = Contacts(world, service, clients, sequence)
+        self._looked_at = 0
+        self._complaints: dict[Complaint, Age] = {}
+        """The present complaints."""
         self._seen = 0
         """The number of transactions that have been processed."""
         self._client: dict[int, str] = {}
@@ -157,18 +170,24 @@ class RecipeRules:
     # ------------------------------------------------------------ stuck clients
 
     def look(self) -> None:
-        """Update the present complaints."""
-        now = self._world.now
-        found = [*self._blocked_locks(), *self._stuck()]
-        self._since = {each: self._since.get(each, now) for each in found}
+        """Update the present complaints. Time counts for one while all clients that could end it are in contact."""
+        now, before, in_contact = self._world.now, self._complaints, self._contacts.look()
+        found = {each: each[2] for each in self._blocked_locks()} | self._stuck()
+        self._complaints = {}
+        for complaint, clients in found.items():
+            since, time = before.get(complaint, Age(now, 0))
+            if complaint in before and all(each in in_contact for each in clients):
+                time += now - self._looked_at
+            self._complaints[complaint] = Age(since, time)
+        self._looked_at = now
 
     def judge(self) -> None:
         """Report the complaints that have held for longer than `PATIENCE`. Call this at the end of a run."""
         self.look()
-        for (check, sentence, nodes), since in self._since.items():
-            if self._world.now - since >= PATIENCE:
-                self._findings.add(check, sentence, nodes, at=since)
-        self._since = {}
+        for (check, sentence, nodes), age in self._complaints.items():
+            if age.in_contact >= PATIENCE:
+                self._findings.add(check, sentence, nodes, at=age.since)
+        self._complaints = {}
 
     def _blocked_locks(self) -> list[Complaint]:
         """Znodes of live sessions whose clients have abandoned them, or have not noticed their turn."""
@@ -204,9 +223,12 @@ class RecipeRules:
             return None
         return machine
 
-    def _stuck(self) -> list[Complaint]:
-        """Clients that wait at a barrier though enough have arrived, or though all have left."""
-        found = []
+    def _stuck(self) -> dict[Complaint, tuple[str, ...]]:
+        """Clients that wait at a barrier though enough have arrived, or though all have left.
+
+        Each complaint has all clients that are at the barrier or own a znode there, since any may hold up the others.
+        """
+        found: dict[Complaint, tuple[str, ...]] = {}
         for path, size in self._barriers.items():
             at_it = {name: each for name in self._clients if (each := self._at_barrier(name, path)) is not None}
             waiting = tuple(name for name, each in at_it.items() if each.state == "waiting" and each.request_id)
@@ -214,12 +236,12 @@ class RecipeRules:
             others = [self._owner(each) for each in self._sequence.tree.ephemerals if self._is_at(each, path)]
             if None in others or any(each.state == "inside" for each in at_it.values()):
                 continue  # A client is inside, or its znode counts until its session ends.
+            everybody = (*at_it, *(each.state.name for each in others if each is not None))
             if leaving:
-                found.append(
-                    (BARRIERS, f"{' and '.join(leaving)} cannot leave {path}, though no client is inside", leaving)
-                )
+                what = f"{' and '.join(leaving)} cannot leave {path}, though no client is inside"
+                found[BARRIERS, what, leaving] = everybody
             elif len(waiting) >= size:
-                found.append((BARRIERS, f"{' and '.join(waiting)} wait at {path}, a barrier for {size}", waiting))
+                found[BARRIERS, f"{' and '.join(waiting)} wait at {path}, a barrier for {size}", waiting] = everybody
         return found
 
     def _at_barrier(self, client: str, path: str) -> Recipe | None:

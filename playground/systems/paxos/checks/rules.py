@@ -318,6 +318,8 @@ class PaxosRules:
             sentence = f"{name} accepts {describe(record.value)} in slot {slot} by {ballot}, {chosen}"
             cause = f"{ballot.proposer} proposes it, and phase 1 should have told it what was chosen"
             self.findings.add(CHOSEN_KEPT, sentence, (name, ballot.proposer), cause)
+        else:  # If it had the value, then from a still older ballot, and the choice does not rest on it.
+            self._durable.get(name, {}).pop(slot, None)
 
     def _judge_disk(self, watched: Watched) -> None:
         """Check that a restarted acceptor still has the chosen values, or a snapshot that covers them."""

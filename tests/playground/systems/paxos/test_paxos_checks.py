@@ -19,7 +19,7 @@ from algorithms.replicated import requests
 from algorithms.replicated.messages import ClientCommand
 from playground.checks.verdict import CheckResult
 from playground.runs.run import run
-from playground.scenario import read_scenario
+from playground.scenario import load, read_scenario
 from playground.session import Session
 from playground.spec import Spec, service_of
 from playground.systems.paxos.checks import NAMES
@@ -278,3 +278,8 @@ def test_it_may_begin_with_a_world_under_way() -> None:
     assert watcher.violations == ()
     machines = (session.world.machine(name, "paxos") for name in session.world.names)
     assert any(isinstance(each, PaxosMachine) and each.state.commit_index > 1 for each in machines)
+
+
+def test_an_acceptor_outside_the_quorum_may_replace_a_chosen_value_that_it_had_from_an_older_ballot() -> None:
+    """n2 has the value from ballot 1, ballot 3 chooses it without n2, and then n2 hears of ballot 2 and crashes."""
+    assert run(load("paxos-random-chaos").with_profile("swarm"), 22400).verdict == "pass"

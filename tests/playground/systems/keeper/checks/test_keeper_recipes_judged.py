@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
+from msgspec.structs import replace
 
+from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.commands import Delete
 from algorithms.keeper.messages import DataIs, Reply
 from algorithms.keeper.recipes.barrier import BarrierRecipe
@@ -26,8 +28,9 @@ SECOND = 1_000_000
 class Judged:
     """Three servers and three clients. Commands are a fifth of a second apart."""
 
-    def __init__(self) -> None:
-        spec = Spec(nodes=("n1", "n2", "n3"), clients=("c1", "c2", "c3"), services=(service_of("keeper"),))
+    def __init__(self, session_timeout: int = KeeperClientSettings().session_timeout) -> None:
+        service = replace(service_of("keeper"), client=KeeperClientSettings(session_timeout=session_timeout))
+        spec = Spec(nodes=("n1", "n2", "n3"), clients=("c1", "c2", "c3"), services=(service,))
         self.session = Session(spec, 1)
         self.world = self.session.world
         self.judge = KeeperJudge(self.world, "keeper", ("c1", "c2", "c3"))
@@ -116,6 +119,7 @@ LEAVE = ("barrier leave /b on c1", "barrier leave /b on c2")
 QUEUE = ("enqueue /q a on c1", "dequeue /q on c2", "dequeue /q on c3")
 LOCK = ("lock /l on c1", "lock /l on c2", "unlock /l on c1")
 ELECT = ("elect /e on c1", "elect /e on c2", "resign /e on c1")
+APART = ("reconnect n1 on c1", "reconnect n2 on c2")
 
 
 @pytest.mark.parametrize(
@@ -150,6 +154,32 @@ def test_correct_recipes_pass_every_check() -> None:
     judged.do(*LOCK, *ELECT, *ENTER, *LEAVE, *QUEUE, "enqueue /q b on c1", "create /l/lock-0000000000 on c3")
     assert judged.broken() == {}
     assert (judged.judge.locks.granted, judged.judge.locks.elected) == (2, 2)
+
+
+@pytest.mark.parametrize("fault", ["kill n2", "cut c2 -- n2", "pause c2", "pause n2"])
+@pytest.mark.parametrize("lines", [LOCK, ELECT, (*ENTER, *reversed(LEAVE))])
+def test_a_client_that_its_server_cannot_tell_of_its_turn_is_not_stuck(lines: tuple[str, ...], fault: str) -> None:
+    """With this timeout, c2 believes for more than two seconds that it is connected."""
+    judged = Judged(session_timeout=4 * SECOND)
+    judged.do(*APART, *lines[:-1], fault, lines[-1])
+    assert judged.broken() == {}
+
+
+def test_a_client_whose_server_dies_before_it_names_the_new_znode_has_not_abandoned_it() -> None:
+    judged = Judged(session_timeout=4 * SECOND)
+    judged.do(*APART, "create /l on c1", "cut n2 -> c2", "lock /l on c2", "kill n2")
+    assert judged.broken() == {}
+
+
+def test_a_client_that_has_missed_its_turn_is_found_though_its_link_fails_later(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    judged = Judged(session_timeout=4 * SECOND)
+    misses_its_turn(monkeypatch)
+    judged.do(*APART, *LOCK)
+    judged.wait(3 * SECOND // 2)
+    judged.do("kill n2")
+    assert "c2 waits with /l/c2." in judged.broken()[MOVES_ON]
 
 
 # ---------------------------------------------------------------- logs
