@@ -208,5 +208,9 @@ def test_raft_gets_time_for_each_entry_only_if_it_repairs_logs_entry_by_entry(fa
     assert run(read_scenario(text, "t", "t")).verdict == verdict
 
 
+def test_a_record_is_not_committed_while_the_only_replica_in_sync_waits_for_its_full_disk() -> None:
+    assert run(load("broker-random-chaos").with_profile("swarm"), 50689).verdict == "pass"
+
+
 def test_a_fenced_follower_of_a_deposed_leader_may_drop_what_only_the_new_leader_has_committed() -> None:
     assert run(load("broker-random-chaos").with_profile("swarm"), 50021).verdict == "pass"

@@ -178,6 +178,8 @@ class Replication:
                 sentence = f"{where[0]} goes from {batches[place - 1].next_offset} to {batch.base_offset}"
                 self._findings.add(OFFSETS, sentence, (node,))
             known = reference.get(batch.base_offset)
+            if known is None and self._world.nodes[node].waiting[self._service]:
+                break  # Nobody has heard of this high watermark yet, and a crash may still undo it.
             if known is None:
                 reference.put(batch)
             elif known is not batch and known != batch:
