@@ -212,5 +212,9 @@ def test_a_record_is_not_committed_while_the_only_replica_in_sync_waits_for_its_
     assert run(load("broker-random-chaos").with_profile("swarm"), 50689).verdict == "pass"
 
 
+def test_a_raft_server_that_follows_a_deposed_leader_may_drop_what_was_committed_in_a_later_term() -> None:
+    assert run(load("raft-random-chaos").with_profile("swarm"), 60132).verdict == "pass"
+
+
 def test_a_fenced_follower_of_a_deposed_leader_may_drop_what_only_the_new_leader_has_committed() -> None:
     assert run(load("broker-random-chaos").with_profile("swarm"), 50021).verdict == "pass"

@@ -260,9 +260,14 @@ class RaftInvariants:
     # ------------------------------------------------------------ what is committed
 
     def _overwrites(self, watched: Watched, state: State, first: int) -> None:
-        """Committed Is Kept, for a log that is overwritten from `first` on."""
-        log = state.log
-        for index in range(max(first, log.first_index), min(watched.last_index, self._frontier) + 1):
+        """Committed Is Kept, for a log that is overwritten from `first` on.
+
+        A commit binds only its own term and later ones. A server outside its majority may still follow a deposed
+        leader, and give up an entry that it had from a still older one.
+        """
+        log, term = state.log, state.current_term
+        binding = max((index for each, (index, _) in self._committed_in.items() if each <= term), default=0)
+        for index in range(max(first, log.first_index), min(watched.last_index, binding) + 1):
             entry = self._committed.get(index)
             if entry is not None and watched.term_at(index) == entry.term != log.term_at(index):
                 self._lost(watched.name, state, index, entry, f"the word of {state.leader or 'nobody'}")
