@@ -23,16 +23,20 @@ class Disks:
         self._read: dict[str, tuple[StoredJournal, int, object, int]] = {}
         """By acceptor: its journal, the number of the last record read, that record, and the highest slot so far."""
 
-    def holders(self, acceptors: tuple[str, ...], slot: int, value: Value) -> list[str]:
-        """The acceptors that have accepted the value in this slot on disk, or have a snapshot that covers the slot."""
-        return [name for name in acceptors if name in self._world.nodes and self._holds(name, slot, value)]
+    def holders(self, acceptors: tuple[str, ...], slot: int, value: Value) -> dict[str, Ballot]:
+        """The acceptors that have accepted the value in this slot on disk, each with the ballot in which it last did.
 
-    def _holds(self, name: str, slot: int, value: Value) -> bool:
+        Those whose snapshot covers the slot count too, with `NO_BALLOT`.
+        """
+        found = {name: self._held_in(name, slot, value) for name in acceptors if name in self._world.nodes}
+        return {name: ballot for name, ballot in found.items() if ballot is not None}
+
+    def _held_in(self, name: str, slot: int, value: Value) -> Ballot | None:
         disk = self._world.nodes[name].disk
         journal = disk.durable.journals.get((self._service, "log"))
-        if journal and slot <= self._highest_slot(name, journal) and _found(reversed(journal.records), slot, value):
-            return True
-        return _is_elsewhere(disk, self._service, slot, value)
+        records = reversed(journal.records) if journal and slot <= self._highest_slot(name, journal) else ()
+        ballot = _ballot_of(records, slot, value)
+        return ballot if ballot is not None else _held_elsewhere(disk, self._service, slot, value)
 
     def _highest_slot(self, name: str, journal: StoredJournal) -> int:
         """No record has a higher slot than this. Only new records are read, unless old ones were replaced."""
@@ -46,20 +50,19 @@ class Disks:
         return highest
 
 
-def _is_elsewhere(disk: Disk, service: str, slot: int, value: Value) -> bool:
-    """Whether a snapshot covers the slot, or the disk claims to have the value."""
+def _held_elsewhere(disk: Disk, service: str, slot: int, value: Value) -> Ballot | None:
+    """Look for a snapshot that covers the slot, and among the writes that the disk claims to have."""
     snapshot = disk.durable.cells.get((service, "snapshot"))
     if isinstance(snapshot, Snapshot) and snapshot.last_included_slot >= slot:
-        return True
-    for owner, write in disk.lied_about():
-        if owner == service and isinstance(write, Append) and _found(write.records, slot, value):
-            return True
-    return False
+        return NO_BALLOT
+    appends = [write for owner, write in disk.lied_about() if owner == service and isinstance(write, Append)]
+    return _ballot_of((each for write in reversed(appends) for each in write.records), slot, value)
 
 
-def _found(records: Iterable[object], slot: int, value: Value) -> bool:
-    """Search from the end, because a value that has just been chosen is near it."""
-    return any(each.value == value for each in records if type(each) is Proposal and each.slot == slot)
+def _ballot_of(records: Iterable[object], slot: int, value: Value) -> Ballot | None:
+    """That of the first such proposal. Search from the end, because a value that has just been chosen is near it."""
+    in_slot = (each for each in records if type(each) is Proposal and each.slot == slot)
+    return next((each.ballot for each in in_slot if each.value == value), None)
 
 
 def promised_on(disk: Disk, service: str) -> Ballot:

@@ -302,8 +302,9 @@ class PaxosRules:
             self.findings.add(VALIDITY, sentence, (name,))
         acceptors, needed = state.configuration_for(slot).acceptors, state.quorums_for(slot).phase_2
         having = self._disks.holders(acceptors, slot, value)
-        for each in having:
-            self._durable.setdefault(each, {})[slot] = None
+        for each, accepted_in in having.items():
+            if accepted_in >= ballot:  # One that has it from an older ballot may still accept another value.
+                self._durable.setdefault(each, {})[slot] = None
         if len(having) < needed:
             there = ", ".join(having) or "nobody"
             sentence = f"{name} holds slot {slot} for chosen by {ballot}, and only {there} has its value on disk"
@@ -318,8 +319,6 @@ class PaxosRules:
             sentence = f"{name} accepts {describe(record.value)} in slot {slot} by {ballot}, {chosen}"
             cause = f"{ballot.proposer} proposes it, and phase 1 should have told it what was chosen"
             self.findings.add(CHOSEN_KEPT, sentence, (name, ballot.proposer), cause)
-        else:  # If it had the value, then from a still older ballot, and the choice does not rest on it.
-            self._durable.get(name, {}).pop(slot, None)
 
     def _judge_disk(self, watched: Watched) -> None:
         """Check that a restarted acceptor still has the chosen values, or a snapshot that covers them."""

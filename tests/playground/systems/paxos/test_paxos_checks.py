@@ -280,6 +280,7 @@ def test_it_may_begin_with_a_world_under_way() -> None:
     assert any(isinstance(each, PaxosMachine) and each.state.commit_index > 1 for each in machines)
 
 
-def test_an_acceptor_outside_the_quorum_may_replace_a_chosen_value_that_it_had_from_an_older_ballot() -> None:
-    """n2 has the value from ballot 1, ballot 3 chooses it without n2, and then n2 hears of ballot 2 and crashes."""
-    assert run(load("paxos-random-chaos").with_profile("swarm"), 22400).verdict == "pass"
+@pytest.mark.parametrize("seed", [22400, 60556], ids=["after the choice", "before it, without a sync"])
+def test_an_acceptor_outside_the_quorum_may_replace_a_chosen_value_that_it_had_from_an_older_ballot(seed: int) -> None:
+    """n2 has the value from one ballot, accepts another in the next, and a third chooses the first without n2."""
+    assert run(load("paxos-random-chaos").with_profile("swarm"), seed).verdict == "pass"
