@@ -317,7 +317,7 @@ def _must_be_names(table: Table, key: str, names: tuple[str, ...]) -> None:
             sentence = f"must be names made of letters and digits, {LONGEST_NAME} at most, not {written(name)}"
             raise table.wrong(key, f'"{key}" {sentence}')
         if not is_bare(name) or name == IT:
-            raise table.wrong(key, f'"{key}": "{name}" is a word of the command language; choose another name')
+            raise table.wrong(key, f'"{key}": "{name}" is a reserved word of the command language; choose another name')
 
 
 def _services(cluster: Table) -> tuple[str, ...]:

@@ -22,6 +22,7 @@ from playground.chaos.misfortunes import OF_ALL, OF_LEADERS
 from playground.checks.lemmas import LEMMAS, PROMISE
 from playground.errors import BadInput, nearest
 from playground.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
+from playground.language.keywords import RESERVED
 from playground.lessons.glossary import general_terms
 from playground.outside.ranges import COUNT, TIME, Ranges, range_of
 from playground.spec import service_of
@@ -65,6 +66,11 @@ def language(what: str) -> str:
         "question": QUESTIONS,
     }
     return table((what, "", "example"), ((f"`{each.form}`", each.help, f"`{each.example}`") for each in forms[what]))
+
+
+def reserved_words() -> str:
+    """The words that must be quoted where they could be read either way."""
+    return table(("word", "is a keyword in"), ((f"`{word}`", f"`{line}`") for word, line in RESERVED.items()))
 
 
 def terms() -> str:
@@ -175,6 +181,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "selectors": lambda: language("selector"),
     "steps": lambda: language("step"),
     "questions": lambda: language("question"),
+    "reserved words": reserved_words,
     "settings": settings,
     "terms": terms,
     "checks": checks,

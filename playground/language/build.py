@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from nodes import faults
 from playground.language import conditions, steps, values
 from playground.language.amounts import write_duration, write_size
+from playground.language.keywords import RESERVED
 from playground.language.names import IT, Names, no_such
 from playground.language.parser_tables import owners
 from playground.language.steps import HOLDINGS
@@ -225,6 +226,8 @@ class Builder(Words):
         return conditions.Negated(part)
 
     def compared(self, left: conditions.Term, operator: Token, right: conditions.Term) -> conditions.Condition:
+        if conditions.Word("null") in (left, right):
+            raise GrammarError(operator, 'null is a reserved word; write "null" for the text, or use not for no value')
         return conditions.Compared(str(operator), left, right)
 
     def sum(self, left: conditions.Term, sign: Token, right: conditions.Term) -> conditions.Term:
@@ -353,6 +356,8 @@ class Builder(Words):
     def let(self, name: Token, who: values.Who) -> steps.Step:
         if self._names is not None and name in self._names.taken:
             raise GrammarError(name, f'"{name}" is already in use; give the node another name')
+        if name in RESERVED:
+            raise GrammarError(name, f'"{name}" is a reserved word; give the node another name')
         return steps.Let(str(name), who)
 
     def show(self, what: conditions.Term, label: Token | None) -> steps.Step:

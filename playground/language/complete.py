@@ -12,10 +12,10 @@ from itertools import count
 from typing import TYPE_CHECKING
 
 from lark import Token
-from lark.exceptions import UnexpectedInput
 
 from nodes.world import World
-from playground.language.grammar import is_bare, literals, parser
+from playground.language.grammar import is_bare, lexed, literals, parser
+from playground.language.keywords import read
 from playground.language.quoting import write_place
 from playground.language.steps import HOLDINGS
 from playground.language.table import COMMANDS, QUESTIONS, SELECTORS, STEPS, roles
@@ -66,11 +66,11 @@ def complete(text: str, cursor: int, spec: Spec, world: World | None = None, sta
     word = WORD.search(text[:cursor])
     begun = word.group() if word else ""
     before = text[: cursor - len(begun)]
-    try:
-        accepted, tokens = _accepted(before, start)
-    except UnexpectedInput:
+    tokens, unreadable = lexed(before)
+    tokens, fitting = read(parser(), tokens, start, whole=False)
+    if unreadable is not None or fitting < len(tokens):
         return []
-    offers = _offers(tokens, accepted, ClusterNames(spec, world))
+    offers = _offers(tokens, _accepted(tokens, start), ClusterNames(spec, world))
     return [each for each in dict.fromkeys(offers) if each.startswith(begun) and each != begun]
 
 
@@ -84,14 +84,15 @@ def _offers(tokens: list[Token], accepted: set[str], cluster: ClusterNames) -> l
     return [*found, *fixed, *numbers, *_samples(accepted), *_flags(tokens, accepted)]
 
 
-def _accepted(before: str, start: str) -> tuple[set[str], list[Token]]:
-    interactive = parser().parse_interactive(before, start=start)
-    tokens = list(interactive.exhaust_lexer())
-    return set(interactive.accepts()), tokens  # type: ignore[no-untyped-call]
+def _accepted(tokens: list[Token], start: str) -> set[str]:
+    interactive = parser().parse_interactive("", start=start)
+    for token in tokens:
+        interactive.feed_token(token)
+    return set(interactive.accepts())  # type: ignore[no-untyped-call]
 
 
 def _fixed(accepted: set[str]) -> list[str]:
-    """Reserved words in the order of the help, then punctuation."""
+    """Keywords in the order of the help, then punctuation."""
     words = [literals()[each] for each in accepted if each in literals()]
     return sorted(words, key=lambda word: (VERBS.index(word) if word in VERBS else len(VERBS), word))
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from functools import cache
+from itertools import pairwise
 
 from lark import Lark, Token, Tree
 from lark.exceptions import UnexpectedCharacters, UnexpectedInput, UnexpectedToken, VisitError
@@ -15,6 +16,7 @@ from lark.exceptions import UnexpectedCharacters, UnexpectedInput, UnexpectedTok
 from playground.errors import BadInput, nearest
 from playground.language.build import Builder
 from playground.language.conditions import Condition
+from playground.language.keywords import NAME, RESERVED, Reading, read
 from playground.language.names import IT, Names
 from playground.language.parser_tables import load_parser
 from playground.language.steps import Step
@@ -44,8 +46,6 @@ WORDS = {
 }
 """Descriptions in error messages for terminals without a fixed text."""
 
-NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(-[A-Za-z0-9_]+)*")
-
 LONGEST_SENTENCE = 65_536
 """The maximum length of a sentence in characters; parsing can take a kilobyte of memory for each."""
 
@@ -63,14 +63,14 @@ def parser() -> Lark:
 
 
 @cache
-def reserved() -> frozenset[str]:
-    """Reserved words. They must be quoted when used as keys or values."""
+def keywords() -> frozenset[str]:
+    """The words of the grammar. All but those in `RESERVED` are names as well."""
     return frozenset(word for word in literals().values() if NAME.fullmatch(word))
 
 
 def is_bare(text: str) -> bool:
     """Whether `text` can be written as a key without quotes."""
-    return bool(NAME.fullmatch(text)) and text not in reserved()
+    return bool(NAME.fullmatch(text)) and text not in RESERVED
 
 
 @cache
@@ -107,19 +107,48 @@ def _parse(text: str, start: str, where: str, line: int, names: Names | None):  
     except GrammarError as error:
         raise _retold(error, where, line) from None
     except UnexpectedInput as error:
-        column, sentence = _explain(error, text, names)
+        column, sentence = _explain(error, text, start, names)
         raise BadInput(f"{where}, line {line}, column {column}: {sentence}") from None
 
 
 def _tree(text: str, start: str) -> Tree[Token]:
     """Parse `text`, and refuse trees so deeply nested that recursive visitors would overflow the stack."""
-    tree = parser().parse(text, start=start)
+    try:
+        tree = parser().parse(text, start=start)
+    except UnexpectedToken:
+        tree = _tree_with_names(text, start)
     level: list[Tree[Token]] = [tree]
     for _ in range(DEEPEST):
         level = [child for each in level for child in each.children if isinstance(child, Tree)]
         if not level:
             return tree
     raise GrammarError(Token("", "", column=1), f"this is nested too deeply; the limit is {DEEPEST} levels")
+
+
+def _tree_with_names(text: str, start: str) -> Tree[Token]:
+    """Parse a line in which some keywords may be names."""
+    tokens, unreadable = lexed(text)
+    interactive = parser().parse_interactive("", start=start)
+    try:
+        for token in read(parser(), tokens, start, whole=unreadable is None).tokens:
+            interactive.feed_token(token)
+        if unreadable is not None:
+            raise unreadable
+        tree: Tree[Token] = interactive.feed_eof(tokens[-1] if tokens else None)  # type: ignore[no-untyped-call]
+    except UnexpectedToken as error:
+        error.interactive_parser = interactive  # `error.accepts` asks it what would have fitted.
+        raise
+    return tree
+
+
+def lexed(text: str) -> tuple[list[Token], UnexpectedCharacters | None]:
+    """The tokens, up to the first character that begins none, and the error for that character."""
+    tokens: list[Token] = []
+    try:
+        tokens.extend(parser().parse_interactive(text, start="command").lexer_thread.lex(None))  # type: ignore[no-untyped-call]
+    except UnexpectedCharacters as error:
+        return tokens, error
+    return tokens, None
 
 
 def _retold(error: Exception, where: str, line: int) -> Exception:
@@ -131,11 +160,13 @@ def _retold(error: Exception, where: str, line: int) -> Exception:
 # ---------------------------------------------------------------- what was wrong
 
 
-def _explain(error: UnexpectedInput, text: str, names: Names | None) -> tuple[int, str]:
+def _explain(error: UnexpectedInput, text: str, start: str, names: Names | None) -> tuple[int, str]:
     """The column (1-based) and a sentence."""
     match error:
         case UnexpectedToken():
-            return _unexpected(error, text, names)
+            reading = read(parser(), lexed(text)[0], start)
+            column, sentence = _unexpected(error, reading, text, names)
+            return column, sentence + _quoting_hint(reading, text, start, names)
         case UnexpectedCharacters():
             return error.column, _unreadable(text[error.column - 1 :])
         case _:
@@ -152,16 +183,14 @@ def _unreadable(rest: str) -> str:
     return f"{rest[0]!r} means nothing here"
 
 
-def _unexpected(error: UnexpectedToken, text: str, names: Names | None) -> tuple[int, str]:
+def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Names | None) -> tuple[int, str]:
     """Report the misplaced word: the unexpected token, or a misspelt keyword before it that was read as a name."""
     token, ended = error.token, error.token.type == "$END"
-    before = _before(token, text)
+    before = reading.tokens[reading.fitting - 1] if reading.fitting else None
     expected = set(error.accepts or error.expected)
     words = [literals()[each] for each in sorted(expected) if each in literals()]
     if before is None and ended:
         return 1, "the command is empty; one begins with a verb like kill or cut"
-    if before is None and any(token == each.verb for each in STEPS):
-        return 1, f'"{token}" is a step of scenarios, not a command'
     if before is not None and before.type == "NAME" and expected == {"COLON"}:
         return before.column or 1, _no_verb(before)
     if sentence := _lacks_unit(token, expected) or _wrong_flag(token, before, expected, text):
@@ -171,8 +200,8 @@ def _unexpected(error: UnexpectedToken, text: str, names: Names | None) -> tuple
     blamed = next((each for each in suspects if _misspelt(each, words)), None)
     if blamed is not None:
         return blamed.column or 1, f'"{brief(blamed)}" does not fit here{nearest(blamed, words)}'
-    if token == "on":
-        return token.column or 1, '"on CLIENT" comes last in a request, as in "put x 1 on c1"'
+    if (early := token if token == "on" else _client_too_early(reading, names)) is not None:
+        return early.column or 1, '"on CLIENT" comes last in a request, as in "put x 1 on c1"'
     if ended and before is not None and before.type == "NAME" and names and before not in (*names.nodes, IT):
         return before.column or 1, f'"{brief(before)}" does not fit here; expected {_listed(expected)}{_example(text)}'
     if ended:
@@ -224,20 +253,41 @@ def _flags(terminals: set[str]) -> dict[str, tuple[str, ...]]:
     return found
 
 
-def _before(token: Token, text: str) -> Token | None:
-    """The token before `token`, which may be the end marker."""
-    before = list(parser().lex(text if token.type == "$END" else text[: token.start_pos]))
-    return before[-1] if before else None
+def _client_too_early(reading: Reading, names: Names | None) -> Token | None:
+    """An `on` that was read as a key or value, although the name of a node follows it."""
+    pairs = pairwise(reading.tokens[: reading.fitting + 1])
+    nodes = names.nodes if names else ()
+    return next((on for on, client in pairs if on == "on" and on.type == "NAME" and client in nodes), None)
+
+
+def _quoting_hint(reading: Reading, text: str, start: str, names: Names | None) -> str:
+    """Advise quotes if the line is right with the last reserved word before the mistake in quotes; empty if not."""
+    last = next((each for each in reversed(reading.tokens[: reading.fitting]) if each in RESERVED), None)
+    if last is None or last.type == "NAME":
+        return ""
+    try:
+        Builder(names).transform(_tree(f'{text[: last.start_pos]}"{last}"{text[last.end_pos :]}', start))
+    except (UnexpectedInput, VisitError, GrammarError):
+        return ""
+    return f'; {last} is a reserved word, so quote it if it is meant as a name: "{last}"'
 
 
 def _misspelt(token: Token | None, words: list[str]) -> bool:
     """Whether a token read as a name resembles one of `words`. Short names (n1, x) resemble too many."""
-    return token is not None and token.type == "NAME" and len(token) > 2 and bool(nearest(token, words))
+    return (
+        token is not None
+        and token.type == "NAME"
+        and len(token) > 2
+        and token not in words
+        and bool(nearest(token, words))
+    )
 
 
 def _no_verb(token: Token) -> str:
     """Explain a name at the start of a command: only a service can stand there, and the colon is missing."""
     words = sorted({each.verb for each in (*COMMANDS, *STEPS)})
+    if token in words:
+        return f'"{token}" is a step of scenarios, not a command'
     return f'there is no command "{brief(token)}"{nearest(token, words) or "; see what there is under help"}'
 
 
@@ -255,5 +305,5 @@ def _example(text: str) -> str:
     """A valid example that begins with the same verb, and has the same keyword after it if possible."""
     verb, *rest = text.split(maxsplit=2)
     examples = [each.example for each in (*COMMANDS, *STEPS) if each.verb == verb]
-    found = max(examples, key=lambda each: bool(rest) and rest[0] in reserved() and rest[0] in each.split(), default="")
+    found = max(examples, key=lambda each: bool(rest) and rest[0] in keywords() and rest[0] in each.split(), default="")
     return f', as in "{found}"' if found else ""

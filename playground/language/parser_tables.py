@@ -33,9 +33,7 @@ def grammar() -> str:
     rooms = forms().values()
     requests = "\n     | ".join(form.grammar for room in rooms for form in room.commands if form.grammar)
     rules = "\n".join(room.rules for room in rooms if room.rules)
-    words = set(re.findall(r'"([a-z-]+)"', f"{common} {requests} {rules}"))
-    functions = "".join(f' | "{each.name}"' for room in rooms for each in room.questions if each.name in words)
-    return f"{common.replace('%REQUESTS%', requests).replace('%FUNCTIONS%', functions)}\n{rules}"
+    return f"{common.replace('%REQUESTS%', requests)}\n{rules}"
 
 
 @cache
@@ -63,7 +61,7 @@ def _shipped() -> dict[str, Any]:
 
 
 def make_parser(source: str) -> Lark:
-    """A basic lexer: a reserved word is one wherever it stands."""
+    """The lexer marks a keyword wherever it stands; `keywords.read` finds those that are meant as names."""
     return Lark(
         source,
         parser="lalr",

@@ -10,6 +10,7 @@ from typing import assert_never
 from playground.language import conditions, steps, values
 from playground.language.amounts import write_duration
 from playground.language.faults import OF_LINKS, OF_NODES
+from playground.language.keywords import RESERVED
 from playground.language.quoting import quote, write_key, write_place, write_value
 from playground.language.requests import request_of
 from playground.language.table import NUMBERED
@@ -59,7 +60,7 @@ def write_who(who: values.Who) -> str:
     """One node or selector."""
     match who:
         case values.Named(name):
-            return name
+            return quote(name) if name in RESERVED else name
         case values.InRole(role, service):
             return f"{role}({service})"
         case values.Placed(place, key, number):

@@ -208,7 +208,7 @@ def test_a_step_on_one_line_has_the_line_of_its_key() -> None:
     [
         ("[cluster]\nnodes = []", 'line 3: "nodes" must be between 1 and 50, not 0'),
         (f"[cluster]\nnodes = {[f'a{number}' for number in range(51)]}", '"nodes" must be between 1 and 50, not 51'),
-        ('[cluster]\nnodes = ["all"]', 'line 3: "nodes": "all" is a word of the command language'),
+        ('[cluster]\nnodes = ["all"]', 'line 3: "nodes": "all" is a reserved word of the command language'),
         ("[cluster.preset.n1]\nterms = 5", 'line 3: "terms" must be a list of the terms of the log'),
         (f"[cluster.preset.n1]\nterms = [{2**70}]", 'line 3: "terms" must be a list of the terms of the log'),
         ("[cluster.preset.n1]\nterms = [2, 1]", "which go up from 1"),

@@ -8,7 +8,7 @@ from functools import partial
 
 from playground.errors import BadInput
 from playground.language import read_duration
-from playground.language.grammar import NAME
+from playground.language.keywords import NAME
 from playground.language.names import no_such
 from playground.language.sockets import is_socket_line
 from playground.outside.escaping import as_argument

@@ -22,7 +22,7 @@ from playground.language import (
 )
 from playground.language.conditions import Both, Call, Compared, Condition, Constant, Either, Negated, Word
 from playground.language.faults import OF_LINKS, OF_MESSAGES, OF_NODES
-from playground.language.grammar import literals, reserved
+from playground.language.grammar import keywords, literals
 from playground.language.steps import (
     After,
     At,
@@ -234,12 +234,12 @@ def test_every_verb_of_the_grammar_has_its_help() -> None:
     states |= {"full", "unreadable"}
     selectors = {"random", "majority", "minority", "rest", "all", "any", "but"}
     second = {"alter", "cancel", "down", "begin", "commit", "abort", "session", "enter", "check", "records"}
-    assert reserved() - points - begins - states - selectors - second == helped
+    assert keywords() - points - begins - states - selectors - second == helped
 
 
-def test_signs_are_no_reserved_words() -> None:
+def test_signs_are_no_keywords() -> None:
     assert "|" in literals().values()
-    assert "|" not in reserved()
+    assert "|" not in keywords()
 
 
 # ---------------------------------------------------------------- single sentences

@@ -48,7 +48,6 @@ def mistake_in(text: str) -> str | None:
         ("wait 3s", 'column 1: "wait" is a step of scenarios, not a command'),
         ("delay n1 -> n2 1.5us", "column 16: 1.5us is finer than the smallest unit, us"),
         ("drift n1 +600000ppm", "column 10: +600000ppm is out of range"),
-        ("put slow 1", 'column 5: "slow" does not fit here; expected a name or a quoted text'),
         ('put x "\\q"', 'column 7: "\\q" has an escape that JSON does not define'),
         ("put x 1 --w 0", "column 13: --w must be at least 1, not 0"),
         ("put x 1 --r 2", "column 9: put has no --r; its flags are --n and --w"),
