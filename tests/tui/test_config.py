@@ -56,7 +56,7 @@ def test_an_unknown_variable_is_answered_too() -> None:
         ('keys.kil = "K"', 'config.toml: there is no action "kil"; did you mean "kill"'),
         ('keys.kill = "delet"', 'there is no key "delet"; did you mean "delete"'),
         ('keys.kill = ""', 'there is no key ""'),
-        ('keys.kill = "+"', '"plus" is the key of both faster and kill'),
+        ('keys = {faster = "+", kill = "+"}', '"plus" is the key of both faster and kill'),
         ("speed = ", "is not valid TOML"),
     ],
 )

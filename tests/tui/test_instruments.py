@@ -75,6 +75,15 @@ async def test_configured_keys_replace_the_usual_ones_everywhere() -> None:
         assert app.main.console.prompt.value == "z"
 
 
+async def test_a_configured_key_beats_the_default_of_another_action() -> None:
+    async with opened(config=Config(keys={"freeze": "x", "kill": "colon"})) as (app, pilot):
+        assert "x Kill" not in shown(app)
+        assert (app.main.key_names["console"], app.main.key_names["kill"]) == ("c", "colon")
+        await pilot.press("x", "colon", "c", "z")
+        assert texts(app) == ["pause n1", "kill n1"]
+        assert app.main.console.prompt.value == "z"
+
+
 async def test_every_key_changes_what_is_on_the_screen() -> None:
     app = newcomer()
     async with app.run_test(size=(80, 24)) as pilot:

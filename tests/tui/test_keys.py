@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 
-from tui.input.keys import KEYS, SERVICE, footer_keys, for_pane, for_service, matching
+from tui.input.keys import KEYS, SERVICE, footer_keys, for_pane, for_service, matching, rebound
 from tui.screens.panes import panes_of
 
 EATEN = re.compile(r"f\d+|(ctrl|alt)\+.*")
@@ -15,6 +15,12 @@ EATEN = re.compile(r"f\d+|(ctrl|alt)\+.*")
 def test_no_key_does_two_things() -> None:
     counted = Counter(each for key in KEYS for each in key.keys.split(","))
     assert [key for key, count in counted.items() if count > 1] == []
+
+
+def test_an_action_whose_only_key_the_user_takes_leaves_the_footer_and_stays_in_the_table() -> None:
+    keys = rebound({"heal": "x"})
+    assert [(key.keys, key.shown) for key in keys if key.action in ("kill", "heal")] == [("", "no key"), ("x", "x")]
+    assert "kill" not in {key.action for key in footer_keys(500, keys=keys)}
 
 
 def test_every_key_has_a_sentence() -> None:

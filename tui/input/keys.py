@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from rich.cells import cell_len
 from textual.binding import Binding
-from textual.keys import Keys
+from textual.keys import Keys, format_key
 
 from playground.errors import BadInput, nearest
 
@@ -140,7 +140,10 @@ BY_ACTION = {key.action: key for key in KEYS}
 
 
 def rebound(wanted: Mapping[str, str]) -> tuple[Key, ...]:
-    """`KEYS` with other keys for some actions; several keys for one are separated by commas. Raises BadInput."""
+    """`KEYS` with other keys for some actions; several keys for one are separated by commas. Raises BadInput.
+
+    A wanted key beats a default, so that a release can add keys without breaking anybody's settings.
+    """
     table = dict(BY_ACTION)
     for action, text in wanted.items():
         if action not in table:
@@ -150,11 +153,21 @@ def rebound(wanted: Mapping[str, str]) -> tuple[Key, ...]:
         names = ["comma"] if text == "," else [each.strip() for each in text.split(",")]
         table[action] = replace(table[action], keys=",".join(map(_textual_name, names)), shown=names[0])
     taken: dict[str, str] = {}
-    for key in table.values():
-        for name in key.keys.split(","):
-            if taken.setdefault(name, key.action) != key.action:
-                raise BadInput(f'"{name}" is the key of both {taken[name]} and {key.action}; give one of them another')
-    return tuple(table.values())
+    for action in wanted:
+        for name in table[action].keys.split(","):
+            if taken.setdefault(name, action) != action:
+                raise BadInput(f'"{name}" is the key of both {taken[name]} and {action}; give one of them another')
+    return tuple(key if key.action in wanted else _without(key, taken) for key in table.values())
+
+
+def _without(key: Key, taken: Container[str]) -> Key:
+    """The action with those of its default keys that are still free. With none, it stays in the palette."""
+    names = key.keys.split(",")
+    left = [name for name in names if name not in taken]
+    if not left:
+        return replace(key, keys="", shown="no key", rank=None)
+    shown = key.shown if left[0] == names[0] else format_key(left[0])
+    return replace(key, keys=",".join(left), shown=shown)
 
 
 def _textual_name(name: str) -> str:
