@@ -76,9 +76,9 @@ async def test_configured_keys_replace_the_usual_ones_everywhere() -> None:
 
 
 async def test_a_configured_key_beats_the_default_of_another_action() -> None:
-    async with opened(config=Config(keys={"freeze": "x", "kill": "colon"})) as (app, pilot):
+    async with opened(config=Config(keys={"freeze": "x", "kill": ":"})) as (app, pilot):
         assert "x Kill" not in shown(app)
-        assert (app.main.key_names["console"], app.main.key_names["kill"]) == ("c", "colon")
+        assert (app.main.key_names["console"], app.main.key_names["kill"]) == ("c", ":")
         await pilot.press("x", "colon", "c", "z")
         assert texts(app) == ["pause n1", "kill n1"]
         assert app.main.console.prompt.value == "z"
