@@ -207,6 +207,9 @@ def _client(spec: Spec, service: ServiceSpec, client: str, seed: int | str) -> F
 
 
 def _preset(spec: Spec, world: World) -> None:
+    for service in spec.services:
+        for node, save in system_of(service.kind).preload(spec.members(service.name), service.settings):
+            world.node(node).disk.durable.do(service.name, save)
     for preset in spec.presets:
         service = spec.service_of(preset)
         for write in system_of(service.kind).preset(preset):

@@ -76,3 +76,8 @@ class BrokerClientSettings(Record, frozen=True):
     """A name for a static member other than its client's. Of two members with one name, the later fences the other."""
     client_rack: str = ""
     """The rack that this client is in (KIP-392)."""
+    group_id: str = ""
+    """If set, the client is deployed as a consumer of this group: after a restart it consumes again what it consumed
+    before."""
+    subscribe: tuple[str, ...] = ()
+    """The topics that such a client consumes from its first start; with none, it waits for a command."""

@@ -57,7 +57,8 @@ def _create_missing(state: State, topics: tuple[str, ...]) -> None:
     """`auto.create.topics.enable`: request each missing topic from the controller; the client's next try finds it."""
     asked = [each.topic for each in state.asked.values() if isinstance(each, CreateTopicsRequest)]
     for topic in topics:
-        if topic not in state.image.topics and topic not in asked and is_topic_name(topic):
+        is_coming = topic in asked or (topic in state.settings.initial_topics and not state.image.has_had_topics)
+        if topic not in state.image.topics and not is_coming and is_topic_name(topic):
             state.ask_controller(CreateTopicsRequest("", 0, topic, 0, 0))
 
 

@@ -86,6 +86,11 @@ class Image:
         found = self.topics.get(topic)
         return found.topic_id if found is not None else NO_TOPIC_ID
 
+    @property
+    def has_had_topics(self) -> bool:
+        """Whether a topic was ever created."""
+        return self.next_topic_id > 1
+
     def is_deleted(self, topic: str, topic_id: int) -> bool:
         """Whether the topic with this id was deleted, even if a new one has its name."""
         return NO_TOPIC_ID < topic_id < self.next_topic_id and topic_id != self.topic_id(topic)

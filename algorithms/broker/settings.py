@@ -115,3 +115,6 @@ class BrokerSettings(Record, frozen=True):
     """The first epoch of a new transactional id. Near 32766, it soon runs out of epochs and needs a new producer id."""
     producer_id_expiration: Microseconds = 8_640_000_000
     """A partition forgets a producer that has been silent for this long."""
+    # The start.
+    initial_topics: tuple[str, ...] = ()
+    """Topics that the controller creates as soon as the brokers are up, each with `num_partitions` partitions."""

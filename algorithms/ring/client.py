@@ -40,6 +40,7 @@ from algorithms.ring.commands import (
 )
 from algorithms.ring.file_transfer import FileTransfer
 from algorithms.ring.messages import ChangeRequest, ReadRequest, RingResponse, WriteRequest
+from algorithms.ring.preload import preloaded
 from algorithms.ring.rules import OUTCOME, RETRY
 from algorithms.ring.versions import Chunk, Dot, Manifest, Value, VectorClock, Version, add, live_values, union
 from algorithms.ring.view import Asking, RingClientView
@@ -89,14 +90,16 @@ class Request:
 class RingClient(Client, WallClock):
     """The machine of a ring service on a client node. Any number of requests can be in progress."""
 
-    def __init__(self, name: str, servers: tuple[str, ...], settings: RingClientSettings) -> None:
+    def __init__(
+        self, name: str, servers: tuple[str, ...], settings: RingClientSettings, preloaded_keys: int = 0
+    ) -> None:
         super().__init__(name, servers)
         self._turn = 1  # Any server could be the first one asked; recorded histories have the second.
         self._settings = settings
         self._client_id = ""
         self._sequence = 0
         self._requests: dict[int, Request] = {}
-        self._contexts: dict[str, VectorClock] = {}
+        self._contexts = {key: versions.clock for key, versions in preloaded(preloaded_keys).items()}
         self._counters: dict[str, int] = {}
         """By key: the counter of the last dot of this life."""
         self._transfers: dict[int, FileTransfer] = {}

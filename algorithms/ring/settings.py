@@ -70,3 +70,5 @@ class RingSettings(Record, frozen=True):
     """The number of those other nodes (SWIM's k)."""
     suspicion_time: Microseconds = 800_000
     """How long a suspected node has to contradict before it counts as dead (SWIM 4.2)."""
+    preloaded_keys: int = 0
+    """The number of keys (k1, k2, ...) that are on their replicas' disks before the first boot."""

@@ -120,6 +120,8 @@ class WorkloadSpec(Record, frozen=True):
     only: tuple[str, ...] = ()
     """If given, all other operations are skipped. "c1.12 put k3" makes operation 12 of c1 a put of the key k3, and
     "c1.2.12" is that of its second life."""
+    round_robin: int = 0
+    """Single records go to this many partitions in turn, whatever their keys; with 0, the key chooses the partition."""
 
     def of(self, client: str) -> WorkloadSpec:
         """The workload of this client, which may have its own."""
@@ -139,6 +141,7 @@ RANGES: Ranges = {
     "skew": Range(0, 10),
     "value_size": Range(0, 2**20),
     "records": Range(0, 1_000),
+    "round_robin": Range(0, 200),
     "batch": Range(1, 1_000),
     **dict.fromkeys(("aborted", "ephemeral", "watched"), PERCENT),
     **dict.fromkeys(("think", "start", "until"), TIME_OR_NONE),

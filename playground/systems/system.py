@@ -27,6 +27,7 @@ from playground.language.requests import verb_of
 from playground.language.sockets import SOCKET_COMMANDS
 from playground.language.values import Ask, Said
 from playground.outside.ranges import Ranges
+from playground.systems.showing import Showing
 
 if TYPE_CHECKING:
     from contextlib import AbstractContextManager
@@ -241,6 +242,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     """Raises BadInput (by `table.wrong`) if settings of either sort contradict each other, or these nodes."""
     preset: Callable[[PresetSpec], Sequence[Save | Append | Trim]] = _no_preset
     """What is on the node's disk before its first boot. Raises BadInput if there can be no such thing."""
+    preload: Callable[[tuple[str, ...], Any], Iterable[tuple[str, Save]]] = lambda members, settings: ()
+    """(first members, settings): the data that the settings put on disks before the first boot, each with its node."""
     recorded: Callable[[World, ServiceSpec], ServiceSpec | None] = _nothing
     """The service as a recording has it, if a replay needs more than its settings."""
 
@@ -268,6 +271,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     leaves the system out of that cluster."""
     demo_settings: Mapping[str, Any] = {}
     """Settings of its servers there that are not the default ones."""
+    showing: Showing | None = None
+    """Its part of the cluster that `playground` opens, if that differs from `demo_workload` and `demo_settings`."""
     reading: Reading = KvReading()
     """How its operations are written in histories."""
     verbs: tuple[str, ...] = ()

@@ -14,6 +14,7 @@ from algorithms.broker.client.outcomes import Outcomes
 from algorithms.broker.client.producer import Producer
 from algorithms.broker.client.sender import transactional_id
 from algorithms.broker.client.session import Pending, Session
+from algorithms.broker.client.subscription import Subscription
 from algorithms.broker.client.transactions import ProducerTransactions, TransactionCommand
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import (
@@ -57,6 +58,7 @@ class BrokerClient(WallClock):
         self.outcomes = Outcomes(self.session)
         self.producer = Producer(self.session, self.outcomes)
         self.consumer = Consumer(self.session, self.outcomes)
+        self.subscription = Subscription(self.session, self.outcomes, self.consumer)
         self.transactions = ProducerTransactions(self.session, self.outcomes, self.producer, self.consumer)
         self.administration = Administration(self.session, self.outcomes)
         self._is_to_poll_alone = False
@@ -87,6 +89,7 @@ class BrokerClient(WallClock):
             self._is_to_poll_alone = False
             self.consumer.hold(False)
         self.consumer.step()
+        self.subscription.step()
 
     def view(self) -> BrokerClientView:
         """A picture of the client for onlookers."""
@@ -116,6 +119,7 @@ class BrokerClient(WallClock):
         life = next_life(saved, self.session.clock)
         self.session.client_id = f"{self.session.name}.{life}"
         self.session.effects.append(Save("life", Life(life)))
+        self.subscription.start(saved)
 
     # ------------------------------------------------------------ what is asked for
 
@@ -128,6 +132,7 @@ class BrokerClient(WallClock):
             case Consume() | ReadPartition() | StopConsuming() | CommitOffsets() | Seek():
                 if isinstance(command, StopConsuming) and not self.transactions.is_busy:
                     self.consumer.hold(False)
+                self.subscription.told(command)
                 self.consumer.begin(request_id, command)
             case BeginTransaction() | CommitTransaction() | AbortTransaction() | Transact():
                 self._transact(request_id, command)
@@ -211,6 +216,8 @@ class BrokerClient(WallClock):
                 self.transactions.on_timer(timer)
             case "administration":
                 self.administration.on_timer(timer)
+            case "subscription":
+                self.subscription.subscribe()
             case _:
                 raise AssertionError(f"a broker client has no timer {timer}")
 

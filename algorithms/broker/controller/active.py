@@ -159,7 +159,7 @@ def decide(state: State) -> None:
     if (
         active.deciding
         or (leading is not None and leading.transfer is not None)
-        or not (active.queue or _silent(state) or _is_time_to_rebalance(state))
+        or not (active.queue or _silent(state) or _is_time_to_rebalance(state) or _lacks_topics(state))
     ):
         return
     draft = Draft(state.image, state.raft.log.last_index + 1, state.settings, state.nodes)
@@ -169,6 +169,8 @@ def decide(state: State) -> None:
         active.rebalance_at = state.now + state.settings.leader_imbalance_check_interval
         give_back_to_preferred(draft)
     queue, active.queue = active.queue, []
+    if _lacks_topics(state):
+        topics.create_initial(draft, [request for _, request in queue], _has_waited(state))
     answers = [(source, carry_out(draft, request)) for source, request in queue]
     if draft.records:
         _propose(state, draft, answers)
@@ -196,6 +198,16 @@ def _silent(state: State) -> list[str]:
         for name, broker in known.items()
         if not broker.is_fenced and state.now - contact.get(name, state.now) > patience
     ]
+
+
+def _lacks_topics(state: State) -> bool:
+    """Whether the `initial_topics` are still to be created. They come first, so a deleted one does not come back."""
+    return bool(state.settings.initial_topics) and not state.image.has_had_topics
+
+
+def _has_waited(state: State) -> bool:
+    """Whether a broker that has not appeared yet must be assumed to be down."""
+    return state.now > 2 * state.settings.broker_session_timeout
 
 
 def _is_time_to_rebalance(state: State) -> bool:

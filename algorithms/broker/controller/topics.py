@@ -5,6 +5,8 @@ The law: leaders are spread evenly over the brokers, and the replicas of a parti
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 import msgspec
 
 from algorithms.broker import rules
@@ -19,6 +21,7 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.metadata import PartitionRecord, RemoveTopicRecord, TopicRecord
 from algorithms.broker.topics import INTERNAL, TopicConfig, TopicPartition, is_topic_name
+from algorithms.machine import Record
 
 Header = tuple[str, int]
 
@@ -59,6 +62,17 @@ def create(draft: Draft, request: CreateTopicsRequest) -> AdministrationResponse
     _add_partitions(draft, topic, count, factor)
     draft.note(f"creates {topic} with {len(image.of_topic(topic))} partitions of {factor} replicas", rules.CREATE_TOPIC)
     return AdministrationResponse(*header)
+
+
+def create_initial(draft: Draft, waiting: Sequence[Record], has_waited: bool) -> None:
+    """Create the `initial_topics` if their time has come: all brokers are up, so that each gets its share, or the rest
+    seem to be down, or one of the `waiting` requests is for another topic."""
+    settings, up = draft.settings, len(draft.image.active_brokers())
+    factor = min(settings.default_replication_factor, len(draft.nodes))
+    is_pressed = any(isinstance(each, CreateTopicsRequest) for each in waiting)
+    if up >= len(draft.nodes) or (has_waited and up >= factor) or (is_pressed and up):
+        for topic in settings.initial_topics:
+            create(draft, CreateTopicsRequest("", 0, topic, 0, min(factor, up)))
 
 
 def _what_is_wrong(config: TopicConfig) -> str:

@@ -5,10 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from algorithms.broker.client_settings import BrokerClientSettings
+from algorithms.broker.controller.topics import MOST_PARTITIONS
 from algorithms.broker.settings import BrokerSettings
+from algorithms.broker.topics import INTERNAL, is_topic_name
 from algorithms.broker.transactions.transaction import LAST_EPOCH
 from algorithms.machine import Record
 from playground.histories.workload import WorkloadSpec, strange_to
+from playground.outside.escaping import written
 from playground.outside.ranges import COUNT, NODES, SOME, TIME_OR_NONE, Range, Ranges
 
 if TYPE_CHECKING:
@@ -47,6 +50,9 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
 
 
 def _check_client(table: Table, settings: BrokerClientSettings) -> None:
+    _check_topics(table, "subscribe", settings.subscribe)
+    if settings.subscribe and not settings.group_id:
+        raise table.wrong("subscribe", 'a client that subscribes needs a group, as in group_id = "billing"')
     if settings.enable_idempotence and settings.acks == "all" and settings.max_in_flight > 5:
         sentence = f"max_in_flight = {settings.max_in_flight} is too high for idempotence, which allows 5 batches"
         raise table.wrong("max_in_flight", sentence)
@@ -59,7 +65,17 @@ def _check_client(table: Table, settings: BrokerClientSettings) -> None:
         raise table.wrong("heartbeat_interval", "a member must send heartbeats more often than its session_timeout")
 
 
+def _check_topics(table: Table, key: str, topics: tuple[str, ...]) -> None:
+    for topic in topics:
+        if not is_topic_name(topic) or topic in INTERNAL:
+            rule = "use letters, digits, dots, hyphens and underscores, and no name of an internal topic"
+            raise table.wrong(key, f'"{key}": {written(topic)} cannot be the name of a topic; {rule}')
+
+
 def _check_brokers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...]) -> None:
+    _check_topics(table, "initial_topics", settings.initial_topics)
+    if len(settings.initial_topics) * settings.num_partitions > MOST_PARTITIONS:
+        raise table.wrong("initial_topics", f"these topics would have more than {MOST_PARTITIONS:,} partitions in all")
     if settings.racks and len(settings.racks) != len(nodes):
         sentence = f"there are {len(nodes)} nodes and {len(settings.racks)} racks; name one for each node, in order"
         raise table.wrong("racks", sentence)

@@ -28,6 +28,7 @@ from playground.systems.broker.reading import BrokerReading, answer
 from playground.systems.broker.section import section_of
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, check, check_workload
 from playground.systems.broker.settling import BrokerSettling
+from playground.systems.broker.showing import SHOWING
 from playground.systems.broker.storm import storm
 from playground.systems.broker.validation import PLACES, VERBS, place, refusal, request, resolve
 from playground.systems.broker.verbs import write_partition
@@ -111,6 +112,7 @@ SYSTEM = System(
     demo_workload=WorkloadSpec(keys=12, get=0, put=0, cas=0, append=0, produce=1, start=1_000_000),
     # With Kafka's retention of seven days, a screen that stays open would fill the memory.
     demo_settings={"auto_create_topics_enable": True, "num_partitions": 3, "retention_bytes": 65_536},
+    showing=SHOWING,
     operations=BrokerOperations,
     reading=BrokerReading(),
     verbs=VERBS,

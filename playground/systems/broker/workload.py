@@ -17,14 +17,15 @@ class BrokerOperations(Operations):
     def __init__(self, workload: WorkloadSpec) -> None:
         self._topic, self._batch, self._records = workload.topic, workload.batch, max(1, workload.records)
         self._aborted, self._poll, self._acks = workload.aborted, workload.poll, workload.acks
-        self._transactions = 0
+        self._round_robin = workload.round_robin
+        self._transactions = self._singles = 0
 
     def operation(self, f: str, key: str, value: str) -> Record:
         match f:
             case "produce" if self._batch > 1:
                 return ProduceRecords(self._several(key, value, self._batch))
             case "produce":
-                return ProduceRecord(self._topic, key, value, None, self._acks)
+                return ProduceRecord(self._topic, key, value, self._next_partition(), self._acks)
             case "transact":
                 return self._transaction(key, value)
             case _:
@@ -33,6 +34,10 @@ class BrokerOperations(Operations):
     def last(self) -> Record | None:
         """A last poll if transactions poll: when they end, unread records may be left."""
         return PollAlone() if self._poll else None
+
+    def _next_partition(self) -> int | None:
+        self._singles += 1
+        return (self._singles - 1) % self._round_robin if self._round_robin else None
 
     def _transaction(self, key: str, value: str) -> Transact:
         self._transactions += 1

@@ -22,6 +22,7 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.lemmas import LEMMAS
 from playground.histories.history import HistoryRecorder
+from playground.histories.workload import WorkloadSpec
 from playground.outside.ranges import COUNT, SOME, Range
 from playground.systems.raft.invariants import RaftInvariants
 from playground.systems.raft.judges import CHECKS, AlwaysTrue
@@ -37,6 +38,7 @@ from playground.systems.replicated.system import (
     store_on_a_log,
 )
 from playground.systems.replicated.views import log_views
+from playground.systems.showing import Showing
 from playground.systems.system import Judge, Section
 
 if TYPE_CHECKING:
@@ -118,6 +120,7 @@ SYSTEM = store_on_a_log(
     },
     check=check,
     preset=preset,
+    showing=Showing(place=2, workload=WorkloadSpec(keys=3, get=1, put=3, cas=0, append=0, start=250_000)),
     term_of=term_of,
     log=RaftLog,
     messages=get_args(Message),

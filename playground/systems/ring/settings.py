@@ -20,6 +20,7 @@ RANGES: Ranges = {
     "virtual_nodes": Range(1, 1_000),
     **dict.fromkeys(("hint_lifetime", "tombstone_grace"), TIME_OR_NONE),
     "transfer_chunk": SOME,
+    "preloaded_keys": Range(0, 10_000),
 }
 CLIENT_RANGES: Ranges = {"chunks_at_once": Range(1, 1_000)}
 

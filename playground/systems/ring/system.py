@@ -22,10 +22,12 @@ from playground.systems.ring.checks.lemmas import RingLemmas
 from playground.systems.ring.holdings import holdings
 from playground.systems.ring.log import RingLog
 from playground.systems.ring.overview import servers, value
+from playground.systems.ring.preloading import preload, situate
 from playground.systems.ring.reading import RingReading, answer
 from playground.systems.ring.section import section_of
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, check, check_workload
 from playground.systems.ring.settling import RingSettling
+from playground.systems.ring.showing import SHOWING
 from playground.systems.ring.storm import storm
 from playground.systems.ring.validation import VERBS, files, place, refusal, request, resolve
 from playground.systems.ring.watcher import RingWatcher
@@ -86,9 +88,12 @@ SYSTEM = System(
     ranges=RANGES,
     client_ranges=CLIENT_RANGES,
     check=check,
+    preload=preload,
+    situate=situate,
     usual_workload=WorkloadSpec(get=5, put=4, cas=0, append=0, delete=1),
     check_workload=check_workload,
     demo_workload=WorkloadSpec(keys=12, cas=0, append=0, start=500_000),
+    showing=SHOWING,
     operations=RingOperations,
     reading=RingReading(),
     verbs=VERBS,

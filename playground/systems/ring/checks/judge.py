@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable
 from algorithms.machine import Erase, Received, Record, Save, Send, TimerFired
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
+from algorithms.ring.preload import preloaded
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Versions
@@ -80,6 +81,10 @@ class RingJudge:
         """Nodes whose disks are affected by the current fault, and how."""
         for name, node in world.nodes.items():
             self.evidence.holdings.reread(name, node.disk)
+        if world.now == 0:  # Later, writes that were not observed may have replaced the preloaded values.
+            for key, versions in preloaded(settings.preloaded_keys).items():
+                owner = next(iter(self.evidence.holdings.copies.get(key, ())), "")
+                self.evidence.ledger.preloaded(key, versions.siblings[0], owner)
         self._ask_what_they_believe()
         self.convergence.all_is_well()
 

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from algorithms.ring.commands import Quorum
 from algorithms.ring.messages import ReadRequest, RingResponse, WriteRequest
+from algorithms.ring.preload import LOADER
 from algorithms.ring.settings import RingSettings
-from algorithms.ring.versions import Dot
+from algorithms.ring.versions import Dot, VectorClock, Version
 from playground.systems.ring.checks.dots import knows, plus
 from playground.systems.ring.checks.holdings import Holdings
 
@@ -91,6 +92,12 @@ class Ledger:
         self._asking: dict[tuple[str, int], Asking] = {}
         self._known: dict[tuple[str, int], None] = {}
         """All requests so far, so that a delayed copy of a completed request does not restart it."""
+
+    def preloaded(self, key: str, version: Version, owner: str) -> None:
+        """The key had this value on all its replicas at the start. That counts as an acknowledged write."""
+        request = WriteRequest(LOADER, 0, key, version, VectorClock(), Quorum(0, 0, self.settings.n))
+        self.writes[key] = {version.dot: Written(LOADER, 0, request, self.quorum(request.quorum))}
+        self.acknowledged(request, owner, 0)
 
     def quorum(self, wish: Quorum) -> Quorum:
         """The quorum of a request, including defaults."""

@@ -1,0 +1,23 @@
+"""The keys that a ring holds before its first boot (the setting `preloaded_keys`).
+
+They are as if a loader had written each key once, to all of its owners, and every client had read them since.
+"""
+
+from __future__ import annotations
+
+from functools import lru_cache
+
+from algorithms.ring.versions import Dot, VectorClock, Version, Versions, delta
+
+LOADER = "loader"
+"""The writer of the preloaded values. It is not a node."""
+DOT = Dot(LOADER, 1)
+VALUE_SIZE = 8
+"""Bytes of each value."""
+
+
+@lru_cache(maxsize=4)
+def preloaded(count: int) -> dict[str, Versions]:
+    """The keys k1, k2, ... with their first values. These are the keys that a workload uses."""
+    values = ((f"k{number}", f"v{number}".ljust(VALUE_SIZE, ".")) for number in range(1, count + 1))
+    return {key: delta(VectorClock(), Version(DOT, value, 0)) for key, value in values}
