@@ -10,6 +10,7 @@ millisecond. The same holds for `expect ... for`.
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable, Generator, Iterable, Mapping
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, assert_never
@@ -125,6 +126,9 @@ class Script:
         """By node: whether it is down because of a storm. No step is to blame if it refuses a request."""
         self._has_ended = False
         """Whether the last step has ended. What it and others began may still continue."""
+        self.left = deque(lines)
+        """The steps that have not ended. The first has run `deeds_done` commands, and has waited `since` then."""
+        self.deeds_done, self.since = 0, self.start
         self._tickets = 0
         self.sometimes: dict[str, bool] = {}
         """Whether the condition of each `sometimes` step has held so far, by the step's text."""
@@ -168,6 +172,11 @@ class Script:
     def now(self) -> int:
         return self.session.world.now
 
+    @property
+    def names(self) -> Mapping[str, Group]:
+        """The names given by `let` so far, and `it`."""
+        return self._names
+
     def _begin(self, at: int, thread: Thread) -> None:
         self._tickets += 1
         heappush(self._threads, (at, self._tickets, thread))
@@ -180,6 +189,8 @@ class Script:
                 yield from self._step(line)
             except BadInput as error:
                 self._claim(line, False, str(error))
+            self.left.popleft()
+            self.deeds_done, self.since = 0, self.now
         self._has_ended = True
 
     def _weather(self, storm: Iterable[Line]) -> Thread:
@@ -282,6 +293,8 @@ class Script:
         for deed in deeds:
             if deed.delay:
                 yield self.now + deed.delay
+            if line is not None:
+                self.deeds_done, self.since = self.deeds_done + 1, self.now
             try:
                 done = self.session.do(bind(deed.command, names), self.where)
             except BadInput as error:

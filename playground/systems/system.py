@@ -322,6 +322,9 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     """The node that such a selector means now; dice choose none of `taken`. Raises BadInput if there is none."""
     status: Callable[[World, str], tuple[str, ...]] = _none
     """How each server that is up is doing, a line each."""
+    reporter: str = ""
+    """The module whose `REPORTER`, a subclass of `playground.status.reporter.Reporter`, gives the service's health,
+    episodes and story. Only a monitor imports it."""
     keys: Callable[[World, str], Iterable[str]] = _none
     """The keys that some node holds, parts of files left out."""
     names: Callable[[World, str, str], Iterable[str]] = _none

@@ -12,6 +12,7 @@ from playground.lessons import LessonPlayer, Stage
 from playground.lessons.progress import Sitting
 from playground.session import Done, Session, play_again
 from playground.spec import Spec
+from playground.status.monitor import Monitor
 from playground.systems.registry import system_of
 from tui.frame.events import ScreenLog
 from tui.input.key_commands import CannotNow
@@ -40,6 +41,7 @@ class Taught:
         """The log and the judges must see the earlier pages too, which are played before there is a run."""
         self.log = ScreenLog(spec.services, spec.clients)
         session = Session(spec, seed, (self.log,))
+        self.monitor = Monitor(session.world, spec)
         self.judges = [system_of(each.kind).watcher(session.world, each.name) for each in spec.services]
         for judge, service in zip(self.judges, spec.services, strict=True):
             session.world.add_observer(Watch(judge.observe, service.name))
@@ -78,7 +80,7 @@ class LessonRun(LiveRun):
         self.taught, self.scene = taught, taught.player.scene
         for judge in taught.judges:
             self.scene.session.world.remove_observer(judge.observe)  # A live run attaches them itself.
-        super().__init__(self.scene.session, taught.log, pace, judges=taught.judges)
+        super().__init__(self.scene.session, taught.log, pace, judges=taught.judges, monitor=taught.monitor)
         self.story = taught
         self.own_pace = pace
         """The reader's, which returns after a run that was hurried."""
@@ -139,6 +141,7 @@ class LessonRun(LiveRun):
         past, session = copy(self), self.session
         past.log = ScreenLog(session.spec.services, session.spec.clients)
         past.session = Session(session.spec, session.seed, (past.log,))
+        past.monitor = Monitor(past.session.world, session.spec)
         past.session.kept = session.kept
         play_again(past.session, session.recording(), at)
         return past

@@ -6,6 +6,7 @@ complete, and replays identically. This module knows nothing of Textual.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from math import inf
 from pickle import PicklingError
 from time import perf_counter
@@ -18,6 +19,8 @@ from nodes.observation import Lost, Observation, Turn, Watch
 from playground.events.happening import Happening
 from playground.language import Command, write
 from playground.session import Done, Session
+from playground.status.monitor import Monitor
+from playground.status.steps import NextStep
 from playground.systems.registry import system_of
 from playground.systems.system import Watcher
 from playground.travel.branches import Branches
@@ -25,9 +28,10 @@ from playground.travel.keyframes import Keyframe
 from tui.frame.events import ScreenLog
 from tui.frame.frame import Verdict
 from tui.live.breakpoints import Breakpoints
-from tui.live.pace import Pace
+from tui.live.pace import Pace, speed_words
+from tui.live.pacer import Pacer
 from tui.live.pump import Pump
-from tui.live.story import Remembered, Story
+from tui.live.story import Remembered, Scripted, Story
 from tui.systems.pane import Pane
 
 SHORTEST_STRIDE = 100
@@ -56,12 +60,22 @@ class LiveRun:
     """Real seconds for which a jump in time may hold up everything else."""
 
     def __init__(
-        self, session: Session, log: ScreenLog, pace: Pace, paused: bool = False, judges: list[Watcher] | None = None
+        self,
+        session: Session,
+        log: ScreenLog,
+        pace: Pace,
+        paused: bool = False,
+        judges: list[Watcher] | None = None,
+        monitor: Monitor | None = None,
     ) -> None:
-        """`judges` are those that have watched the session so far, if it is not a new one."""
+        """`judges` and `monitor` are those that have watched the session so far, if it is not a new one."""
         self.session = session
         self.log = log
         """The run's event log. It has observed the session from the start."""
+        self.monitor = monitor or Monitor(session.world, session.spec)
+        self.watched = tuple(each.name for each in session.spec.services)
+        """The services on the screen. The automatic pace slows down for no others."""
+        self._pacer = Pacer(self.monitor, session.world)
         self.story: Story | None = None
         self.branches = Branches(session.spec)
         self._work_until_keyframe = 0.0
@@ -161,8 +175,9 @@ class LiveRun:
 
     def keep(self) -> bool:
         """Keep a keyframe of this moment. Returns False if another package's watcher cannot be pickled."""
+        onlookers = self.log, self.judges, self.monitor
         try:
-            self.branches.keyframes.add(Keyframe(self.session, (self.log, self.judges), (Pane, Happening)))
+            self.branches.keyframes.add(Keyframe(self.session, onlookers, (Pane, Happening)))
         except (PicklingError, TypeError, AttributeError):
             return False  # Going back then starts at time 0.
         return True
@@ -189,6 +204,8 @@ class LiveRun:
         if not self._breaking and self.breakpoints.looked_at != world.now:
             self.breakpoints.look(self.session, self.violation_count)  # What a jump has passed is no hit.
         self._breaking = bool(self.breakpoints.all) and self.rushing_to is None
+        if self.standing or self.rushing_to is not None or self.seeking or not self.pace.automatic:
+            self._pacer.skip()
         self._goal = self.horizon if self.standing else self.rushing_to or self._next_goal(seconds)
 
     @property
@@ -201,10 +218,41 @@ class LiveRun:
         if self.seeking:
             self._hurrying = False
             return None
+        if self.pace.automatic:
+            return self._automatic_goal(seconds)
         waiting = self.waiting
         self._hurrying = waiting and self.pace.waiting_speed() > self.pace.speed
         distance = self.pace.distance(seconds, waiting)
         return None if distance is None else self.horizon + distance
+
+    def _automatic_goal(self, seconds: float) -> int:
+        speed = self._pacer.decide(seconds, self.watched, self.story is not None and self.story.due() is not None).speed
+        self._hurrying = True
+        if speed and speed != self.pace.speed:
+            self.pace = replace(self.pace, speed=speed)  # So + and - continue from what the user sees.
+        return self.horizon + round(seconds * speed * 1e6)
+
+    def pace_automatically(self) -> None:
+        """Return to the automatic pace, after the user has chosen a speed."""
+        self.pace = replace(self.pace, automatic=True)
+
+    def pace_words(self) -> str:
+        """How fast time passes and why, for the header: "slowed down for Raft's election", "Speed 1/4", "paused"."""
+        if self.standing:
+            return "paused"
+        if self.seeking:
+            return "fast-forward to the next breakpoint"
+        if self.rushing_to is not None:
+            return f"fast-forward to {self.rushing_to / 1e6:.3f} s"
+        return self._pacer.tempo.words if self.pace.automatic else speed_words(self.pace.speed)
+
+    def next_step(self) -> NextStep | None:
+        """What the scenario, or the recorded future, does next; None if nothing is to come."""
+        return self.story.next_step() if isinstance(self.story, Scripted | Remembered) else None
+
+    def _is_overtaken(self) -> bool:
+        """Whether something has begun that is worth a slower pace than that of this frame."""
+        return self._pacer.is_overtaken(self.watched) if self.pace.automatic else not self.waiting
 
     @property
     def waiting(self) -> bool:
@@ -236,7 +284,7 @@ class LiveRun:
             self._due = None
             self.story.play()
         self._due = self.story.due() if self.story else None
-        if (self.story and self.story.holds()) or (self._hurrying and not self.waiting):
+        if (self.story and self.story.holds()) or (self._hurrying and self._is_overtaken()):
             self._goal = self.horizon
         if self._breaking and (hit := self.breakpoints.look(self.session, self.violation_count)):
             self.hit, self.paused, self._goal = hit, True, self.horizon
@@ -256,6 +304,8 @@ class LiveRun:
         In a hurry, and with breakpoints, every instant at which something happens is looked at.
         """
         next_at = self.session.world.next_at() if self._hurrying or self._breaking else None
+        if next_at is not None and self.pace.automatic and not self._breaking:
+            next_at = max(next_at, self.horizon + self._pacer.stride)
         limits = [at for at in (self._goal, self._due, next_at) if at is not None]
         return max(self.horizon, min([self.horizon + self._stride, *limits]))
 
@@ -295,6 +345,7 @@ class LiveRun:
         self._goal, self._hurrying, self._breaking = max(at, self.horizon), False, False
         while not self.work(1.0):
             pass
+        self._pacer.skip()
         if self.failure is not None:
             raise self.failure
 
@@ -320,6 +371,7 @@ class LiveRun:
         if done.request_id is not None:
             self._open[done.request_id] = done.text
         self.settle()
+        self._pacer.skip()
         self.rushing_to = None
         if self.is_past:
             self.branches.fork(self.session.interventions)

@@ -27,23 +27,27 @@ CROSSING = 0.7
 HURRY = 20.0
 """How many times faster time runs while no message is under way."""
 
+CALM = 0.25
+"""The automatic speed while nothing happens: heartbeats can be counted, and a few requests arrive each second."""
+
 
 @dataclass(frozen=True, slots=True)
 class Pace:
     """`speed` is virtual seconds per real second. While no message is under way it is multiplied by `hurry`, up to real
-    time.
+    time. If the pace is `automatic`, a `Pacer` sets `speed` for each frame.
     """
 
     speed: float
     hurry: float = HURRY
+    automatic: bool = False
 
     def faster(self) -> Pace:
         """The next higher speed of the ladder."""
-        return replace(self, speed=LADDER[min(bisect_right(LADDER, self.speed), len(LADDER) - 1)])
+        return replace(self, speed=LADDER[min(bisect_right(LADDER, self.speed), len(LADDER) - 1)], automatic=False)
 
     def slower(self) -> Pace:
         """The next lower speed of the ladder."""
-        return replace(self, speed=LADDER[max(bisect_left(LADDER, self.speed) - 1, 0)])
+        return replace(self, speed=LADDER[max(bisect_left(LADDER, self.speed) - 1, 0)], automatic=False)
 
     def waiting_speed(self) -> float:
         """The speed while nothing is under way."""
@@ -70,6 +74,16 @@ class Pace:
             return "real time" if self.speed == 1 else f"{self.speed:g}{times} faster"
         digits = 1 if self.speed < 0.01 else 2
         return f"{float(f'{1 / self.speed:.{digits}g}'):g}{times} slower"
+
+
+AUTOMATIC = Pace(CALM, automatic=True)
+
+
+def speed_words(speed: float) -> str:
+    """`Speed 1/50`, `Real time`, `Speed 5x`, `Full speed`."""
+    if speed >= 1:
+        return "Real time" if speed == 1 else "Full speed" if speed == UNLIMITED else f"Speed {speed:g}x"
+    return f"Speed 1/{float(f'{1 / speed:.{1 if speed < 0.01 else 2}g}'):g}"
 
 
 def gentle(latency: Latency) -> float:

@@ -138,7 +138,7 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
         near = min(at, branch.end) - NEAR
         other = _restored(keyframe, branch, near if NEAR < near - keyframe.at < DIRECT else keyframe.at, run.pace)
     other.branches, other.story = branches, Remembered(other.session, branch)
-    other.patience = run.patience
+    other.patience, other.watched = run.patience, run.watched
     if keyframe is not None and other.now > keyframe.at:
         other.keep()
     other.rush_to(at)
@@ -146,11 +146,12 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
 
 
 def _restored(keyframe: Keyframe, branch: Branch, at: int, pace: Pace) -> LiveRun:
-    session, (log, judges) = keyframe.restore()
+    session, (log, judges, monitor) = keyframe.restore()
     session.world.add_observer(log)
+    monitor.attach()
     for service, judge in zip(session.spec.services, judges, strict=True):
         session.world.add_observer(Watch(judge.observe, service.name))
     play_again(session, branch.recording(session.seed), at)
     for judge in judges:
         session.world.remove_observer(judge.observe)
-    return LiveRun(session, log, pace, paused=True, judges=judges)
+    return LiveRun(session, log, pace, paused=True, judges=judges, monitor=monitor)

@@ -8,10 +8,12 @@ from __future__ import annotations
 from collections import deque
 from typing import Protocol
 
+from playground.language import parse
 from playground.language.sockets import is_socket_line
 from playground.recording import Intervention
 from playground.runs.script import Script
 from playground.session import Session
+from playground.status.steps import NextStep, coming_step, command_words
 from playground.travel.branches import Branch
 
 
@@ -57,6 +59,10 @@ class Scripted:
     def can_go_back(self) -> bool:
         """Its branch keeps the script."""
         return True
+
+    def next_step(self) -> NextStep | None:
+        """Its next command."""
+        return coming_step(self._script)
 
 
 class Remembered:
@@ -104,3 +110,9 @@ class Remembered:
     def can_go_back(self) -> bool:
         """Always possible."""
         return True
+
+    def next_step(self) -> NextStep | None:
+        """The next command that happens again, or else the script's."""
+        if each := next((each for each in self._left if not is_socket_line(each.text)), None):
+            return NextStep(command_words(parse(each.text)), each.at)
+        return coming_step(self._branch.script) if self._branch.script is not None else None

@@ -59,7 +59,7 @@ class Side:
         if keyframe is None:
             log = ScreenLog(run.spec.services, run.spec.clients)
             return Session(run.spec, run.seed, (log,)), log
-        session, (log, _) = keyframe.restore()
+        session, (log, *_) = keyframe.restore()
         session.world.add_observer(log)
         return session, log
 

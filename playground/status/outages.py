@@ -1,0 +1,91 @@
+"""The one definition of an outage, for the screen and for reports.
+
+An outage lasts from the first request that is not served until the next success. It counts if that takes at least
+`patience`, and if every client that uses the service is affected or the success itself had to wait that long. So a
+service has no outage while nobody asks, nor while one client is cut off and the others are served at once.
+"""
+
+from __future__ import annotations
+
+from nodes.draws import typical
+from nodes.faults import Latency
+
+PATIENCE = 100_000
+"""A request that takes this long is slow (us), on a network whose links take a few milliseconds."""
+
+HOPS = 15
+"""On a slower network, it is one that takes as long as this many messages in a row."""
+
+SILENCE = 1_000_000
+"""A client that has had no open request for this long does not use the service (us)."""
+
+
+def patience_on(latency: Latency) -> int:
+    """How long a request may take on links with this latency before it is slow (us)."""
+    return max(PATIENCE, HOPS * typical(latency))
+
+
+class Outages:
+    """Finds the outages of one service. Tell it of each request's beginning and end, in the order of time (us)."""
+
+    def __init__(self, patience: int = PATIENCE) -> None:
+        self.patience = patience
+        self._longest = 0
+        self._open = 0
+        self._used: dict[str, int] = {}
+        """By client: when one of its requests last began or ended."""
+        self._unserved: dict[str, None] = {}
+        """The clients that have asked in vain since the last success."""
+        self._since = self._last_end = 0
+
+    def begin(self, client: str, at: int) -> range:
+        """A request begins. Returns the outage that turns out to be over, which is usually empty."""
+        ended = self._close(self._last_end, False) if self._is_forgotten(at) else range(0)
+        self._open += 1
+        self._ask(client, at)
+        return ended
+
+    def end(self, client: str, began: int, at: int, is_served: bool) -> range:
+        """A request ends. Returns the outage that ends with it, which is usually empty."""
+        self._open -= 1
+        self._last_end = self._used[client] = at
+        return self._close(at, at - began >= self.patience) if is_served else range(0)
+
+    def unserved_for(self, now: int) -> int:
+        """How long clients have asked without any success, whether or not that counts as an outage yet."""
+        return len(self._stretch(now)) if not self._is_forgotten(now) else 0
+
+    def present(self, now: int) -> range:
+        """The outage that is under way; empty if there is none."""
+        return range(0) if self._is_forgotten(now) else self.unfinished(now)
+
+    def unfinished(self, now: int) -> range:
+        """The outage that no success has ended, even if the clients have given up since."""
+        stretch = self._stretch(now)
+        return stretch if len(stretch) >= self.patience and self._affects_all(stretch.stop) else range(0)
+
+    def longest(self, now: int) -> int:
+        """The length of the longest outage so far."""
+        return max(self._longest, len(self.unfinished(now)))
+
+    def _ask(self, client: str, at: int) -> None:
+        if not self._unserved:
+            self._since = at
+        self._unserved[client] = None
+        self._used[client] = at
+
+    def _stretch(self, now: int) -> range:
+        return range(self._since, now if self._open else self._last_end) if self._unserved else range(0)
+
+    def _is_forgotten(self, now: int) -> bool:
+        return not self._open and now - self._last_end > SILENCE
+
+    def _affects_all(self, now: int) -> bool:
+        return all(client in self._unserved or now - at > SILENCE for client, at in self._used.items())
+
+    def _close(self, at: int, has_waited: bool) -> range:
+        is_long = bool(self._unserved) and at - self._since >= self.patience
+        outage = range(self._since, at) if is_long and (has_waited or self._affects_all(at)) else range(0)
+        self._longest = max(self._longest, len(outage))
+        self._unserved = {}
+        return outage

@@ -1,0 +1,31 @@
+"""Names, counts and times as parts of sentences."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+MOST_NAMES = 4
+
+
+def listed(names: Sequence[str], most: int = MOST_NAMES) -> str:
+    """`n1`, `n1 and n2`, `n1, n2 and n3`; of more than `most` names, `n1, n2, n3 and 4 more`."""
+    if len(names) > most:
+        names = [*names[: most - 1], f"{len(names) - most + 1} more"]
+    return f"{', '.join(names[:-1])} and {names[-1]}" if len(names) > 1 else "".join(names)
+
+
+def they(names: Sequence[str], one: str, several: str, most: int = MOST_NAMES) -> str:
+    """The names with the verb that agrees with them: `n1 is`, `n1 and n2 are`."""
+    return f"{listed(names, most)} {one if len(names) == 1 else several}"
+
+
+def lasting(microseconds: int) -> str:
+    """`190 ms`, `1.2 s`: as exact as a reader cares."""
+    if microseconds < 999_500:
+        return f"{max(1, round(microseconds / 1_000))} ms"
+    return f"{microseconds / 1e6:,.1f} s".replace(".0 s", " s")
+
+
+def fitted(text: str, room: int) -> str:
+    """The text in at most `room` characters. Names can be long, so no wording alone can promise that."""
+    return text if len(text) <= room else f"{text[: room - 3].rstrip(' ,;:')}..."
