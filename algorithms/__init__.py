@@ -2,3 +2,7 @@
 
 They have no clock, no dice, no logging and no I/O. Events come in, and effects go out (see `machine`).
 """
+
+from cluster_playground import prepare_imports
+
+prepare_imports()

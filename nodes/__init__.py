@@ -6,6 +6,10 @@ The same world, seed and interventions give the same history. Only `host` knows 
 from importlib.machinery import ExtensionFileLoader
 from importlib.util import find_spec
 
+from cluster_playground import prepare_imports
+
+prepare_imports()
+
 
 def is_compiled() -> bool:
     """Whether this is the build of `make fast`, in which the world is an extension module."""

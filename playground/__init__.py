@@ -1,1 +1,128 @@
-"""The playground without its screen: specs, sessions, commands, scenarios, checks, reports and lessons."""
+"""A deterministic simulator of distributed systems. This module exports the supported Python API.
+
+    from playground import Get, Ok, Put, open_cluster, run_simulated
+
+    async def main():
+        async with open_cluster(seed=7) as cluster:
+            await cluster.call("raft", Put("x", 1))
+            await cluster.do("kill leader(raft)")
+            assert await cluster.call("raft", Get("x")) == Ok(1)
+
+    run_simulated(main)
+
+Each name is imported when it is first used, so that the command starts quickly. docs/reference/api.md describes them.
+The submodules are the implementation: everything that runs without the screen.
+"""
+
+from __future__ import annotations
+
+import os
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+from cluster_playground import prepare_imports
+from cluster_playground.clashes import require_ours
+
+prepare_imports()
+require_ours(os.path.dirname(os.path.dirname(__file__)))
+
+STABLE = {
+    "open_cluster": "playground.cluster:open_cluster",
+    "run_simulated": "playground.cluster:run",
+    "Cluster": "playground.cluster:Cluster",
+    "Spec": "playground.spec:Spec",
+    "service_of": "playground.spec:service_of",
+    "serve_cluster": "playground.serving.background:serving",
+    "Served": "playground.serving.background:Served",
+    "check_history": "playground.checks.models:check",
+    "BadInput": "playground.errors:BadInput",
+    "Get": "algorithms.kv:Get",
+    "Put": "algorithms.kv:Put",
+    "CompareAndSet": "algorithms.kv:CompareAndSet",
+    "Append": "algorithms.kv:Append",
+    "Ok": "algorithms.machine:Ok",
+    "Failed": "algorithms.machine:Failed",
+    "Unknown": "algorithms.machine:Unknown",
+    "Node": "algorithms.maelstrom:Node",
+    "ErrorCode": "algorithms.maelstrom:ErrorCode",
+    "Asked": "algorithms.machine:Asked",
+    "Answer": "algorithms.machine:Answer",
+}
+"""Where each exported name is defined. Later releases only add to what these offer."""
+
+PROVISIONAL = {
+    "load_scenario": "playground.scenario:load",
+    "run_scenario": "playground.runs.run:run",
+    "Scenario": "playground.scenario:Scenario",
+    "RunResult": "playground.runs.run:RunResult",
+    "CheckResult": "playground.checks.verdict:CheckResult",
+    "Session": "playground.session:Session",
+    "System": "playground.systems.system:System",
+    "Findings": "playground.checks.findings:Findings",
+    "World": "nodes.world:World",
+}
+"""These names stay too, but they expose parts of the implementation. Only what the guides show of them is promised."""
+
+__all__ = [
+    "Answer",
+    "Append",
+    "Asked",
+    "BadInput",
+    "CheckResult",
+    "Cluster",
+    "CompareAndSet",
+    "ErrorCode",
+    "Failed",
+    "Findings",
+    "Get",
+    "Node",
+    "Ok",
+    "Put",
+    "RunResult",
+    "Scenario",
+    "Served",
+    "Session",
+    "Spec",
+    "System",
+    "Unknown",
+    "World",
+    "check_history",
+    "load_scenario",
+    "open_cluster",
+    "run_scenario",
+    "run_simulated",
+    "serve_cluster",
+    "service_of",
+]
+
+if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
+    from algorithms.kv import Append, CompareAndSet, Get, Put
+    from algorithms.machine import Answer, Asked, Failed, Ok, Unknown
+    from algorithms.maelstrom import ErrorCode, Node
+    from nodes.world import World
+    from playground.checks.findings import Findings
+    from playground.checks.models import check as check_history
+    from playground.checks.verdict import CheckResult
+    from playground.cluster import Cluster, open_cluster
+    from playground.cluster import run as run_simulated
+    from playground.errors import BadInput
+    from playground.runs.run import RunResult
+    from playground.runs.run import run as run_scenario
+    from playground.scenario import Scenario
+    from playground.scenario import load as load_scenario
+    from playground.serving.background import Served
+    from playground.serving.background import serving as serve_cluster
+    from playground.session import Session
+    from playground.spec import Spec, service_of
+    from playground.systems.system import System
+
+else:
+
+    def __getattr__(name: str) -> object:
+        if name not in __all__:
+            raise AttributeError(f"module 'playground' has no attribute {name!r}")
+        module, _, original = (STABLE | PROVISIONAL)[name].partition(":")
+        return getattr(import_module(module), original)
+
+    def __dir__() -> list[str]:
+        return sorted({*globals(), *__all__})

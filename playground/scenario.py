@@ -16,10 +16,12 @@ from algorithms.machine import Record
 from playground.chaos.profiles import CHOICES, PROFILES, Climate, draw, with_profile
 from playground.chaos.storm import UNIFORM, Chaos, kinds_for, storm
 from playground.chaos.swarm import Swarm
+from playground.checks.retired import successors
 from playground.errors import BadInput, nearest
 from playground.language import introduced, names_of, parse_step, write_step
 from playground.language.names import no_such
 from playground.language.steps import requests
+from playground.language.validity import checks_of
 from playground.outside.escaping import as_argument, visible, visible_lines
 from playground.outside.input_file import read_text
 from playground.outside.ranges import PERIOD, STEPS
@@ -142,7 +144,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
     lines = tuple(_lines(root, spec))
     _refuse_draws_of_strangers(root, spec, lines)
     chaos = _storm_of(root, spec) if root.has("chaos") else None
-    expect = _expectations(root.table("expect"))
+    expect = _expectations(root.table("expect"), checks_of(spec))
     compare = root.flag("compare", False)
     root.finish()
     return Scenario(name, where, title, story.strip(), seed, spec, lines, chaos, expect, compare)
@@ -216,11 +218,11 @@ def _storm_of(root: Table, spec: Spec) -> Chaos:
     return replace(chaos, fixed=(*chaos.fixed, *stated, *(("kinds",) if table.has("only") else ())))
 
 
-def _expectations(table: Table) -> Expectations:
+def _expectations(table: Table, checks: tuple[str, ...]) -> Expectations:
     expect = Expectations(
         table.duration("settle", Expectations().settle),
-        table.texts("fails", ()),
-        table.texts("may_fail", ()),
+        successors(table.texts("fails", ()), checks),
+        successors(table.texts("may_fail", ()), checks),
         visible(" ".join(table.text("because", "").split())),
     )
     if expect.fails and not expect.because:

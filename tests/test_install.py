@@ -18,7 +18,7 @@ import pytest
 
 ROOT = Path(__file__).parent.parent
 README = (ROOT / "README.md").read_text(encoding="utf-8")
-PACKAGES = ("algorithms", "nodes", "playground", "tui")
+PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
 MADE = (
     ".git",
     ".venv",

@@ -18,7 +18,7 @@ from packaging.requirements import Requirement
 from playground.systems.registry import BUILT_IN
 
 ROOT = Path(__file__).parent.parent
-PACKAGES = ("algorithms", "nodes", "playground", "tui")
+PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
 MOST_LINES_OF_A_FILE = 500
 MOST_LINES_OF_A_FUNCTION = 60
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
@@ -80,9 +80,9 @@ def test_the_layers_are_kept() -> None:
 
 SYSTEMS = tuple(path.parent.name for path in sorted((ROOT / "tui" / "systems").glob("*/__init__.py")))
 WORDS = re.compile(r"[A-Z]?[a-z]+|[A-Z]+")
-VOCABULARY = ("tui/drawing/glyphs.py", "playground/placement/")
+VOCABULARY = ("tui/drawing/glyphs.py", "playground/placement/", "playground/__init__.py")
 """Files in which these words have another meaning: shapes that all systems share, and ways to place keys, one of them a
-ring."""
+ring. The API exports the base class of users' nodes."""
 
 
 def systems_named(source: str) -> list[str]:

@@ -18,8 +18,10 @@ from typing import Any, Literal, get_args, get_origin, get_type_hints
 import msgspec
 
 from algorithms.machine import Microseconds, Record
+from playground import PROVISIONAL, STABLE
 from playground.chaos.misfortunes import OF_ALL, OF_LEADERS
 from playground.checks.lemmas import LEMMAS, PROMISE
+from playground.cli.api_reference import described
 from playground.errors import BadInput, nearest
 from playground.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
 from playground.language.keywords import RESERVED
@@ -186,5 +188,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "terms": terms,
     "checks": checks,
     "storms": storms,
+    "stable API": lambda: described(STABLE),
+    "provisional API": lambda: described(PROVISIONAL),
 }
 """By the name in the comment above the table."""

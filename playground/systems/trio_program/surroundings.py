@@ -25,6 +25,7 @@ from weakref import WeakKeyDictionary
 
 import trio
 
+from cluster_playground.clashes import PACKAGES, namesakes_in
 from nodes.dice import Dice
 from nodes.host.batches import seeded_batches
 from playground.systems.trio_program.process import Process
@@ -33,7 +34,7 @@ from playground.systems.trio_program.sockets import ANY, Interface, Socket
 EPOCH = 1_767_225_600_000_000
 """What a correct wall clock shows when a run begins: the start of 2026, in microseconds."""
 
-OURS = frozenset(("algorithms", "nodes", "playground", "tui"))
+OURS = frozenset((*PACKAGES, "cluster_playground"))
 """These packages are shared even if a script is beside them."""
 
 _own = threading.local()
@@ -56,10 +57,11 @@ class Surroundings:
         self._random = random.Random(seed + 1).getstate()
         self._modules = {"__main__": self.main}
         self._path = [str(self._folder), *sys.path]
-        self.beside = {"__main__", *(each.stem for each in self._folder.iterdir())} - OURS
+        namesakes = namesakes_in(str(self._folder))
+        self.beside = {"__main__", *namesakes} | {each.stem for each in self._folder.iterdir()} - OURS
         """The names of the modules and packages that the script may have beside it."""
-        self._shadowed = tuple(self._neighbours())
-        """Those that a test has imported for itself."""
+        self._shadowed = (*self._neighbours(), *namesakes)
+        """Those that a test has imported for itself, and our packages of the same name as one of them."""
 
     def move_in(self) -> None:
         """Make them those of the calling thread."""

@@ -7,13 +7,11 @@ import re
 import shlex
 import subprocess
 import sys
-import tomllib
 from pathlib import Path
 
 from nodes import world
 
-PROJECT = tomllib.loads((Path(__file__).parents[3] / "pyproject.toml").read_text(encoding="utf-8"))["project"]
-PLUGIN = PROJECT["entry-points"]["pytest11"]["cluster_playground"]
+PLUGIN = "cluster_playground.pytest_plugin"
 
 FRAGILE = """
 import pytest, trio
@@ -67,7 +65,7 @@ def test_not_async(cluster):
     pass
 """
 
-UNRELATED = f"""
+UNRELATED = """
 import pytest, sys
 
 @pytest.fixture
@@ -78,7 +76,7 @@ def cluster():
 def test_is_left_alone(cluster):
     assert cluster == "mine"
     ours = [name for name in sys.modules if name.partition(".")[0] in ("playground", "nodes", "algorithms", "trio")]
-    assert sorted(ours) == ["playground", "playground.testing", "{PLUGIN}"]
+    assert ours == []
 """
 
 

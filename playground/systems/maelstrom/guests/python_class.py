@@ -28,6 +28,7 @@ import msgspec
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import STATUS, encode
+from cluster_playground.clashes import neighbours_first
 from playground.errors import BadInput
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.machine import MachineNode
@@ -53,7 +54,7 @@ class Code:
     @property
     def is_class(self) -> bool:
         """Whether it is written for the playground, and not as a program that reads standard input."""
-        if re.search(r"^\s*(from|import) algorithms\b", self.source, re.MULTILINE):
+        if re.search(r"^\s*(from|import) (algorithms\b|playground import .*\bNode\b)", self.source, re.MULTILINE):
             return True
         classes = (each for each in ast.parse(self.source).body if isinstance(each, ast.ClassDef))
         methods = [getattr(method, "name", "") for each in classes for method in each.body]
@@ -87,7 +88,8 @@ class Code:
         before = set(sys.modules)
         sys.path.append(self.folder)
         try:
-            yield
+            with neighbours_first(self.folder):
+                yield
         finally:
             sys.path.remove(self.folder)
             for name in sys.modules.keys() - before:

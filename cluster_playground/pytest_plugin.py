@@ -1,6 +1,7 @@
 """What pytest loads in every project that has the playground installed: options, two markers and a fixture.
 
-It imports nothing but pytest. The rest is imported when a test asks for the fixture `cluster`.
+It imports the simulator only when a test asks for the fixture `cluster`, and only if no module of the project has the
+name of one of our packages: `import playground` would run a user's `playground.py`.
 """
 
 from __future__ import annotations
@@ -9,6 +10,8 @@ import inspect
 from typing import TYPE_CHECKING
 
 import pytest
+
+from cluster_playground.clashes import PACKAGES, clash
 
 if TYPE_CHECKING:
     from playground.testing.trial import JudgedCluster
@@ -38,7 +41,7 @@ def _keep_asserts(hook: object) -> None:
     That would compile the whole simulator again and slow down its asserts.
     """
     marked: set[str] = getattr(hook, "_must_rewrite", set())
-    marked -= {"algorithms", "nodes", "playground", "tui"}
+    marked -= {*PACKAGES, "cluster_playground"}
     getattr(hook, "_marked_for_rewrite_cache", {}).clear()
 
 
@@ -61,6 +64,8 @@ def chaos_seed(request: pytest.FixtureRequest) -> int | None:
 @pytest.fixture
 def cluster(request: pytest.FixtureRequest, chaos_seed: int | None) -> JudgedCluster:
     """A simulated cluster for an async test, which runs under Trio in virtual time. Its checks judge the test too."""
+    if sentence := clash():
+        pytest.fail(sentence, pytrace=False)
     from playground.testing.protocol import set_up
 
     return set_up(request.node, chaos_seed)
@@ -101,7 +106,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> bool | None:
     """Explain a failure before it is reported."""
-    if not _is_ours(item) or not isinstance(item, pytest.Function):
+    if not _is_ours(item) or not isinstance(item, pytest.Function) or clash():
         return None
     from playground.testing.protocol import run_and_report
 

@@ -1,0 +1,146 @@
+"""Keeps the old import paths of `moved.MOVED` working, through a finder on `sys.meta_path`.
+
+Nothing is imported before somebody uses an old path, and every other import costs a few look-ups in a dictionary.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping, Sequence
+from functools import partial
+from importlib import import_module
+from importlib.machinery import ModuleSpec, PathFinder
+from importlib.util import find_spec
+from types import CodeType, ModuleType
+from typing import Any
+
+from cluster_playground.moved import MOVED
+
+
+class Aliases:
+    """The finder for one table; `moved.MOVED` describes its entries."""
+
+    def __init__(self, table: Mapping[str, str]) -> None:
+        self._homes: dict[str, list[str]] = {}
+        """By old module: where its contents are now."""
+        self._renamed: dict[str, dict[str, str]] = {}
+        """By old module: the names that have an entry of their own."""
+        for old, new in table.items():
+            module, _, name = old.partition(":")
+            homes = self._homes.setdefault(module, [])
+            if name:
+                self._renamed.setdefault(module, {})[name] = new
+            else:
+                homes += new.split()
+        self._parents = {name[:end] for name in self._homes for end, char in enumerate(name) if char == "."}
+
+    def find_spec(self, name: str, path: Sequence[str] | None, target: object = None) -> ModuleSpec | None:
+        """The import system calls this for each module that is not loaded yet."""
+        parent, _, child = name.rpartition(".")
+        is_listed = name in self._homes
+        moved_along = self._homes_of(parent)
+        if not parent or not (is_listed or moved_along or name in self._parents):
+            return None
+        if (found := PathFinder.find_spec(name, path)) is not None:
+            was_package = name in self._parents and found.submodule_search_locations is None
+            if not is_listed and not was_package:
+                return None
+            loader: Any = _Extending(found.loader, partial(self._moved_name, name), was_package)
+            found.loader = loader
+            return found
+        if not is_listed and (homes := [each for home in moved_along if _exists(each := f"{home}.{child}")]):
+            self._homes[name] = homes[:1]
+        elif not is_listed and name not in self._parents:
+            return None
+        return self._spec_of_old_path(name)
+
+    def _homes_of(self, module: str) -> list[str]:
+        return self._homes.get(module, [])
+
+    def _spec_of_old_path(self, name: str) -> ModuleSpec:
+        homes = self._homes_of(name)
+        specs = [spec for each in homes if (spec := find_spec(each)) is not None]
+        is_package = name in self._parents or any(each.submodule_search_locations is not None for each in specs)
+        # An old package is a module of its own. Were it the new package, importing one of its old submodules would
+        # set an attribute there, and could replace a function of the same name.
+        is_same = len(homes) == 1 and not is_package and name not in self._renamed
+        loader: Any = _Forwarding(homes, partial(self._moved_name, name), is_same)
+        return ModuleSpec(name, loader, origin=specs[0].origin if specs else None, is_package=is_package)
+
+    def _moved_name(self, module: str, name: str) -> Any:
+        """The `__getattr__` of a module in the table: it is asked for the names that the module lacks."""
+        if new := self._renamed.get(module, {}).get(name):
+            home, _, new_name = new.partition(":")
+            return getattr(import_module(home), new_name or name)
+        # `from package import name` asks here before it looks for a submodule, which must win.
+        path = vars(sys.modules[module]).get("__path__")
+        if not name.startswith("__") and not (path and PathFinder.find_spec(f"{module}.{name}", path)):
+            for home in self._homes_of(module):
+                if hasattr(import_module(home), name):
+                    return getattr(import_module(home), name)
+        raise AttributeError(f"module {module!r} has no attribute {name!r}")
+
+
+def _exists(module: str) -> bool:
+    try:
+        return find_spec(module) is not None
+    except ModuleNotFoundError:  # Its parent is not a package.
+        return False
+
+
+class _OldModule(ModuleType):
+    """Stands for a package that has moved, or for a module whose contents went to several places."""
+
+    def __setattr__(self, name: str, value: object) -> None:
+        """Importing `old.write` must not hide a function `write` that the package exports."""
+        if not isinstance(value, ModuleType) or isinstance(getattr(self, name, value), ModuleType):
+            super().__setattr__(name, value)
+
+
+class _Forwarding:
+    """The loader of an old path that has no file any more. With `is_same`, it yields the new module itself."""
+
+    def __init__(self, homes: list[str], look_up: Any, is_same: bool) -> None:
+        self._homes, self._look_up, self._is_same = homes, look_up, is_same
+
+    def create_module(self, spec: ModuleSpec) -> ModuleType:
+        return _OldModule(spec.name)
+
+    def exec_module(self, module: ModuleType) -> None:
+        homes = [import_module(each) for each in self._homes]
+        if self._is_same:
+            sys.modules[module.__name__] = homes[0]  # The import statement returns what it finds here.
+            return
+        public = (name for home in homes for name in getattr(home, "__all__", vars(home)) if name[0] != "_")
+        vars(module).update(__getattr__=self._look_up, __all__=list(dict.fromkeys(public)))
+
+    def get_code(self, name: str) -> CodeType | None:
+        """For `python -m OLD`."""
+        spec: Any = find_spec(self._homes[0]) if self._homes else None
+        return spec.loader.get_code(spec.name) if spec else None
+
+
+class _Extending:
+    """The loader of a module that still has its file. It adds the look-up of the names that have left."""
+
+    def __init__(self, loader: Any, look_up: Any, was_package: bool) -> None:
+        self._loader, self._look_up, self._was_package = loader, look_up, was_package
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._loader, name)
+
+    def exec_module(self, module: Any) -> None:
+        module.__loader__ = module.__spec__.loader = self._loader
+        self._loader.exec_module(module)
+        vars(module).setdefault("__getattr__", self._look_up)
+        if self._was_package:  # Python looks for submodules only below a module with a path.
+            module.__path__, module.__class__ = [], _OldModule
+
+
+_ALIASES = Aliases(MOVED)
+
+
+def keep_old_paths() -> None:
+    """Install the finder for `MOVED`, once."""
+    if _ALIASES not in sys.meta_path:
+        sys.meta_path.insert(0, _ALIASES)

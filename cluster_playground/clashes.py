@@ -1,0 +1,131 @@
+"""Handles users' modules that have the name of one of our four packages, without importing them by accident."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from importlib import import_module
+from importlib.machinery import ModuleSpec, PathFinder
+from importlib.util import find_spec
+
+PACKAGES = ("playground", "nodes", "algorithms", "tui")
+HEADLESS = PACKAGES[:3]
+"""Those that a run without the screen needs."""
+
+
+def clash() -> str:
+    """A sentence about a module that `import` would find in the place of one of ours; empty if there is none."""
+    for name in HEADLESS:
+        loaded = sys.modules.get(name)
+        spec = getattr(loaded, "__spec__", None) if loaded else find_spec(name)
+        if file := _foreign_file(spec):
+            path = os.path.dirname(file) if spec and spec.submodule_search_locations is not None else file
+            return (
+                f'{path} hides the package "{name}" of the cluster playground; '
+                "rename it, or move it into a package of your own."
+            )
+    return ""
+
+
+def _foreign_file(spec: ModuleSpec | None) -> str:
+    """The module's file, unless it is one of ours. Ours are known by lying side by side, wherever they were copied."""
+    if spec is None or not spec.has_location or spec.origin is None:
+        return ""
+    root = os.path.dirname(os.path.dirname(spec.origin))
+    is_package = spec.submodule_search_locations is not None
+    is_ours = is_package and all(os.path.isfile(os.path.join(root, each, "py.typed")) for each in PACKAGES)
+    return "" if is_ours else spec.origin
+
+
+def require_ours(root: str) -> None:
+    """Make sure that `playground`, which lies in the folder `root`, gets the packages beside it. Raises ImportError.
+
+    The command has its process to itself, so there ours are simply preferred. A user's program may need its own module.
+    """
+    if _is_the_command():
+        with _preferring(PACKAGES, root):
+            for name in ("algorithms", "nodes"):
+                import_module(name)
+            if _foreign_file(PathFinder.find_spec("tui")):
+                import_module("tui")
+    elif sentence := clash():
+        raise ImportError(sentence)
+
+
+def _is_the_command() -> bool:
+    """Whether this process is `playground`, `python -m playground`, or a worker of one of them."""
+    program = sys.argv[0] if sys.argv else ""
+    if program == "-m":  # Python is still looking for the module.
+        return sys.orig_argv[-len(sys.argv)].removeprefix("-m").partition(".")[0] == "playground"
+    return os.path.basename(program.removesuffix(f"{os.sep}__main__.py")) in ("playground", "playground.exe")
+
+
+class _Preferring:
+    """A finder that looks for some top-level modules in one folder first."""
+
+    def __init__(self, names: Sequence[str], folder: str) -> None:
+        self._names, self._folder = names, folder
+
+    def find_spec(self, name: str, path: object, target: object = None) -> ModuleSpec | None:
+        return PathFinder.find_spec(name, [self._folder]) if name in self._names else None
+
+
+@contextmanager
+def _preferring(names: Sequence[str], folder: str) -> Iterator[None]:
+    finder = _Preferring(names, folder)
+    sys.meta_path.insert(0, finder)
+    try:
+        yield
+    finally:
+        sys.meta_path.remove(finder)
+
+
+def namesakes_in(folder: str) -> list[str]:
+    """The names under which a node may import a user's module in `folder`. `playground` always means our API."""
+    return [name for name in PACKAGES[1:] if _foreign_file(PathFinder.find_spec(name, [folder]))]
+
+
+@contextmanager
+def neighbours_first(folder: str) -> Iterator[None]:
+    """Inside the block, `import nodes` finds the user's `nodes.py` in `folder`, if there is one.
+
+    Our submodules that are loaded stay importable by their full names, such as `algorithms.maelstrom`.
+    """
+    names = namesakes_in(folder)
+    if not names:
+        yield
+        return
+    before = set(sys.modules)
+    ours = {name: sys.modules.pop(name) for name in names if name in sys.modules}
+    try:
+        with _preferring(names, folder):
+            yield
+    finally:
+        for name in [each for each in sys.modules if each.partition(".")[0] in names and each not in before]:
+            del sys.modules[name]
+        sys.modules.update(ours)
+
+
+class _PlainFolders:
+    """Finds `algorithms.sorting` in a user's folder `algorithms` that has no `__init__.py`.
+
+    Python prefers an installed package to such a folder, so merely installing ours would break the user's imports.
+    """
+
+    def find_spec(self, name: str, path: object, target: object = None) -> ModuleSpec | None:
+        parent = name.rpartition(".")[0]
+        if parent not in PACKAGES:
+            return None
+        folders = (os.path.join(os.path.abspath(each), parent) for each in sys.path if isinstance(each, str))
+        return PathFinder.find_spec(name, [each for each in folders if not os.path.exists(f"{each}/__init__.py")])
+
+
+_PLAIN_FOLDERS = _PlainFolders()
+
+
+def share_names() -> None:
+    """Let users' plain folders of our packages' names supply the modules that ours lack."""
+    if _PLAIN_FOLDERS not in sys.meta_path:
+        sys.meta_path.append(_PLAIN_FOLDERS)

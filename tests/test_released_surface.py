@@ -1,0 +1,162 @@
+"""Programs that worked with a release keep working: what `tests/surface` lists for a release is still on offer."""
+
+from __future__ import annotations
+
+import ast
+import json
+import re
+import subprocess
+import sys
+import tomllib
+from importlib import import_module
+from importlib.util import find_spec
+from pathlib import Path
+
+import pytest
+from helpers import surface
+
+import playground
+from cluster_playground import pytest_plugin
+from playground.checks import retired
+from playground.cli.main import STOPPED, _main, app
+from playground.errors import BUG
+from playground.language import parse_step, write_step
+from playground.scenario import read_scenario
+from playground.systems.registry import GROUP, system_of
+from tui.config import Config, from_environment
+from tui.systems.registry import GROUP as PANES
+
+ROOT = Path(__file__).parent.parent
+FOLDER = ROOT / "tests" / "surface"
+RELEASES = [json.loads(path.read_text(encoding="utf-8")) for path in sorted(FOLDER.glob("*.json"))]
+TEXT = (FOLDER / "0be8155.txt").read_text(encoding="utf-8")
+
+
+def released(part):
+    return sorted({each for release in RELEASES for each in release.get(part, ())})
+
+
+def section(heading):
+    """The lines below this heading in the description of 0be8155."""
+    return TEXT.split(f"\n## {heading}")[1].split("\n## ")[0].splitlines()[1:]
+
+
+@pytest.mark.parametrize("part", surface.PARTS)
+def test_nothing_that_was_released_is_gone(part):
+    assert released(part)
+    assert sorted(set(released(part)) - set(surface.PARTS[part]())) == []
+
+
+def test_every_command_takes_its_released_arguments_and_flags():
+    command, positional = app, []
+    for line in section("Commands and flags"):
+        words = line.replace(",", "").split()
+        if not line.startswith(" "):
+            assert not any(each.required for each in positional), f"{command.name} needs a new argument"
+            command = app
+            for name in words[1:]:
+                command = command.commands[name]
+            positional = [each for each in command.params if each.param_type_name == "argument"]
+        elif words[0].startswith("<"):
+            argument = positional.pop(0)
+            assert argument.nargs == -1 or "..." not in line, line
+            assert not argument.required or "?" not in line, line
+        else:
+            (option,) = (each for each in command.params if words[0] in each.opts)
+            assert option.is_flag == all(each.startswith("-") for each in words), line
+            assert option.multiple or "(many)" not in line, line
+
+
+def test_every_import_of_the_docs_works():
+    places = [line.split()[0].split(":") for line in section("Python names")]
+    lines = [f"from {module} import {name}" for module, name in places] + section("Imports of the example")
+    assert len(lines) == 22
+    exec("\n".join(lines), {})
+    members = section("Further Python")[0].split()[1:]
+    assert [name for name in members if not hasattr(playground.Cluster, name)] == []
+
+
+def test_every_released_module_can_be_imported():
+    assert [name for name in released("modules") if find_spec(name) is None] == []
+
+
+def test_the_entry_points_and_the_options_of_the_plugin_keep_their_names(request):
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    assert "playground" in project["scripts"]
+    assert import_module(project["entry-points"]["pytest11"]["cluster_playground"]) is pytest_plugin
+    assert (GROUP, PANES) == ("cluster_playground.systems", "cluster_playground.panes")
+    parser = pytest.Parser(_ispytest=True)
+    pytest_plugin.pytest_addoption(parser, request.config.pluginmanager)
+    options = {name for each in parser.getgroup("chaos").options for name in each.names()}
+    assert options >= {*re.findall(r"--chaos-\w+", TEXT)} > set()
+    assert [each.partition("(")[0] for each in pytest_plugin.MARKERS][:2] == ["cluster", "chaos"]
+
+
+def test_the_released_variables_are_still_read():
+    screen = {
+        "SPEED": "2",
+        "HURRY": "3",
+        "GLYPHS": "ascii",
+        "THEME": "nord",
+        "FRAMES": "9",
+        "PAUSED": "1",
+        "COACH": "0",
+    }
+    others = dict.fromkeys(("DEBUG", "STORE", "LAB_SECRET", "RUN_PROGRAMS", "APPROVED_NODES", "APPROVED_PROGRAMS"), "1")
+    config = from_environment(Config(), {f"PLAYGROUND_{name}": text for name, text in (screen | others).items()})
+    assert config == Config(speed=2, hurry=3, glyphs="ascii", theme="nord", frames=9, paused=True, coach=False)
+    code = "".join(
+        path.read_text(encoding="utf-8") for top in ("playground", "tui") for path in (ROOT / top).rglob("*.py")
+    )
+    names = [*(f"PLAYGROUND_{name}" for name in others), "_PLAYGROUND_COMPLETE", "GITHUB_ACTIONS", "GITHUB_WORKSPACE"]
+    names += [f"XDG_{kind}_HOME" for kind in ("CONFIG", "STATE", "DATA")]
+    assert [name for name in names if f'"{name}"' not in code] == []
+
+
+def test_the_exit_codes_keep_their_meaning():
+    """0, 1 and 3 are among the reports. The screen's tests send the signals that give 129 and 143."""
+    assert (_main(["run", "no-such-scenario"]), BUG, STOPPED) == (2, 70, 130)
+
+
+def test_every_released_line_of_the_language_is_read_and_written():
+    for line in released("lines"):
+        assert parse_step(write_step(parse_step(line))) == parse_step(line)
+
+
+def test_every_released_check_exists_or_is_retired():
+    pairs = [each.split() for each in released("checks")]
+    assert [pair for pair in pairs if pair[1] not in (*system_of(pair[0]).checks, *retired.RETIRED)] == []
+
+
+def test_a_scenario_may_name_a_check_that_was_merged_or_removed(monkeypatch):
+    table = {"older": "old", "old": "same-store", "gone": "", "linearizable": ""}
+    monkeypatch.setattr(retired, "RETIRED", table)
+    source = 'title = "t"\n[expect]\nbecause = "b"\nfails = ["older", "gone"]\nmay_fail = ["gone", "linearizable"]'
+    expect = read_scenario(source, "t", "t.toml").expect
+    assert (expect.fails, expect.may_fail) == (("same-store",), ("linearizable",))
+    assert retired.successors(["raft2:old", "raft2:gone"], ["raft2:same-store"]) == ("raft2:same-store",)
+
+
+# ---------------------------------------------------------------- the exports of `playground`
+
+
+def test_type_checkers_see_the_same_exports_as_programs():
+    tree = ast.parse(Path(playground.__file__).read_text(encoding="utf-8"))
+    (block,) = (each for each in tree.body if isinstance(each, ast.If))
+    typed = {name.asname or name.name: f"{each.module}:{name.name}" for each in block.body for name in each.names}
+    assert typed == playground.STABLE | playground.PROVISIONAL
+    assert sorted(playground.__all__) == sorted(typed)
+    assert [name for name in typed if not getattr(playground, name).__doc__] == []
+
+
+def test_no_export_has_the_name_of_a_submodule():
+    """Importing the submodule would replace the export."""
+    assert [name for name in playground.__all__ if name.islower() and find_spec(f"playground.{name}")] == []
+
+
+def test_importing_the_package_loads_nothing_of_the_simulator():
+    command = [sys.executable, "-c", "import sys, playground; print(*sys.modules)"]
+    ran = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True)
+    assert [
+        each for each in ran.stdout.split() if each.startswith(("playground.", "nodes", "algorithms", "trio"))
+    ] == []
