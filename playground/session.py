@@ -18,10 +18,11 @@ from nodes.dice import Dice
 from nodes.draws import Draw
 from nodes.observation import Observer, Watch
 from nodes.world import World
+from playground.histories.load import set_load
 from playground.language import Ask, Command, Who, concerned, faults_of, parse, resolve, resolve_node, write, write_who
 from playground.language.requests import nodes_of, request_of
 from playground.language.sockets import SocketEvent, as_request
-from playground.language.values import Group, Named
+from playground.language.values import Group, Named, SetLoad
 from playground.outside.job import checkpoint
 from playground.recording import Intervention, Recording
 from playground.runs.requests import Answers
@@ -110,6 +111,8 @@ class Session:
         self.interventions.append(Intervention(self.world.now, text))
         if isinstance(resolved, Ask):
             return Done(text, self._ask(resolved), concerned(resolved), resolved.client)
+        if isinstance(resolved, SetLoad):
+            set_load(self.world, self.spec, resolved.factor)
         for fault in faults_of(resolved):
             self.world.inject(fault)
         return Done(text, nodes=concerned(resolved))

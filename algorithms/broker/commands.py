@@ -221,6 +221,12 @@ class Reassign(Record, frozen=True):
     throttle: int = 0
 
 
+class ReassignWhenReady(Reassign, frozen=True):
+    """A `Reassign` that is repeated for `wait` (us) while one of the replicas has not registered as a broker yet."""
+
+    wait: int = 0
+
+
 class ElectLeader(Record, frozen=True):
     """Elect the preferred leader (KIP-183), or with `unclean` any replica that is up (KIP-460)."""
 

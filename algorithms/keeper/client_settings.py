@@ -31,3 +31,5 @@ class KeeperClientSettings(Record, frozen=True):
     why there are fencing tokens."""
     resource_node: str = ""
     """The node that has the resources which locks protect; by default the first."""
+    connect_on_demand: bool = False
+    """Open the session with the first request and not at the start, so that an idle machine has none."""

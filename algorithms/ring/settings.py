@@ -72,3 +72,8 @@ class RingSettings(Record, frozen=True):
     """How long a suspected node has to contradict before it counts as dead (SWIM 4.2)."""
     preloaded_keys: int = 0
     """The number of keys (k1, k2, ...) that are on their replicas' disks before the first boot."""
+    placement: Literal["ring", "modulo"] = "ring"
+    """Where keys live. `ring` is consistent hashing. `modulo` cuts the hash values into fixed buckets and gives bucket
+    i to node i mod n, so a change of members moves most of the data."""
+    buckets: int = 60
+    """The number of buckets with `placement = "modulo"`."""

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from functools import lru_cache
 
 from algorithms.machine import Record
+from algorithms.placement.fixed_buckets import buckets_of
 from algorithms.placement.hashing import hash_named
 from algorithms.placement.ring import HashRing, Member, ring_of
 from algorithms.ring.settings import RingSettings
@@ -83,6 +84,8 @@ class Span(Record, frozen=True):
 
 def placement(members: tuple[Member, ...], settings: RingSettings) -> HashRing:
     """The hash ring of these members. All callers share one value."""
+    if settings.placement == "modulo":
+        return buckets_of(members, settings.buckets, settings.hash)
     return ring_of(members, settings.virtual_nodes, settings.hash)
 
 

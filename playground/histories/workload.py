@@ -47,6 +47,8 @@ SKIPPED = 5_000
 """How long a skipped operation takes in a loop without pauses (us), so that time passes."""
 NEXT = "workload"
 """The timer of an open loop; closed loop number 3 uses `workload 3`. Also the cell that counts the node's lives."""
+LOAD = "workload load"
+"""The cell with the `Load`."""
 
 
 class WorkloadSpec(Record, frozen=True):
@@ -174,6 +176,12 @@ class Life(Record, frozen=True):
     number: int
 
 
+class Load(Record, frozen=True):
+    """A factor on the rate of an open loop; the pauses of a closed loop are divided by it."""
+
+    factor: float
+
+
 class Operations(Protocol):
     """Creates the operations of one client in one life."""
 
@@ -257,8 +265,14 @@ class Workload(WallClock):
         shares = [1.0 / (rank + 1) ** spec.skew for rank in range(spec.keys)]
         self._weights = list(accumulate(shares))
         self._mix = list(accumulate(getattr(spec, f) for f in MIX))
-        self._gap = SECOND // spec.rate if spec.kind == "open" else spec.think
+        self.load = 1.0
+        """See `Load`."""
+
+    @property
+    def _gap(self) -> int:
         """The average time between two operations, microseconds."""
+        usual = SECOND // self.spec.rate if self.spec.kind == "open" else self.spec.think
+        return usual and max(1, round(usual / self.load))
 
     def view(self) -> Record:
         """The view of the wrapped client."""
@@ -277,7 +291,8 @@ class Workload(WallClock):
     def _begin_life(self, saved: Saved) -> Save:
         """Use a random generator and values that differ from those of the last life. The life's number is saved before
         anything else happens, because names based on it must never repeat."""
-        last = saved.cell(NEXT)
+        last, load = saved.cell(NEXT), saved.cell(LOAD)
+        self.load = load.factor if isinstance(load, Load) else 1.0
         self._life = last.number + 1 if isinstance(last, Life) else 1
         self._dice = Dice(self._seed, "workload", self._name, self._life)
         return Save(NEXT, Life(self._life))

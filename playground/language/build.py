@@ -22,7 +22,7 @@ from playground.language.parser_tables import owners
 from playground.language.steps import HOLDINGS
 from playground.language.table import OF_SYSTEMS, QUESTIONS, ROLES, asked_of_services, question_for
 from playground.language.words import GrammarError, Words
-from playground.outside.ranges import PERIOD
+from playground.outside.ranges import PERIOD, Range
 
 _ARGUMENT = re.compile(r"[A-Z]+(?: \| [A-Z]+)?")
 """The placeholders of arguments in a question's form: "NODE", "SERVICE | NODE"."""
@@ -30,6 +30,9 @@ _ARGUMENT = re.compile(r"[A-Z]+(?: \| [A-Z]+)?")
 
 QUEUE = 65_536
 """The default queue of a link with limited bandwidth, in bytes."""
+
+LOAD = Range(0.01, 100)
+"""The factors that `load` accepts."""
 
 _Links = tuple[values.Group, values.Group, bool]
 
@@ -164,6 +167,13 @@ class Builder(Words):
     def cut(self, links: _Links) -> values.Command:
         return values.OnLinks("cut", *links)
 
+    @v_args(inline=True, meta=True)
+    def cut_between(self, meta: Meta, nodes: values.Group) -> values.Command:
+        if len(nodes) != 2:
+            how = '"cut n1 n2" or "cut n1 -- n2 n3"; "isolate n1" cuts one node off'
+            raise GrammarError(meta, f"a cut needs two ends, as in {how}")
+        return values.OnLinks("cut", nodes[:1], nodes[1:], True)
+
     def heal_links(self, links: _Links) -> values.Command:
         return values.OnLinks("heal", *links)
 
@@ -206,13 +216,19 @@ class Builder(Words):
     # ------------------------------------------------------------ faults of all
 
     def partition(self, *groups: values.Group) -> values.Command:
-        return values.Partition(groups)
+        """A single group is parted from the other servers."""
+        return values.Partition(groups if len(groups) > 1 else (*groups, (values.Some(values.Choice.REST),)))
 
     def heal_all(self) -> values.Command:
         return values.HealAll()
 
     def calm(self) -> values.Command:
         return values.Calm()
+
+    def load(self, factor: Token) -> values.Command:
+        if float(factor) not in LOAD:
+            raise GrammarError(factor, f"the load is a factor from {LOAD.least:g} to {LOAD.most:g}, not {factor}")
+        return values.SetLoad(float(factor))
 
     # ------------------------------------------------------------ conditions
 

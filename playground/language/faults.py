@@ -25,6 +25,7 @@ from playground.language.values import (
     OnNodes,
     OnPoint,
     Partition,
+    SetLoad,
 )
 
 
@@ -209,7 +210,7 @@ def faults_of(command: Command) -> tuple[Fault, ...]:
             return (faults.Heal(),)
         case Calm():
             return (faults.Calm(),)
-        case Ask():
+        case Ask() | SetLoad():
             return ()
         case _:
             assert_never(command)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
@@ -49,3 +50,17 @@ def no_such(what: str, word: str, words: Iterable[str], known: Iterable[str]) ->
     """An error message that suggests the nearest of `words`, or else lists all `known` names."""
     hint = nearest(word, words) or f"; there are {', '.join(known)}"
     return f'there is no {what} "{brief(word)}"{hint}'
+
+
+def next_name(last: str, taken: tuple[str, ...]) -> str:
+    """The next free name after `last`: n6 after n5, D after C."""
+    stem, number = re.fullmatch(r"(.*?)(\d*)", last).groups()  # type: ignore[union-attr]
+    if not number and len(last) == 1 and last not in "zZ":
+        names = (chr(code) for code in range(ord(last) + 1, ord("Z" if last.isupper() else "z") + 1))
+        found = next((name for name in names if name not in taken), "")
+        if found:
+            return found
+    count = int(number or 1) + 1
+    while f"{stem}{count}" in taken:
+        count += 1
+    return f"{stem}{count}"

@@ -18,11 +18,12 @@ from nodes.agenda import Arrival
 from nodes.dice import Dice
 from nodes.world import World
 from playground.errors import BadInput
+from playground.histories.load import busy_clients
 from playground.language.faults import OF_NODES
-from playground.language.names import IT, no_such
+from playground.language.names import IT, next_name, no_such
 from playground.language.requests import nodes_of, request_of, with_nodes
 from playground.language.sockets import is_socket_request
-from playground.language.table import SELECTORS
+from playground.language.table import ROLES, SELECTORS
 from playground.language.validity import messages_of, refusal
 from playground.language.values import (
     AnyOf,
@@ -42,6 +43,7 @@ from playground.language.values import (
     Partition,
     Placed,
     Said,
+    SetLoad,
     Some,
     Who,
 )
@@ -82,7 +84,7 @@ def bind(command: Command, names: Mapping[str, Group]) -> Command:
         case OnPoint(who, _, _, fault):
             inner = {name: group for name, group in names.items() if name != IT}
             return replace(command, who=bind_node(who, names), fault=bind(fault, inner))
-        case HealAll() | Calm() | OnMessage():
+        case HealAll() | Calm() | OnMessage() | SetLoad():
             return command
         case _:
             assert_never(command)
@@ -124,7 +126,7 @@ def concerned(command: Command) -> Group:
             return nodes_of(request) if row is not None and row.is_about_nodes else ()
         case OnPoint(who):
             return (who,)
-        case HealAll() | Calm() | OnMessage():
+        case HealAll() | Calm() | OnMessage() | SetLoad():
             return ()
         case _:
             assert_never(command)
@@ -154,7 +156,9 @@ class Resolution:
                 return self.on_message(command)
             case OnPoint():
                 return self.on_point(command)
-            case HealAll() | Calm():
+            case SetLoad() if not busy_clients(self.spec):
+                raise BadInput("this cluster has no workload, so there is no load to change")
+            case HealAll() | Calm() | SetLoad():
                 return command
             case _:
                 assert_never(command)
@@ -263,6 +267,9 @@ class Resolution:
         if is_socket_request(command.wish):
             return self._of_a_socket(Ask(command.wish, client, service.name))
         request = self._resolved_request(command.wish)
+        row = request_of(type(request))
+        if row is not None and row.picks_client and command.client is None:
+            return kind.resolve(Ask(request, None, service.name, command.reach), service, self.world)
         return kind.resolve(Ask(request, client, service.name, command.reach), service, self.world)
 
     def _of_a_socket(self, command: Ask) -> Ask:
@@ -301,6 +308,10 @@ class Resolution:
         """Each name once, in the order given: the first replica is the preferred one."""
         return _named(dict.fromkeys(name for who in group for name in self.names(who)))
 
+    def new_name(self) -> str:
+        """The next free name for a server."""
+        return next_name(self.servers[-1], (*self.world.names, *(each.name for each in self.spec.services)))
+
     def must_be_a_server(self, node: str) -> None:
         """Check that `node` is a server or a valid name for a new one."""
         if node in self.spec.clients:
@@ -329,13 +340,22 @@ class Resolution:
 
     def group(self, group: Group) -> tuple[Named, ...]:
         """Each name once, in order. Explicit names are resolved before selectors."""
+        group = tuple(map(self._spelt_out, group))
         chosen = [name for who in group if isinstance(who, Named) for name in self.names(who)]
         for who in group:
             if not isinstance(who, Named):
                 chosen += self.names(who)
         return _named(dict.fromkeys(chosen))
 
+    def _spelt_out(self, who: Who) -> Who:
+        """A role by itself, as in `kill leader`, is that of the first service that has such a role."""
+        if not isinstance(who, Named) or who.name not in ROLES or who.name in self.world.names:
+            return who
+        services = (each.name for each in self.spec.services if who.name in system_of(each.kind).roles)
+        return InRole(who.name, next(services, self.spec.services[0].name))
+
     def names(self, who: Who) -> tuple[str, ...]:
+        who = self._spelt_out(who)
         match who:
             case Named(name):
                 names: tuple[str, ...] = (self._node(name),)
@@ -366,6 +386,7 @@ class Resolution:
 
     def _any_of(self, number: int, who: Who) -> tuple[str, ...]:
         """Chosen among all nodes in a role, or all that another selector denotes."""
+        who = self._spelt_out(who)
         if isinstance(who, InRole):
             pool = self._all_in_role(who.role, who.service)
         else:

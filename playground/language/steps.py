@@ -132,7 +132,7 @@ def introduced(step: Step) -> tuple[str, ...]:
         return (step.name,)
     rows = ((ask.wish, request_of(type(ask.wish))) for ask in requests(step))
     made = (who for request, row in rows if row is not None and row.makes_node for who in nodes_of(request))
-    return tuple(who.name for who in made if isinstance(who, Named))
+    return tuple(who.name for who in made if isinstance(who, Named) and who.name)
 
 
 def readers_of_input(step: Step) -> tuple[Request, ...]:

@@ -47,6 +47,7 @@ _FAULTS: tuple[Form, ...] = (
         "cut all links between groups; a node in two groups is a bridge, a node in none keeps its links",
         "partition n1 n2 | n3 n4 n5",
     ),
+    Form("partition", "partition NODES", "cut these nodes off from the other servers", "partition n1 n2"),
     Form(
         "isolate",
         "isolate NODES",
@@ -56,6 +57,7 @@ _FAULTS: tuple[Form, ...] = (
     Form("mute", "mute NODES", "cut all links from these nodes: they hear and cannot send", "mute n1"),
     Form("deafen", "deafen NODES", "cut all links to these nodes: they send and cannot hear", "deafen n1"),
     Form("cut", "cut LINKS [of MESSAGE]", "drop all packets: one way with ->, both ways with --", "cut n1 -> n2"),
+    Form("cut", "cut NODE NODE", "drop all packets between two nodes, both ways", "cut n1 n4"),
     Form("heal", "heal", "restore every link", "heal"),
     Form("heal", "heal NODES", "restore every link of these nodes", "heal n1"),
     Form("heal", "heal LINKS [of MESSAGE]", "restore these links", "heal n1 -- n2"),
@@ -124,9 +126,15 @@ _FAULTS: tuple[Form, ...] = (
     ),
     Form("whenever", "whenever ...", "like `when`, but every time", "whenever n1 sends TimeoutNow isolate n1"),
     Form("calm", "calm", "end all faults: heal links, disks and clocks, and start every node", "calm"),
+    Form("load", "load FACTOR", "let all workloads send this many times their usual requests", "load 3"),
 )
 _SELECTORS: tuple[Form, ...] = (
-    Form("leader", "leader(SERVICE)", "the leader; of several, the one with the newest term", "leader(raft)"),
+    Form(
+        "leader",
+        "leader(SERVICE)",
+        "the leader; of several, the newest. Any role without (SERVICE) means the first service that has it",
+        "leader(raft)",
+    ),
     Form("follower", "follower(SERVICE)", "a random follower", "follower(raft)"),
     Form("candidate", "candidate(SERVICE)", "a random candidate", "candidate(raft)"),
     Form("random", "random", "a random server to which the command applies", "random"),

@@ -121,6 +121,12 @@ class Calm(Record, frozen=True):
     """Ends every fault and boots the nodes that are down."""
 
 
+class SetLoad(Record, frozen=True):
+    """Makes all workloads send `factor` times as many requests as their settings say."""
+
+    factor: float
+
+
 class OnPoint(Record, frozen=True):
     """`fault` happens when `who` does something; see `nodes.faults.When`. `it` in the fault is that node."""
 
@@ -165,4 +171,4 @@ class Ask(Record, frozen=True):
     reach: Reach = Reach()
 
 
-Command = OnNodes | OnLinks | OnMessage | OnPoint | Partition | HealAll | Calm | Ask
+Command = OnNodes | OnLinks | OnMessage | OnPoint | Partition | HealAll | Calm | SetLoad | Ask

@@ -126,6 +126,12 @@ class Words(Transformer[Token, Any]):
     # ------------------------------------------------------------ nodes
 
     def named(self, name: Token) -> values.Who:
+        """A role without a service stays a name, since only the cluster says whether a node is called that."""
+        if self._names is not None and name in ROLES and name not in self._names.nodes:
+            refusals = [self._names.refusal(values.InRole(str(name), each)) for each in self._names.services]
+            if refusals and all(refusals):
+                raise GrammarError(name, refusals[0])
+            return values.Named(str(name))
         return values.Named(self._node(name))
 
     def picked(self, what: Token, whose: Token, number: Token | None) -> values.Who:

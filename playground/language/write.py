@@ -11,7 +11,7 @@ from playground.language import conditions, steps, values
 from playground.language.amounts import write_duration
 from playground.language.faults import OF_LINKS, OF_NODES
 from playground.language.keywords import RESERVED
-from playground.language.quoting import quote, write_key, write_place, write_value
+from playground.language.quoting import quote, write_key, write_number, write_place, write_value
 from playground.language.requests import request_of
 from playground.language.table import NUMBERED
 
@@ -34,6 +34,8 @@ def write(command: values.Command) -> str:
             return "heal"
         case values.Calm():
             return "calm"
+        case values.SetLoad(factor):
+            return f"load {write_number(factor)}"
         case values.Ask():
             return f"{f'{command.service}: ' if command.service else ''}{_request(command)}"
         case _:

@@ -27,6 +27,7 @@ from playground.language.requests import verb_of
 from playground.language.sockets import SOCKET_COMMANDS
 from playground.language.values import Ask, Said
 from playground.outside.ranges import Ranges
+from playground.systems.changes import Consumer, Welcome
 from playground.systems.showing import Showing
 
 if TYPE_CHECKING:
@@ -336,6 +337,10 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     holdings: Callable[[World, str, Holdings | None], Holdings | None] | None = None
     """Which node holds how much now, compared with an earlier moment; None if there is no server to ask. A system has
     none if every node holds everything."""
+    welcome: Callable[[World, str, str], Welcome | None] = _nothing
+    """(world, service, node): how the service takes in a machine that is about to be added."""
+    consumers: Callable[[World, ServiceSpec], tuple[Consumer, ...]] = lambda world, service: ()
+    """The clients that consume from it."""
     ledger: Callable[[World, str, tuple[str, ...]], Ledger | None] = _nothing
     """(world, service, clients): what a session remembers of the service, for questions about the past."""
     section: Callable[[World, str, Any], Section | None] = _nothing

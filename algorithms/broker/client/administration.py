@@ -17,6 +17,7 @@ from algorithms.broker.commands import (
     DeleteTopic,
     ElectLeader,
     Reassign,
+    ReassignWhenReady,
     ShutDown,
 )
 from algorithms.broker.errors import Error
@@ -70,9 +71,8 @@ class Administration:
 
     def begin(self, request_id: int, command: Record) -> None:
         """Start the request."""
-        self._operations[request_id] = Operation(
-            request_id, command, self._session.now + self._session.settings.default_api_timeout
-        )
+        timeout = command.wait if isinstance(command, ReassignWhenReady) else self._session.settings.default_api_timeout
+        self._operations[request_id] = Operation(request_id, command, self._session.now + timeout)
         self._try(request_id)
 
     def _try(self, request_id: int) -> None:
@@ -128,6 +128,8 @@ class Administration:
             self._take_producers(operation, response.producers)
         elif error in SUCCESS:
             self._end(operation, Ok())
+        elif error is Error.INVALID_REPLICA_ASSIGNMENT and isinstance(operation.command, ReassignWhenReady):
+            self._later(operation, error)
         elif response.error is Error.NOT_CONTROLLER:
             self._hint = response.hint or self._session.any_broker(but=pending.target)
             self._later(operation, response.error)

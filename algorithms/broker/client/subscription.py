@@ -9,18 +9,10 @@ from __future__ import annotations
 from algorithms.broker.client.consumer import Consumer
 from algorithms.broker.client.outcomes import Outcomes
 from algorithms.broker.client.session import Session
-from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Consume, StopConsuming
 from algorithms.machine import Record, Save, Saved
 
 CELL = "subscription"
-
-
-def wanted(settings: BrokerClientSettings, saved: Record | None) -> Consume | None:
-    """What the client consumes when it starts with `saved` in its cell; None if it consumes nothing."""
-    if saved is not None:
-        return saved if isinstance(saved, Consume) else None
-    return Consume(settings.subscribe, settings.group_id) if settings.subscribe else None
 
 
 class Subscription:
@@ -33,10 +25,13 @@ class Subscription:
         """Whether the timer for the next attempt is set."""
 
     def start(self, saved: Saved) -> None:
-        """Subscribe as in the last life."""
-        if self._session.settings.group_id:
-            self.wanted = wanted(self._session.settings, saved.cell(CELL))
-            self.subscribe()
+        """Subscribe as in the last life, or in the first life as the settings say."""
+        settings, last = self._session.settings, saved.cell(CELL)
+        if last is None and settings.subscribe:
+            self.told(Consume(settings.subscribe, settings.group_id))
+        elif isinstance(last, Consume):
+            self.wanted = last
+        self.subscribe()
 
     def told(self, command: Record) -> None:
         """Remember a command that starts or stops the consumer."""

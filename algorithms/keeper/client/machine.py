@@ -56,7 +56,10 @@ class KeeperClient:
         client.life = next_life(saved, client.now)
         client.effects.append(Save("life", Life(client.life)))
         client.channels.start(client.life)
-        session.connect(client)
+        if client.settings.connect_on_demand:
+            client.status = "closed"  # The next command opens a session.
+        else:
+            session.connect(client)
 
     def _happened(self, what: Happened) -> None:
         """Something has arrived on a channel, or it has ended; only the present connection matters."""

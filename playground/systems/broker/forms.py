@@ -27,7 +27,7 @@ FLAGS = Flags(
         "produce": ("--acks all", "--partition 0"),
         "consume PATH": ("--offset 0",),
         "consume": ("--group g",),
-        "reassign": ("--throttle 100kB/s",),
+        "reassign": ("--throttle 100kB/s", "--wait 5s"),
         "transaction abort": ("--offset 0",),
     },
     amounts={
@@ -48,6 +48,7 @@ FLAGS = Flags(
         "--group": ("GROUP", "g"),
         "--offset": ("0",),
         "--throttle": ("10kB/s", "100kB/s"),
+        "--wait": ("5s",),
     },
 )
 
@@ -135,9 +136,24 @@ FORMS = Forms(
             grammar='"group" key "commit" -> group_commit',
         ),
         Form(
+            "add",
+            "[SERVICE:] add consumer [CLIENT]",
+            "make this client, or the next free one, join the group of the other consumers",
+            "add consumer",
+            grammar='"add" "consumer" [NAME] -> add_consumer',
+        ),
+        Form(
+            "remove",
+            "[SERVICE:] remove consumer [CLIENT]",
+            "make this consumer, or the last one, leave its group",
+            "remove consumer c2",
+            grammar='"remove" "consumer" [NAME] -> remove_consumer',
+        ),
+        Form(
             "reassign",
-            "[SERVICE:] reassign TOPIC/N NODES [--throttle RATE] | cancel",
-            "move the partition to these brokers; the first one is its preferred leader",
+            "[SERVICE:] reassign TOPIC/N NODES [--throttle RATE] [--wait TIME] | cancel",
+            "move the partition to these brokers; the first one is its preferred leader; "
+            "--wait gives a new broker this long to register",
             "reassign orders/0 n1 n2 n3",
             grammar=(
                 '"reassign" topic_partition nodes flags -> reassign'

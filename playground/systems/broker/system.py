@@ -21,6 +21,7 @@ from playground.histories.history import HistoryRecorder
 from playground.histories.workload import WorkloadSpec
 from playground.systems.broker import checks
 from playground.systems.broker.checks.lemmas import BrokerLemmas
+from playground.systems.broker.consumers import consumers
 from playground.systems.broker.ledger import BrokerLedger
 from playground.systems.broker.log import BrokerLog, carried
 from playground.systems.broker.overview import brokers, groups, newest_image
@@ -33,6 +34,7 @@ from playground.systems.broker.storm import storm
 from playground.systems.broker.validation import PLACES, VERBS, place, refusal, request, resolve
 from playground.systems.broker.verbs import write_partition
 from playground.systems.broker.watcher import BrokerWatcher
+from playground.systems.broker.welcome import welcome
 from playground.systems.broker.workload import BrokerOperations
 from playground.systems.system import Judge, System
 
@@ -128,6 +130,8 @@ SYSTEM = System(
     place=place,
     status=status,
     names=names,
+    welcome=welcome,
+    consumers=consumers,
     ledger=BrokerLedger,
     section=section_of,
     watcher=BrokerWatcher,

@@ -18,8 +18,8 @@ from nodes.world import World
 from playground.errors import BadInput
 from playground.language.requests import verb_of
 from playground.language.values import Ask, Named, Placed, Reach, Who
-from playground.systems.broker import overview
-from playground.systems.broker.verbs import LeaveGroup, Reassign, read_partition
+from playground.systems.broker import consumers, overview
+from playground.systems.broker.verbs import AddConsumer, LeaveGroup, Reassign, RemoveConsumer, read_partition
 from playground.systems.servers.verbs import ShutDown
 
 if TYPE_CHECKING:
@@ -37,6 +37,8 @@ VERBS = (
     "delete records",
     "group commit",
     "group remove",
+    "add consumer",
+    "remove consumer",
     "reassign",
     "elect",
     "shut down",
@@ -64,9 +66,17 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
         case LeaveGroup(group):
             _must_be_in(group, ask.client or "", name, world)
             return Ask(commands.StopConsuming(), ask.client, ask.service, ask.reach)
+        case AddConsumer():
+            client = consumers.next_consumer(world, service, ask.client)
+            group = consumers.group_for(world, service, client)
+            topics = consumers.subscribed_topics(service, group) or _topics_of(group, name, world)
+            return Ask(commands.Consume(topics, group), client, ask.service, ask.reach)
+        case RemoveConsumer():
+            client = consumers.leaving_consumer(world, service, ask.client)
+            return Ask(commands.StopConsuming(), client, ask.service, ask.reach)
         case commands.Consume((), group):
             return Ask(commands.Consume(_topics_of(group, name, world), group), ask.client, ask.service, ask.reach)
-        case Reassign(_, replicas) if any(_name(each) not in overview.brokers(world, name) for each in replicas):
+        case Reassign(_, replicas, _, 0) if any(_name(each) not in overview.brokers(world, name) for each in replicas):
             _must_be_brokers(replicas, name, world)
         case ShutDown(who):
             _must_be_brokers((who,), name, world)
@@ -123,6 +133,8 @@ def _name(who: Who) -> str:
 def request(ask: Ask, session: Session) -> Record:
     """The command for the client's machine."""
     match ask.wish:
+        case Reassign(partition, replicas, throttle, wait) if wait:
+            return commands.ReassignWhenReady(partition, tuple(_name(each) for each in replicas), throttle, wait)
         case Reassign(partition, replicas, throttle):
             return commands.Reassign(partition, tuple(_name(each) for each in replicas), throttle)
         case ShutDown(who):

@@ -18,7 +18,7 @@ from playground.language.values import Ask, Group
 from playground.language.words import GrammarError, Words
 from playground.language.write import write_group
 from playground.outside.escaping import brief
-from playground.outside.ranges import COUNT, NODES, SIZE, Range, range_of
+from playground.outside.ranges import COUNT, NODES, SIZE, TIME_OR_NONE, Range, range_of
 from playground.systems.broker.settings import PARTITIONS, RANGES
 
 CONFIG = {
@@ -44,18 +44,27 @@ Flags = dict[str, tuple[Token, Any]]
 class Reassign(Record, frozen=True):
     """Move the partition to `replicas`, or cancel the move if there are none.
 
-    `throttle` is in bytes a second; 0 means no limit.
+    `throttle` is in bytes a second; 0 means no limit. A new broker has `wait` to register (us).
     """
 
     partition: TopicPartition
     replicas: Group
     throttle: int = 0
+    wait: int = 0
 
 
 class LeaveGroup(Record, frozen=True):
     """Make the client leave this group. It is resolved to `StopConsuming`."""
 
     group: str
+
+
+class AddConsumer(Record, frozen=True):
+    """Make a client join the other consumers. It is resolved to `Consume`."""
+
+
+class RemoveConsumer(Record, frozen=True):
+    """Make a consumer leave. It is resolved to `StopConsuming`."""
 
 
 class Verbs(Words):
@@ -154,6 +163,12 @@ class Verbs(Words):
     def group_remove(self, group: str, client: Token) -> Ask:
         return Ask(LeaveGroup(group), self._node(client))
 
+    def add_consumer(self, client: Token | None) -> Record:
+        return Ask(AddConsumer(), self._node(client)) if client else AddConsumer()
+
+    def remove_consumer(self, client: Token | None) -> Record:
+        return Ask(RemoveConsumer(), self._node(client)) if client else RemoveConsumer()
+
     def group_commit(self, group: str) -> Record:
         return commands.CommitOffsets(group)
 
@@ -181,8 +196,8 @@ class Verbs(Words):
         return found
 
     def reassign(self, partition: TopicPartition, replicas: Group, flags: Flags) -> Record:
-        _only(flags, "reassign", ("throttle",))
-        return Reassign(partition, replicas, _count(flags, "throttle", SIZE))
+        _only(flags, "reassign", ("throttle", "wait"))
+        return Reassign(partition, replicas, _count(flags, "throttle", SIZE), _count(flags, "wait", TIME_OR_NONE))
 
     def cancel_reassignment(self, partition: TopicPartition) -> Record:
         return Reassign(partition, ())
@@ -280,6 +295,7 @@ def _consume(command: commands.Consume) -> str:
 
 def _reassign(command: Reassign) -> str:
     bound = f" --throttle {write_size(command.throttle)}/s" if command.throttle else ""
+    bound += f" --wait {write_duration(command.wait)}" if command.wait else ""
     return f"reassign {_partition(command.partition)} {write_group(command.replicas) or 'cancel'}{bound}"
 
 
@@ -345,8 +361,10 @@ REQUESTS: dict[type[Record], Request] = {
         "reassign",
         _reassign,
         "replicas",
-        lambda command, nodes: Reassign(command.partition, nodes.in_order(command.replicas), command.throttle),
+        lambda command, nodes: msgspec.structs.replace(command, replicas=nodes.in_order(command.replicas)),
     ),
+    AddConsumer: Request("add consumer", lambda command: "add consumer", picks_client=True),
+    RemoveConsumer: Request("remove consumer", lambda command: "remove consumer", picks_client=True),
     LeaveGroup: Request(
         "group remove",
         lambda command: f"group {write_key(command.group)} remove",

@@ -6,6 +6,8 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING, get_args
 
+from msgspec.structs import replace
+
 from algorithms.keeper import forwarding, messages
 from algorithms.keeper.client.machine import KeeperClient
 from algorithms.keeper.client_settings import KeeperClientSettings
@@ -32,6 +34,7 @@ from playground.systems.keeper.storm import storm
 from playground.systems.keeper.validation import PLACES, place, refusal, request, resolve
 from playground.systems.keeper.watcher import KeeperWatcher
 from playground.systems.keeper.workload import KeeperOperations
+from playground.systems.showing import Showing
 from playground.systems.system import Judge, System
 
 if TYPE_CHECKING:
@@ -90,6 +93,21 @@ GLOSSARY = {
     "observer": "A server that follows the leader and never votes.",
 }
 
+DEMO = WorkloadSpec(
+    keys=2,
+    get=5,
+    put=0,
+    cas=0,
+    append=0,
+    create=1,
+    set=3,
+    children=1,
+    ephemeral=30,
+    watched=20,
+    careful=True,
+    start=1_000_000,
+)
+
 SYSTEM = System(
     name="keeper",
     guarantee="writes are linearizable and need a majority; reads may be outdated, but never go back in time",
@@ -102,20 +120,8 @@ SYSTEM = System(
     check=check,
     usual_workload=WorkloadSpec(get=4, put=0, cas=0, append=0, delete=1, create=2, set=2, children=1),
     check_workload=check_workload,
-    demo_workload=WorkloadSpec(
-        keys=2,
-        get=5,
-        put=0,
-        cas=0,
-        append=0,
-        create=1,
-        set=3,
-        children=1,
-        ephemeral=30,
-        watched=20,
-        careful=True,
-        start=1_000_000,
-    ),
+    demo_workload=DEMO,
+    showing=Showing(place=5, workload=replace(DEMO, rate=3, start=200_000), client={"connect_on_demand": True}),
     operations=KeeperOperations,
     reading=KeeperReading(),
     refusal=refusal,

@@ -16,6 +16,7 @@ from nodes.world import World
 from playground.checks.lemmas import LEMMAS
 from playground.checks.verdict import LINEARIZABLE
 from playground.histories.history import HistoryRecorder
+from playground.histories.workload import WorkloadSpec
 from playground.outside.ranges import NODES, Range
 from playground.systems.paxos.checks import NAMES, PaxosJudge
 from playground.systems.paxos.checks.lemmas import PaxosLemmas
@@ -33,6 +34,7 @@ from playground.systems.replicated.system import (
     store_on_a_log,
 )
 from playground.systems.replicated.views import log_views
+from playground.systems.showing import Showing
 from playground.systems.system import Judge
 
 if TYPE_CHECKING:
@@ -100,6 +102,7 @@ def election_timeout(settings: PaxosSettings) -> int | None:
 SYSTEM = store_on_a_log(
     "Paxos",
     name="paxos",
+    showing=Showing(place=4, workload=WorkloadSpec(keys=3, append=0, rate=3, start=200_000)),
     server=server,
     settings=PaxosSettings,
     ranges={

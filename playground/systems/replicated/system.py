@@ -22,6 +22,7 @@ from playground.language.names import no_such
 from playground.language.requests import verb_of
 from playground.language.values import Ask, Named, Reach
 from playground.outside.ranges import SOME, TIME_OR_NONE, Ranges
+from playground.systems.changes import Welcome
 from playground.systems.replicated.settling import LogSettling
 from playground.systems.replicated.storm import storm
 from playground.systems.replicated.verbs import Members, Transfer
@@ -67,10 +68,18 @@ def store_on_a_log(title: str, **own: Any) -> System:
         "term": term,
         "keys": keys,
         "value": value,
+        "welcome": partial(welcome, title),
         "storm": storm,
         "settling": LogSettling,
     }
     return System(**{**usual, **own})
+
+
+def welcome(title: str, world: World, service: str, node: str) -> Welcome:
+    """A machine is not made a voter unasked: one more voter can raise the majority without tolerating another fault."""
+    newest = max(log_views(world, service).values(), key=lambda view: (view.term, view.last_index), default=None)
+    members = " ".join((*newest.voters, node)) if newest is not None else "NODES"
+    return Welcome(f'To {title}, {node} is an outsider without a vote until you type "{service}: members {members}".')
 
 
 def client(name: str, nodes: tuple[str, ...], settings: LogClientSettings) -> Factory:

@@ -25,10 +25,10 @@ FORMS = Forms(
         ),
         Form(
             "add",
-            "[SERVICE:] add node NAME [--weight W]",
-            "make this node join the ring; it is created if it does not exist",
+            "[SERVICE:] add node [NAME] [--weight W]",
+            "make this node join the ring; it is created if it does not exist, by default with the next free name",
             "add node n6",
-            grammar='"add" "node" NAME [WEIGHT_FLAG number] -> add_node',
+            grammar='"add" "node" [NAME] [WEIGHT_FLAG number] -> add_node',
         ),
         Form(
             "remove",

@@ -12,6 +12,7 @@ from algorithms.placement.buckets import Modulo
 from algorithms.ring.versions import size_of
 from nodes.world import World
 from playground.language.amounts import write_bytes
+from playground.systems.ring.movement import numbered
 from playground.systems.ring.overview import alive, newest, servers
 from playground.systems.ring.section import peak
 from playground.systems.system import Holdings
@@ -80,7 +81,7 @@ def share(part: int, whole: int) -> str:
 
 def _moved(before: RingHoldings, now: RingHoldings) -> tuple[str, ...]:
     """How much data nodes have received, compared with what hash mod N would have moved for the same change."""
-    old, new = _by_modulo(before, before.members), _by_modulo(before, _grown(before.members, now.members))
+    old, new = _by_modulo(before, before.members), _by_modulo(before, numbered(before.members, now.members))
     moved = rival = whole = 0
     for key, (size, names) in before.places.items():
         whole += size * len(names)
@@ -93,11 +94,6 @@ def _moved(before: RingHoldings, now: RingHoldings) -> tuple[str, ...]:
         f"since then {write_bytes(moved)} have come to nodes that did not hold them, {share(moved, whole)}; "
         f"by hash mod N it would be {write_bytes(rival)}, {share(rival, whole)}",
     )
-
-
-def _grown(before: tuple[str, ...], now: tuple[str, ...]) -> tuple[str, ...]:
-    """The members with new ones at the end, as servers are usually numbered."""
-    return (*(each for each in before if each in now), *(each for each in now if each not in before))
 
 
 def _by_modulo(places: RingHoldings, members: tuple[str, ...]) -> dict[str, tuple[str, ...]]:

@@ -17,6 +17,7 @@ from nodes.world import World
 from playground.checks.lemmas import LEMMAS
 from playground.histories.history import HistoryRecorder
 from playground.histories.workload import WorkloadSpec
+from playground.systems.changes import Welcome
 from playground.systems.ring import checks
 from playground.systems.ring.checks.lemmas import RingLemmas
 from playground.systems.ring.holdings import holdings
@@ -59,6 +60,11 @@ def keys(world: World, service: str) -> Iterable[str]:
 
 def names(world: World, service: str, what: str) -> Iterable[str]:
     return files(world, service) if what == "NAME" else ()
+
+
+def welcome(world: World, service: str, node: str) -> Welcome:
+    sentence = f"{node} joins the ring and fetches its share of the keys from their present owners."
+    return Welcome(sentence, (f"{service}: add node {node}",), creates_node=True)
 
 
 def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
@@ -112,6 +118,7 @@ SYSTEM = System(
     names=names,
     value=value,
     holdings=holdings,
+    welcome=welcome,
     section=section_of,
     watcher=RingWatcher,
     checks=(*checks.NAMES, LEMMAS),

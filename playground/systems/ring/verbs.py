@@ -32,7 +32,7 @@ class Delete(Record, frozen=True):
 
 
 class AddNode(Record, frozen=True):
-    """Add `node` to the ring. It is created if it does not exist."""
+    """Add `node` to the ring. It is created if it does not exist. An empty name means the next free one."""
 
     node: str
     weight: float = 1.0
@@ -74,8 +74,10 @@ class Verbs(Words):
     def delete(self, key: str, flags: Flags) -> tuple[Delete, Reach]:
         return Delete(key), read_reach(flags, "delete", "nw")
 
-    def add_node(self, name: Token, flag: Token | None, weight: Token | None) -> Record:
+    def add_node(self, name: Token | None, flag: Token | None, weight: Token | None) -> Record:
         """Introduces the name for the rest of the sentence."""
+        if name is None:
+            return AddNode("", 1.0 if weight is None else _weight(weight))
         if self._names is not None and name not in self._names.nodes:
             self._names = self._names.and_nodes([str(name)])
         if not str(name).isidentifier():
@@ -118,8 +120,14 @@ def _put_file(wish: PutFile) -> str:
 
 
 def _add_node(wish: AddNode, nodes: Resolution) -> AddNode:
-    nodes.must_be_a_server(wish.node)
-    return wish
+    name = wish.node or nodes.new_name()
+    nodes.must_be_a_server(name)
+    return AddNode(name, wish.weight)
+
+
+def _write_add_node(wish: AddNode) -> str:
+    weight = "" if wish.weight == 1 else f"--weight {write_number(wish.weight)}"
+    return " ".join(filter(None, ("add node", wish.node, weight)))
 
 
 def _read_in(wish: PutFile, session: Session) -> PutFile:
@@ -148,7 +156,7 @@ REQUESTS = {
     Delete: Request("delete", lambda wish: f"delete {write_key(wish.key)}"),
     AddNode: Request(
         "add node",
-        lambda wish: f"add node {wish.node}{'' if wish.weight == 1 else f' --weight {write_number(wish.weight)}'}",
+        _write_add_node,
         "node",
         _add_node,
         is_about_nodes=True,

@@ -55,6 +55,7 @@ from playground.language.values import (
     Partition,
     Placed,
     Reach,
+    SetLoad,
     Some,
 )
 from playground.systems.replicated.verbs import Members, Transfer
@@ -158,6 +159,7 @@ commands: st.SearchStrategy[Command] = (
     | st.builds(Partition, st.lists(groups, min_size=2, max_size=4).map(tuple))
     | st.just(HealAll())
     | st.just(Calm())
+    | st.builds(SetLoad, st.floats(0.01, 100))
     | st.builds(Ask, wishes, st.none() | names, st.none() | services)
     | reaching
 )
@@ -234,6 +236,7 @@ def test_every_verb_of_the_grammar_has_its_help() -> None:
     states |= {"full", "unreadable"}
     selectors = {"random", "majority", "minority", "rest", "all", "any", "but"}
     second = {"alter", "cancel", "down", "begin", "commit", "abort", "session", "enter", "check", "records"}
+    second |= {"consumer"}
     assert keywords() - points - begins - states - selectors - second == helped
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from typing import Any
 
@@ -13,6 +12,7 @@ from algorithms.machine import Record
 from algorithms.ring.commands import FileFound
 from algorithms.ring.view import RingView
 from nodes.world import World
+from playground.language.names import next_name
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
 from tui.drawing.words import counted
@@ -131,20 +131,6 @@ def add_node(world: World, _: str, __: str, clients: tuple[str, ...]) -> str:
     """Add a node with the next free name."""
     servers = [name for name in world.names if name not in clients]
     return f"add node {next_name(servers[-1], world.names)}"
-
-
-def next_name(last: str, taken: tuple[str, ...]) -> str:
-    """The next free name after `last`: n6 after n5, D after C."""
-    stem, number = re.fullmatch(r"(.*?)(\d*)", last).groups()  # type: ignore[union-attr]
-    if not number and len(last) == 1 and last not in "zZ":
-        names = (chr(code) for code in range(ord(last) + 1, ord("Z" if last.isupper() else "z") + 1))
-        found = next((name for name in names if name not in taken), "")
-        if found:
-            return found
-    count = int(number or 1) + 1
-    while f"{stem}{count}" in taken:
-        count += 1
-    return f"{stem}{count}"
 
 
 def remove_node(world: World, service: str, node: str, _: tuple[str, ...]) -> str:

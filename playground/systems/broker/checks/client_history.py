@@ -68,6 +68,8 @@ class Collector:
         self._in_doubt: dict[ProduceRecord, list[_Sending]] = {}
         """Sends of real clients that ended as unknown. A retry takes the place of one."""
         self._polls: list[Poll] = []
+        self._fresh: dict[str, dict[TopicPartition, None]] = {}
+        """By process: newly assigned partitions without a polled record yet. A full poll may have no room for one."""
         self._open: dict[tuple[str, int], tuple[Record, list[_Sending]]] = {}
         self._transactions = 0
         self._by_hand: dict[str, list[_Sending]] = {}
@@ -230,7 +232,8 @@ class Collector:
         self._add_polls(self._process(client), committed, polled)
 
     def _add_polls(self, process: str, committed: bool, polled: Polled) -> None:
-        fresh, at = dict.fromkeys(polled.fresh), self._world.now
+        fresh, at = self._fresh.setdefault(process, {}), self._world.now
+        fresh.update(dict.fromkeys(polled.fresh))
         for each in polled.records:
             first = each.partition in fresh
             fresh.pop(each.partition, None)

@@ -1,0 +1,89 @@
+"""Which clients are consumers, and which of them `add consumer` and `remove consumer` mean."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from algorithms.broker.client import subscription
+from algorithms.broker.client_settings import BrokerClientSettings
+from algorithms.broker.commands import Consume
+from nodes.world import World
+from playground.errors import BadInput
+from playground.systems.broker import overview
+from playground.systems.changes import Consumer
+
+if TYPE_CHECKING:
+    from playground.spec import ServiceSpec
+
+USUAL_GROUP = "readers"
+"""The group of the first consumer, if no setting names one."""
+
+
+def consumers(world: World, service: ServiceSpec) -> tuple[Consumer, ...]:
+    """The consumers in the order of the world's nodes. A client without a `group_id` is one only while it is up."""
+    found = []
+    for name in world.names:
+        client = overview.client_of(world, name, service.name)
+        if client is not None and client.consumer.state_word:
+            found.append(Consumer(name, service.name, client.consumer.group, True))
+        elif client is not None and client.subscription.wanted is not None:
+            found.append(Consumer(name, service.name, client.subscription.wanted.group, True))
+        elif client is None and (wanted := _wanted_after_restart(world, name, service)) is not None:
+            found.append(Consumer(name, service.name, wanted.group, False))
+    return tuple(found)
+
+
+def _wanted_after_restart(world: World, name: str, service: ServiceSpec) -> Consume | None:
+    if not _settings(service, name).group_id or world.machine(name, service.name) is not None:
+        return None
+    saved = world.node(name).disk.saved(service.name).cell(subscription.CELL)
+    return saved if isinstance(saved, Consume) else None
+
+
+def _settings(service: ServiceSpec, client: str) -> BrokerClientSettings:
+    settings = service.client_settings(client)
+    assert isinstance(settings, BrokerClientSettings), f"A broker's client has no {settings}."
+    return settings
+
+
+def next_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
+    """The client that becomes a consumer. If there are machines for that purpose (`group_id`), it is one of those.
+
+    Raises BadInput if none is free.
+    """
+    taken = {each.name: each for each in consumers(world, service)}
+    if named in taken:
+        restart = "" if taken[named].up else f'; it is down, and "restart {named}" brings it back'
+        raise BadInput(f"{named} is a consumer already{restart}")
+    if named is not None:
+        return named
+    has_own_machines = any(_settings(service, each.client).group_id for each in service.special)
+    for name in overview.clients(world, service.name):
+        if name not in taken and (_settings(service, name).group_id or not has_own_machines):
+            return name
+    raise BadInput("no client machine is free for another consumer")
+
+
+def group_for(world: World, service: ServiceSpec, client: str) -> str:
+    """The group that a new consumer joins: the one in its settings, or else that of the other consumers."""
+    others = (each.group for each in consumers(world, service) if each.group)
+    return _settings(service, client).group_id or next(others, USUAL_GROUP)
+
+
+def subscribed_topics(service: ServiceSpec, group: str) -> tuple[str, ...]:
+    """The topics that the settings give to members of the group."""
+    everyone = (_settings(service, name) for name in ("", *(each.client for each in service.special)))
+    return next((each.subscribe for each in everyone if each.group_id == group and each.subscribe), ())
+
+
+def leaving_consumer(world: World, service: ServiceSpec, named: str | None) -> str:
+    """The named consumer, or else the last one that is up. Raises BadInput if it cannot leave."""
+    known = {each.name: each for each in consumers(world, service)}
+    name = named or next((each.name for each in reversed(known.values()) if each.up), "")
+    if not name:
+        raise BadInput("no consumer is running")
+    if name not in known:
+        raise BadInput(f"{name} is not a consumer" + (f"; the consumers are {', '.join(known)}" if known else ""))
+    if not known[name].up:
+        raise BadInput(f"{name} is down, so it cannot say goodbye; its group drops it at the session timeout")
+    return name

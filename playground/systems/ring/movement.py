@@ -1,0 +1,57 @@
+"""How many copies of keys a change of members moves, beside what hash mod n would move."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+
+from algorithms.machine import Record
+from algorithms.placement.buckets import Modulo
+from algorithms.placement.ring import Member
+from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import placement
+
+
+class Share(Record, frozen=True):
+    """The copies that one node holds before and after the change."""
+
+    node: str
+    before: int
+    after: int
+
+
+class Movement(Record, frozen=True):
+    """A copy moves when a node becomes a replica of a key that it did not hold."""
+
+    copies: int
+    """All copies after the change."""
+    moved: int
+    by_modulo: int
+    """The copies that would move if key k lived on node hash(k) mod n and its successors."""
+    shares: tuple[Share, ...]
+
+
+def movement(
+    keys: Iterable[str], before: tuple[Member, ...], after: tuple[Member, ...], settings: RingSettings
+) -> Movement:
+    """What moves between two sets of members, such as `Ring.members` and `Ring.coming`. It takes a few microseconds for
+    each key, so keep the result while the table stays the same."""
+    rings = placement(before, settings), placement(after, settings)
+    old_names = tuple(each.name for each in before)
+    new_names = numbered(old_names, [each.name for each in after])
+    rivals = Modulo(old_names, settings.hash), Modulo(new_names, settings.hash)
+    held_before, held_after, moved, by_modulo = Counter[str](), Counter[str](), 0, 0
+    for key in keys:
+        old, new = (ring.homes(key, settings.n) for ring in rings)
+        held_before.update(old)
+        held_after.update(new)
+        moved += sum(name not in old for name in new)
+        old, new = (rival.preference_list(key, min(settings.n, len(rival.nodes))) for rival in rivals)
+        by_modulo += sum(name not in old for name in new)
+    shares = (Share(name, held_before[name], held_after[name]) for name in dict.fromkeys((*old_names, *new_names)))
+    return Movement(held_after.total(), moved, by_modulo, tuple(shares))
+
+
+def numbered(before: Sequence[str], now: Sequence[str]) -> tuple[str, ...]:
+    """The members with new ones at the end, as servers are usually numbered."""
+    return (*(each for each in before if each in now), *(each for each in now if each not in before))

@@ -1,0 +1,102 @@
+"""The dashboard's keys that change the cluster, as lines of the command language.
+
+Each function only reads the session. The screen carries the lines out in order, so they are recorded like typed ones.
+A key that has no meaning now raises CannotNow.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from nodes.dice import Dice
+from playground.errors import BadInput
+from playground.histories.load import busy_clients, load_of
+from playground.language import Command, parse, resolve, write
+from playground.language.names import next_name
+from playground.language.resolve import bind
+from playground.language.table import ROLES
+from playground.language.values import Group, InRole, SetLoad
+from playground.session import Session
+from playground.systems.changes import Consumer
+from playground.systems.registry import system_of
+from tui.input.key_commands import CannotNow
+
+LOADS = (0.3, 1.0, 3.0, 6.0)
+"""The factors on the workloads' rates that the keys step through."""
+
+
+@dataclass(frozen=True, slots=True)
+class NewMachine:
+    """The lines that add a machine, and a sentence on what it means to each service that has something to say."""
+
+    name: str
+    commands: tuple[str, ...]
+    sentences: dict[str, str]
+    """By service, in the order of the spec."""
+
+
+def add_machine(session: Session) -> NewMachine:
+    """Add a machine with the next free name, and give it a share of every service that can hand one over."""
+    world, spec = session.world, session.spec
+    servers = [name for name in world.names if name not in spec.clients]
+    name = next_name(servers[-1], (*world.names, *(each.name for each in spec.services)))
+    answers = ((each.name, system_of(each.kind).welcome(world, each.name, name)) for each in spec.services)
+    welcomes = {service: each for service, each in answers if each is not None}
+    ordered = sorted(welcomes.values(), key=lambda each: not each.creates_node)
+    if not ordered or not ordered[0].creates_node:
+        raise CannotNow("No service of this cluster can take in a new machine.")
+    commands = tuple(line for each in ordered for line in each.commands)
+    _possible(session, commands[0])
+    return NewMachine(name, commands, {service: each.sentence for service, each in welcomes.items()})
+
+
+def consumers(session: Session) -> tuple[Consumer, ...]:
+    """The consumers of all services, those that are down included. This is cheap enough for every frame."""
+    services = session.spec.services
+    return tuple(consumer for each in services for consumer in system_of(each.kind).consumers(session.world, each))
+
+
+def add_consumer(session: Session) -> str:
+    """Let a free client machine join the consumer group."""
+    return _possible(session, "add consumer")
+
+
+def remove_consumer(session: Session, name: str = "") -> str:
+    """Let this consumer, or else the last one, leave its group cleanly."""
+    service = next((f"{each.service}: " for each in consumers(session) if each.name == name), "")
+    return _possible(session, f"{service}remove consumer {name}".rstrip())
+
+
+def change_load(session: Session, up: bool) -> str:
+    """Raise or lower the load to the next of `LOADS`."""
+    if not busy_clients(session.spec):
+        raise CannotNow("The clients of this cluster send no requests by themselves, so there is no load to change.")
+    now = load_of(session.world, session.spec)
+    further = [each for each in LOADS if each > now] if up else [each for each in reversed(LOADS) if each < now]
+    if not further:
+        raise CannotNow(f'The load is at its {"highest" if up else "lowest"} step; "load FACTOR" sets any other.')
+    return write(SetLoad(further[0]))
+
+
+def in_view(session: Session, line: str, service: str) -> str:
+    """A typed line in which a bare role, as in `kill leader`, means that of `service` if it has such a role.
+
+    Any other line comes back unchanged, also one with a mistake, which `Session.do` then explains.
+    """
+    roles = (each for each in session.system(service).roles if each in ROLES and each not in session.world.names)
+    meanings: dict[str, Group] = {role: (InRole(role, service),) for role in roles}
+    try:
+        command = parse(line)
+    except BadInput:
+        return line
+    bound: Command = bind(command, meanings)
+    return line if bound == command else write(bound)
+
+
+def _possible(session: Session, line: str) -> str:
+    """The line as it is: when keys are pressed while time stands still, only the session sees the earlier ones."""
+    try:
+        resolve(parse(line), session.world, session.spec, Dice(session.seed, "key"))
+    except BadInput as error:
+        raise CannotNow(f"This is not possible now: {error}.") from None
+    return line
