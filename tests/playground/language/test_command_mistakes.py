@@ -39,7 +39,6 @@ def mistake_in(text: str) -> str | None:
         ("partition n1 |", "column 15: something is missing here: a name"),
         ("cut n1", 'column 1: a cut needs two ends, as in "cut n1 n2"'),
         ("load 0", "column 6: the load is a factor from 0.01 to 100, not 0"),
-        ("kill primary", "column 6: raft has no primary"),
         ("cut n1 ->", 'column 10: something is missing here: a name, "all", "any", "majority"'),
         ("lose n1 -> n2 120%", "column 15: 120% is more than 100%"),
         ("lose n1 -> n2 20", "column 15: 20 needs a unit: 20%"),

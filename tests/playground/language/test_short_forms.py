@@ -42,6 +42,8 @@ def test_a_node_that_is_called_leader_is_that_node():
 def test_a_cluster_without_leaders_says_so():
     with pytest.raises(BadInput, match="ring has no leader: its servers are all alike"):
         session_of("ring").do("kill leader")
+    with pytest.raises(BadInput, match="column 6: raft has no primary"):
+        read_scenario('title = "No"\nsteps = "kill primary"', "no", "no.toml")
 
 
 def test_a_scenario_may_use_the_short_forms():
