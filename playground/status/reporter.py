@@ -6,7 +6,8 @@ from collections.abc import Callable, Mapping, Sequence
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from algorithms.machine import Record, Rule
+from algorithms.machine import Note, Record, Rule
+from nodes.agenda import Arrival
 from nodes.observation import Turn
 from nodes.world import World
 from playground.status.servers import Servers
@@ -69,9 +70,9 @@ class Reporter:
             self.say(text, (leader,), is_outcome=True)
             self._known_leader = leader
 
-    def episode_of(self, message: Record) -> str:
+    def episode_of(self, packet: Arrival) -> str:
         """What a message under way is part of; empty for routine."""
-        return self.episodes.get(type(self.system.carried(message)), "")  # type: ignore[arg-type]
+        return self.episodes.get(type(self.system.carried(packet.message) or packet.message), "")
 
     def is_ready(self) -> bool:
         """Whether a new service has finished its start, beyond being healthy."""
@@ -84,6 +85,11 @@ class Reporter:
     def _leader(self) -> str:
         leaders = self.system.in_role(self.world, self.service, "leader") if "leader" in self.system.roles else ()
         return leaders[0] if leaders else ""
+
+
+def cites(turn: Turn, rule: Rule) -> bool:
+    """Whether the turn has a note with this rule."""
+    return any(type(effect) is Note and effect.rule == rule.id for effect in turn.effects)
 
 
 def reporter_of(kind: str) -> type[Reporter]:

@@ -41,6 +41,8 @@ class Status(Record, frozen=True):
     """How long the present outage has lasted; 0 if there is none."""
     due: int = 0
     """The instant at which the timer runs out that the episode waits for; 0 if it waits for none."""
+    progress: float | None = None
+    """How much of the episode's data has moved, from 0 to 1; None unless data is moving."""
 
 
 class Line(Record, frozen=True):

@@ -23,6 +23,9 @@ WAIT = 1.4
 """Real seconds that it takes for a timer to run out, within the speeds `DRAINING` and `FASTEST`."""
 DRAINING, FASTEST = 0.1, 4.0
 
+MOVE = 5.0
+"""Real seconds that it takes to move data, as in a rebalance."""
+
 HOLD = 0.8
 """Real seconds for which time stands on an outcome."""
 
@@ -67,6 +70,7 @@ class Pacer:
         """By service: until when it counts as exchanging messages, and what they are part of."""
         self._timers: dict[str, tuple[int, float]] = {}
         """By service: when the awaited timer runs out, and the speed that was chosen for the wait."""
+        self._moving_since: dict[str, int] = {}
 
     def skip(self) -> None:
         """Do not dwell on what has happened so far. The user has done it, or has jumped over it."""
@@ -113,7 +117,7 @@ class Pacer:
         found = {}
         for packet in self._world.agenda.packets() if busy else ():
             name = packet.service
-            if name in busy and name not in found and (noun := services[name].reporter.episode_of(packet.message)):
+            if name in busy and name not in found and (noun := services[name].reporter.episode_of(packet)):
                 found[name] = now + self._latency, noun  # The answer may have to wait for a disk.
         self._talking = before | found
         return len(self._talking) > len(before)
@@ -124,13 +128,25 @@ class Pacer:
     def _wish(self, service: str) -> Tempo | None:
         """The tempo that suits this service; None if any does."""
         status, title = self._monitor.status(service), self._monitor.title(service)
+        if status.progress is None:
+            self._moving_since.pop(service, None)
         if service in self._talking:
             return Tempo(self._slow_speed(service), f"slowed down for {title}'s {self._talking[service][1]}")
         if not status.episode or self._since_news[service] > GIVING_UP:
             return None
-        speed = self._timer_speed(service, status.due) if status.due > self._world.now else self._impatient(service)
+        if status.progress is not None:
+            speed = self._moving_speed(service, status.progress)
+        elif status.due > self._world.now:
+            speed = self._timer_speed(service, status.due)
+        else:
+            speed = self._impatient(service)
         how = "slowed down" if speed < self._calm else "fast-forward"
         return Tempo(speed, f"{how} for {title}'s {status.episode}")
+
+    def _moving_speed(self, service: str, progress: float) -> float:
+        """The time so far, and how much has moved in it, tell how long the whole move takes."""
+        elapsed = self._world.now - self._moving_since.setdefault(service, self._world.now)
+        return min(FASTEST, max(self._slow, elapsed / 1e6 / max(progress, 0.05) / MOVE))
 
     def _timer_speed(self, service: str, due: int) -> float:
         if self._timers.get(service, (0, 0.0))[0] != due:

@@ -168,6 +168,7 @@ SYSTEM = System(
     log=BalancerLog,
     messages=get_args(Message),
     roles=("balancer", "worker"),
+    reporter="playground.systems.balancer.status",
     status=status,
     ledger=BalancerLedger,
     section=section,

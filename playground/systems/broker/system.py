@@ -128,6 +128,7 @@ SYSTEM = System(
     messages=MESSAGES,
     places=PLACES,
     place=place,
+    reporter="playground.systems.broker.status",
     status=status,
     names=names,
     welcome=welcome,

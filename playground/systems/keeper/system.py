@@ -137,6 +137,7 @@ SYSTEM = System(
     in_role=overview.in_role,
     places=PLACES,
     place=place,
+    reporter="playground.systems.keeper.status",
     status=status,
     names=names,
     ledger=ledger,

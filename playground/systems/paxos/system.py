@@ -116,6 +116,7 @@ SYSTEM = store_on_a_log(
     log=PaxosLog,
     messages=get_args(Message),
     roles=("leader", "follower", "preparing", "outsider"),
+    reporter="playground.systems.paxos.status",
     status=status,
     ledger=ledger,
     section=section_of,

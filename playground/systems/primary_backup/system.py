@@ -105,6 +105,7 @@ SYSTEM = System(
     log=PrimaryBackupLog,
     messages=get_args(Message),
     roles=("primary", "backup"),
+    reporter="playground.systems.primary_backup.status",
     status=status,
     term=term,
     keys=keys,

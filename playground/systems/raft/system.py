@@ -126,6 +126,7 @@ SYSTEM = store_on_a_log(
     messages=get_args(Message),
     of_leaders=(AppendEntries, LogSaved),  # A sole voter sends no AppendEntries, but tracks its own log.
     roles=("leader", "follower", "candidate", "pre_candidate"),
+    reporter="playground.systems.raft.status",
     status=status,
     ledger=ledger,
     section=section,

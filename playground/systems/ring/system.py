@@ -113,6 +113,7 @@ SYSTEM = System(
     places=("owner", "replica", "outsider"),
     place=place,
     log=RingLog,
+    reporter="playground.systems.ring.status",
     status=status,
     keys=keys,
     names=names,

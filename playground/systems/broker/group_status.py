@@ -1,0 +1,192 @@
+"""How the consumer groups of a broker service are doing, and what they go through."""
+
+from __future__ import annotations
+
+from collections import deque
+
+from algorithms.broker import rules
+from algorithms.broker.groups.group import COMPLETING, EMPTY, PREPARING, STABLE, Group
+from algorithms.broker.topics import TopicPartition
+from algorithms.machine import TimerFired, counted
+from nodes.observation import Turn
+from playground.status.reporter import Reporter, cites
+from playground.status.values import Health, Status
+from playground.status.words import lasting, listed, they
+from playground.systems.broker.overview import client_of
+from playground.systems.broker.picture import Picture
+
+CUES = (rules.REBALANCE, rules.GENERATION, rules.STABLE_GROUP, rules.EMPTY_GROUP, rules.COORDINATE, rules.REVOKE)
+
+LAG = 1_000_000
+"""A group falls behind if it has not read what was written between one and two such times ago (us)."""
+
+
+class Known:
+    """What the story has said of one group."""
+
+    def __init__(self, coordinator: str) -> None:
+        self.coordinator = coordinator
+        self.members: list[str] = []
+        self.absent: list[str] = []
+        self.generation = 0
+        """The last one that was stable."""
+        self.is_assigning = self.is_behind = False
+
+
+class GroupReporter:
+    """The part of a `BrokerReporter` that follows the groups."""
+
+    def __init__(self, reporter: Reporter) -> None:
+        self._world, self._service, self._servers = reporter.world, reporter.service, reporter.servers
+        self._clients, self._say = reporter.clients, reporter.say
+        self._known: dict[str, Known] = {}
+        self._ends: deque[tuple[int, dict[TopicPartition, int]]] = deque(maxlen=2)
+        """Where the partitions ended at the last two instants that were `LAG` apart."""
+
+    def _groups(self, seen: Picture) -> list[tuple[Group, str]]:
+        """Each group that has or had members, with the coordinator that the metadata name."""
+        return [
+            (group, name)
+            for name, state in seen.states.items()
+            for key, groups in state.groups.coordinated.items()
+            if groups and key in seen.image.partitions and seen.image.partitions[key].leader == name
+            for group in groups.values()
+            if group.members or group.name in self._known
+        ]
+
+    def _absent(self, group: Group, coordinator: str) -> list[str]:
+        """The members that have stopped, or cannot reach a coordinator that works."""
+        if not self._servers.runs(coordinator):
+            return []
+        return [each.client for each in group.members.values() if not self._servers.talk(coordinator, each.client)]
+
+    def _consumers(self) -> list[tuple[str, str, int]]:
+        """State, group and number of partitions of each client that wants to read in a group."""
+        clients = (client_of(self._world, name, self._service) for name in self._clients)
+        consumers = (each.consumer for each in clients if each is not None and each.consumer.group)
+        return [(each.state_word, each.group, each.partition_count) for each in consumers if each.state_word]
+
+    def is_ready(self) -> bool:
+        """Whether every consumer has its partitions."""
+        return all(state == "stable" for state, _, _ in self._consumers())
+
+    def _unread(self, group: Group) -> int:
+        """How many records the members are behind, if some of them are older than `LAG`; else 0."""
+        old = self._ends[0][1] if len(self._ends) == 2 else {}
+        clients = (client_of(self._world, each.client, self._service) for each in group.members.values())
+        read = [each for client in clients if client is not None for each in client.consumer.consumed_view()]
+        if not any(0 <= each.position < old.get(each.partition, 0) for each in read):
+            return 0
+        return sum(max(0, max(each.high_watermark, old.get(each.partition, 0)) - each.position) for each in read)
+
+    # ------------------------------------------------------------ status
+
+    def status(self, seen: Picture) -> Status | None:
+        """What keeps a group from reading; None if nothing does."""
+        for group, coordinator in self._groups(seen):
+            if absent := self._absent(group, coordinator):
+                timer = self._world.timer(coordinator, self._service, "group check")
+                ends = min(each.deadline for each in group.members.values() if each.client in absent)
+                # The timer is set for a time of the coordinator's own clock, which relates the two.
+                due = timer.due + ends - seen.states[coordinator].groups.timer_at if timer is not None else 0
+                when = f"in {lasting(due - self._world.now)}" if due > self._world.now else "soon"
+                sentence = f"{self._servers.absence(absent)}; {group.name} notices that {when}."
+                return Status(Health.DEGRADED, self._servers.short_absence(absent), sentence, "rebalance", due=due)
+            if group.state in (PREPARING, COMPLETING):
+                return Status(Health.DEGRADED, "group rebalances", _phase(group), "rebalance")
+        for state, name, _ in self._consumers():
+            if state != "stable":
+                return Status(Health.DEGRADED, "group rebalances", f"A consumer waits to join {name}.", "rebalance")
+        return None
+
+    def backlog(self, seen: Picture) -> Status | None:
+        """A group that reads more slowly than others write; None if there is none."""
+        for group, _ in self._groups(seen):
+            if unread := self._unread(group):
+                return Status(Health.DEGRADED, "consumers lag", f"{group.name} is {counted(unread, 'record')} behind.")
+        return None
+
+    # ------------------------------------------------------------ story
+
+    def narrate(self, seen: Picture, turn: Turn | None) -> None:
+        """See `Reporter.narrate`."""
+        groups = self._groups(seen)
+        if groups and (not self._ends or self._world.now - self._ends[-1][0] >= LAG):
+            replicas = (each for state in seen.states.values() for each in state.replicas.values())
+            ends = {each.partition: each.high_watermark for each in replicas if each.leading is not None}
+            self._ends.append((self._world.now, ends))
+            for group, coordinator in groups:
+                self._tell_lag(group, self._known.setdefault(group.name, Known(coordinator)))
+        if turn is not None and cites(turn, rules.REVOKE):
+            self._say(f"{turn.node} gives up the partitions that another member is to read.", (turn.node,))
+        for group, coordinator in groups:
+            known = self._known.setdefault(group.name, Known(coordinator))
+            if known.coordinator != coordinator and group.members:
+                self._say(f"{coordinator} takes over as the coordinator of {group.name}.", (coordinator,))
+            known.coordinator = coordinator
+            self._tell_absent(seen, group, known)
+            self._tell_members(group, known, turn)
+            self._tell_assignment(seen, group, known)
+
+    def _tell_lag(self, group: Group, known: Known) -> None:
+        if group.state == STABLE and not known.absent and known.is_behind != bool(unread := self._unread(group)):
+            known.is_behind = bool(unread)
+            behind = f"{group.name} reads more slowly than the producers write, and is {unread} records behind."
+            text, tone = (behind, Health.DEGRADED) if unread else (f"{group.name} has caught up.", Health.OK)
+            self._say(text, [each.client for each in group.members.values()], tone)
+
+    def _tell_absent(self, seen: Picture, group: Group, known: Known) -> None:
+        absent = self._absent(group, known.coordinator) if known.coordinator not in seen.gone else []
+        if new := [name for name in absent if name not in known.absent]:
+            theirs = [key for each in group.members.values() if each.client in new for key in each.assignment]
+            effect = f", so nobody reads {listed(seen.names(theirs))}" if theirs else ""
+            text = f"{self._servers.absence(new)}{effect}. The group {group.name} does not know yet."
+            self._say(text, new, Health.DEGRADED)
+        known.absent = absent
+
+    def _tell_members(self, group: Group, known: Known, turn: Turn | None) -> None:
+        members = [each.client for each in group.members.values()]
+        joined = [name for name in members if name not in known.members]
+        left = [name for name in known.members if name not in members]
+        known.members, by = members, (known.coordinator,)
+        then = "is empty" if group.state == EMPTY else "rebalances"
+        if left and turn is not None and type(turn.event) is TimerFired:
+            text = f"{they(left, 'has', 'have')} been silent for too long, so {group.name} {then}."
+            self._say(text, (*by, *left), Health.DEGRADED)
+        elif left:
+            text = f"{they(left, 'leaves', 'leave')} the group {group.name}, which {then}."
+            self._say(text, (*by, *left), Health.DEGRADED)
+        elif joined and known.generation and group.state != STABLE:
+            text = f"{they(joined, 'joins', 'join')} the group {group.name}, which rebalances."
+            self._say(text, (*by, *joined), Health.DEGRADED)
+
+    def _tell_assignment(self, seen: Picture, group: Group, known: Known) -> None:
+        by = (known.coordinator,)
+        owners = [each.client for each in group.members.values() if each.assignment]
+        is_eager = group.protocol != "cooperative_sticky"
+        if group.state == COMPLETING and not known.is_assigning and owners and is_eager:
+            text = f"{they(owners, 'has', 'have')} given up all partitions, so nobody reads for a moment."
+            self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
+        known.is_assigning = group.state == COMPLETING
+        if group.state == STABLE and group.generation > known.generation:
+            known.generation = group.generation
+            self._say(f"{group.name} is stable: {_shares(seen, group)}.", (*by, *known.members), is_outcome=True)
+
+
+def _phase(group: Group) -> str:
+    if group.state == COMPLETING:
+        leader = group.members.get(group.leader)
+        return f"{leader.client if leader else 'One member'} deals out the partitions among the members."
+    late = [each.client for each in group.members.values() if each.joining is None]
+    if late:
+        return f"{group.name} waits for {listed(late, 3)} to join again."
+    return f"{group.name} waits a moment for more members."
+
+
+def _shares(seen: Picture, group: Group) -> str:
+    """`c1 reads p0 p1, c2 p2 p3` is unreadable with more names, so a large group gets counts."""
+    members = sorted(group.members.values(), key=lambda each: each.client)
+    shares = [f"{each.client} reads {listed(seen.names(each.assignment)) or 'nothing'}" for each in members]
+    if len(text := "; ".join(shares)) <= 64:
+        return text
+    return f"{counted(len(members), 'consumer')} read {counted(len(group.assigned()), 'partition')}"

@@ -1,0 +1,225 @@
+"""How a ring store is doing, and what it goes through: suspicions, hints, and ranges that move."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import Any, ClassVar
+
+from algorithms.machine import counted
+from algorithms.ring import rules
+from algorithms.ring.machine import RingMachine
+from algorithms.ring.membership import DEAD, SUSPECTED
+from algorithms.ring.messages import Accept, Accepted, Prepare, Promise, Store
+from algorithms.ring.state import State
+from algorithms.ring.table import Ring
+from nodes.agenda import Arrival
+from nodes.observation import Turn
+from playground.status.reporter import Reporter
+from playground.status.values import Health, Status
+from playground.status.words import lasting, listed, they
+
+
+class Picture:
+    """The ring as the nodes see it that can talk to each other. Build one for each look."""
+
+    def __init__(self, reporter: Reporter) -> None:
+        machines = (reporter.world.machine(name, reporter.service) for name in reporter.servers.names)
+        self.states = {each.state.name: each.state for each in machines if isinstance(each, RingMachine)}
+        rings = (state.ring for state in self.states.values())
+        self.ring = max(rings, key=lambda ring: (ring.epoch, ring.proposer), default=Ring(0, ()))
+        everyone = self.ring.everyone
+        self.missing = reporter.servers.missing(everyone)
+        self.present = [name for name in everyone if name not in self.missing]
+        self.suspected: dict[str, str] = {}
+        self.dead: dict[str, str] = {}
+        """By node: the first of the present nodes that thinks so."""
+        self.hints: Counter[str] = Counter()
+        """By the node that they are kept for."""
+        self.holders: list[str] = []
+        for name in self.present:
+            self._add(self.states[name], everyone)
+
+    def _add(self, state: State, everyone: tuple[str, ...]) -> None:
+        for name, known in state.membership.standing.items():
+            if known.status in (SUSPECTED, DEAD) and name in everyone:
+                (self.dead if known.status == DEAD else self.suspected).setdefault(name, state.name)
+        if counts := state.hints.counts():
+            self.hints.update(dict(counts))
+            self.holders.append(state.name)
+
+    @property
+    def owed(self) -> list[str]:
+        """The present nodes for which others keep hints."""
+        return [name for name in self.present if self.hints[name]]
+
+    def moved(self) -> tuple[list[str], int, int, int]:
+        """The nodes that fetch ranges, the copies that they have fetched, and their complete and total ranges."""
+        moves = {name: state.moving for name, state in self.states.items() if state.moving is not None}
+        held = [each for moving in moves.values() for each in moving.held]
+        return list(moves), sum(moving.keys for moving in moves.values()), sum(held), len(held)
+
+
+class RingReporter(Reporter):
+    """A ring is degraded while a node is missing, lacks writes, or takes over ranges."""
+
+    title = "the ring"
+    cues = (rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.EPOCH)
+    episodes: ClassVar = dict.fromkeys((Prepare, Promise, Accept, Accepted), "new members")
+
+    def __init__(self, *given: Any) -> None:
+        super().__init__(*given)
+        self._ring = Picture(self).ring
+        self._copies = 0
+        """Those that have moved in this epoch."""
+        self._suspected: list[str] = []
+        self._dead: list[str] = []
+        self._hinted: dict[str, int] = {}
+        """By node: the most hints that were kept for it since it had none."""
+
+    def episode_of(self, packet: Arrival) -> str:
+        """A hint travels like any other write, but under the number of its parcel."""
+        sender = self.world.machine(packet.source, self.service)
+        if type(packet.message) is Store and isinstance(sender, RingMachine):
+            parcel = sender.state.hints.parcels.get(packet.target)
+            return "hand-off" if parcel is not None and parcel.number == packet.message.operation else ""
+        return "rebalance" if super().episode_of(packet) else ""
+
+    # ------------------------------------------------------------ status
+
+    def status(self) -> Status:
+        seen = Picture(self)
+        if not seen.present:
+            return Status(Health.DOWN, "no node runs", "No node of the ring is running.")
+        if seen.ring.coming and not seen.missing:
+            return self._rebalance(seen)
+        if undecided := [name for name in seen.missing if name not in seen.dead]:
+            return self._detection(seen, undecided)
+        if seen.owed:
+            return self._hand_off(seen)
+        if seen.missing:
+            return self._rebalance(seen) if seen.ring.coming else self._absence(seen)
+        if doubted := list({**seen.suspected, **seen.dead}):
+            sentence = f"{they(doubted, 'runs', 'run')}, but not every node knows that yet."
+            return Status(Health.DEGRADED, "catching up", sentence, "hand-off")
+        if any(state.proposal is not None for state in seen.states.values()):
+            return Status(Health.OK, "changing members", "The nodes agree on the ring's new members.", "rebalance")
+        copies = min(self.settings.n, len(seen.present))
+        return Status(Health.OK, "healthy", f"Each key lives on {copies} of the {counted(len(seen.present), 'node')}.")
+
+    def _detection(self, seen: Picture, undecided: list[str]) -> Status:
+        headline = self.servers.short_absence(seen.missing)
+        timers = (
+            (self.world.timer(watcher, self.service, f"suspicion {name}"), name)
+            for name in undecided
+            for watcher in seen.present
+        )
+        due, name = min(((timer.due, name) for timer, name in timers if timer is not None), default=(0, ""))
+        if name:
+            sentence = f"{name} is suspected, and counts as dead in {lasting(max(0, due - self.world.now))}."
+        else:
+            sentence = f"{self.servers.absence(undecided)}; no probe has noticed that yet."
+        return Status(Health.DEGRADED, headline, sentence, "failure detection", due=due)
+
+    def _absence(self, seen: Picture) -> Status:
+        if len(seen.present) < self.settings.w:
+            sentence = f"A write needs {self.settings.w} nodes, and only {len(seen.present)} can work together."
+            return Status(Health.DEGRADED, "no write quorum", sentence)
+        if hints := sum(seen.hints[name] for name in seen.missing):
+            sentence = f"The others keep {counted(hints, 'hint')}: writes for {listed(seen.missing, 3)}."
+        else:
+            sentence = f"{self.servers.absence(seen.missing)}, so some keys have fewer copies."
+        return Status(Health.DEGRADED, self.servers.short_absence(seen.missing), sentence)
+
+    def _hand_off(self, seen: Picture) -> Status:
+        count = sum(seen.hints[name] for name in seen.owed)
+        timers = (self.world.timer(name, self.service, "hints") for name in seen.holders)
+        due = max((timer.due for timer in timers if timer is not None), default=0)
+        sentence = f"{they(seen.owed, 'is', 'are', 3)} still owed {counted(count, 'missed write')}."
+        return Status(Health.DEGRADED, "handing back hints", sentence, "hand-off", due=due)
+
+    def _rebalance(self, seen: Picture) -> Status:
+        if absent := [name for name in seen.missing if name not in seen.ring.names]:
+            return Status(Health.DEGRADED, "rebalance is stuck", f"{self.servers.absence(absent)} and cannot join.")
+        takers, copies, done, ranges = seen.moved()
+        if ranges and done == ranges:
+            sentence = f"All {copies} copies have arrived; the nodes agree on the new ring."
+            return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance")
+        sentence = "The nodes learn of the new ring."
+        if takers:
+            sentence = f"{they(takers, 'has', 'have', 3)} {done} of {ranges} new ranges, {copies} copies so far."
+        return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=done / max(1, ranges))
+
+    # ------------------------------------------------------------ story
+
+    def narrate(self, turn: Turn | None) -> None:
+        seen = Picture(self)
+        self._tell_epoch(seen, turn)
+        self._tell_beliefs(seen)
+        self._tell_hints(seen)
+
+    def _tell_epoch(self, seen: Picture, turn: Turn | None) -> None:
+        before, ring = self._ring, seen.ring
+        self._copies = max(self._copies, seen.moved()[1])
+        if ring.epoch <= before.epoch:
+            return
+        by = (turn.node,) if turn is not None else ()
+        if ring.coming:
+            self.say(_change(ring), by, Health.DEGRADED)
+        elif before.coming and ring.members == before.members:
+            self.say("The change of members is taken back, and the ring stays as it was.", by, is_outcome=True)
+        elif before.coming:
+            moved = "1 copy has" if self._copies == 1 else f"{self._copies:,} copies have"
+            self.say(f"The ring has {counted(len(ring.members), 'node')} now; {moved} moved.", by, is_outcome=True)
+        self._ring, self._copies = ring, 0
+
+    def _tell_beliefs(self, seen: Picture) -> None:
+        for name, watcher in seen.suspected.items():
+            if name not in (*self._suspected, *self._dead) and (name in seen.missing or not self._hinted):
+                self._suspected.append(name)
+                self.say(f"{name} answers no probe, so {watcher} suspects it.", (watcher, name), Health.DEGRADED)
+        for name, watcher in seen.dead.items():
+            if name in self._suspected:
+                self._suspected.remove(name)
+                self._dead.append(name)
+                silence = lasting(self.settings.suspicion_time)
+                text = f"{name} has not objected for {silence}, so the ring declares it dead."
+                self.say(text, (watcher, name), Health.DEGRADED, is_outcome=True)
+        known = (*self._suspected, *self._dead)
+        cleared = [name for name in known if name in seen.present and name not in (*seen.suspected, *seen.dead)]
+        if news := [name for name in cleared if name in self._dead and name not in self._hinted]:
+            self.say(f"{they(news, 'answers', 'answer')} again, and the whole ring knows it.", news, is_outcome=True)
+        self._suspected = [name for name in self._suspected if name in seen.ring.everyone and name not in cleared]
+        self._dead = [name for name in self._dead if name in seen.ring.everyone and name not in cleared]
+
+    def _tell_hints(self, seen: Picture) -> None:
+        if not self._hinted and any(seen.hints[name] for name in seen.missing):
+            keepers = they(seen.holders, "keeps", "keep", 3)
+            text = f"Writes go on: {keepers} those for {listed(seen.missing, 3)} as hints, to hand back later."
+            self.say(text, (*seen.holders, *seen.missing), Health.DEGRADED)
+        for name, count in seen.hints.items():
+            if name in seen.missing or name in self._hinted:
+                self._hinted[name] = max(count, self._hinted.get(name, 0))
+        served = [name for name in self._hinted if name in seen.present]
+        if served and not seen.owed:
+            count = sum(self._hinted.pop(name) for name in served)
+            self._dead = [name for name in self._dead if name not in served or name in seen.dead]
+            text = f"{they(served, 'is', 'are')} back and up to date: {counted(count, 'hint')} handed over."
+            self.say(text, served, is_outcome=True)
+        self._hinted = {name: count for name, count in self._hinted.items() if name in seen.ring.everyone}
+
+
+def _change(ring: Ring) -> str:
+    """What a ring with coming members is about to do."""
+    coming = [member.name for member in ring.coming]
+    joining = [name for name in coming if name not in ring.names]
+    leaving = [name for name in ring.names if name not in coming]
+    if joining and leaving:
+        return f"{they(joining, 'joins', 'join')} the ring and {they(leaving, 'leaves', 'leave')} it, so keys move."
+    if joining:
+        return f"{they(joining, 'joins', 'join')} the ring. Only the keys of the arcs that change hands move."
+    if leaving:
+        return f"{they(leaving, 'leaves', 'leave')} the ring, and the next nodes take over the arcs."
+    return "The weights of the nodes change, so some arcs change hands."
+
+
+REPORTER = RingReporter
