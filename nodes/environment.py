@@ -69,6 +69,12 @@ class Environment:
         """Pass nothing more to `observer`."""
         self._audience = Audience(tuple(each for each in self._audience.watches if each.observer != observer))
 
+    def end_faults(self) -> None:
+        """Tell the observers that the faults of one command are complete."""
+        for each in self._audience.watches:
+            if each.after_faults is not None:
+                each.after_faults()
+
     def _report(self, observation: Observation) -> None:
         """Pass on what is no turn."""
         for each in self._audience.watches:

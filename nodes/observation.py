@@ -79,6 +79,8 @@ class Watch(NamedTuple):
     nodes: Collection[str] | None = None
     tap: Tap | None = None
     """A world has one at most."""
+    after_faults: Callable[[], None] | None = None
+    """Called when all faults of a command have been carried out. `Injected` comes before the fault has any effect."""
 
     def wants(self, node: str, service: str) -> bool:
         """Whether the observer wants the turns of this machine."""

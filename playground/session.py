@@ -115,6 +115,7 @@ class Session:
             set_load(self.world, self.spec, resolved.factor)
         for fault in faults_of(resolved):
             self.world.inject(fault)
+        self.world.end_faults()
         return Done(text, nodes=concerned(resolved))
 
     def _resolved(self, command: Command) -> Command:

@@ -6,6 +6,7 @@ from abc import abstractmethod
 from collections.abc import Sequence
 from typing import Any, ClassVar, NamedTuple
 
+from algorithms.machine import TimerFired
 from nodes.observation import Turn
 from playground.status.reporter import Reporter
 from playground.status.values import Health, Status
@@ -55,8 +56,7 @@ def spare(quorums: Quorums, present: Sequence[str]) -> int:
 class ElectionReporter(Reporter):
     """A service is down while no leader reaches a quorum, and degraded while a voter is missing or behind."""
 
-    timer: ClassVar[str] = "election"
-    """The timer with which a follower waits for its leader."""
+    timer = "election"
     term_noun: ClassVar[str] = "term"
     vote_noun: ClassVar[str] = "vote"
     voters_noun: ClassVar[str] = "voters"
@@ -69,8 +69,8 @@ class ElectionReporter(Reporter):
         self._has_quorum = True
         self._rounds: list[int] = []
         """The terms that were campaigned for since the last leader was lost."""
-        self._heard: dict[str, int] = {}
-        """By follower, while there is no leader: when it last heard one."""
+        self._rivals: list[str] = []
+        """The candidates of the last of these terms."""
         self._deposed: list[str] = []
         """The leaders that can commit nothing, and have not stepped down."""
         self._away: dict[str, int | None] = {}
@@ -136,7 +136,7 @@ class ElectionReporter(Reporter):
         due, first = min(((timer.due, name) for timer, name in timers if timer is not None), default=(0, ""))
         if name := _favourite(everyone, eligible):
             headline = f"election, {self.term_noun} {everyone[name].aim}"
-            return Status(Health.DOWN, headline, self._campaign(name, everyone[name]), "election", due=due)
+            return Status(Health.DOWN, headline, self._campaign(name, everyone), "election", due=due)
         old = self._leader_told[0]
         if old in everyone and everyone[old].role == LEADER and first and self.servers.hears(first, old):
             sentence = f"{old} still leads, but hears no {self.quorum_noun} and commits nothing."
@@ -145,7 +145,8 @@ class ElectionReporter(Reporter):
         wait = f"; {first} times out in {lasting(max(0, due - self.world.now))}" if first else ""
         return Status(Health.DOWN, "no leader", f"{cause}{wait}.", "election", due=due)
 
-    def _campaign(self, name: str, own: Voter) -> str:
+    def _campaign(self, name: str, everyone: dict[str, Voter]) -> str:
+        own = everyone[name]
         if own.role == ASKING:
             return f"{name} asks whether the others have lost the leader too."
         if own.role == ELECTED:
@@ -153,7 +154,13 @@ class ElectionReporter(Reporter):
         lacks = max(needed for _, needed in own.to_win) - own.votes
         if lacks <= 0:
             return f"{name} has enough {self.vote_noun}s and is about to lead."
-        return f"{name} needs {'one' if lacks == 1 else lacks} more {self.vote_noun}{'s' * (lacks > 1)}."
+        needs = f"{name} needs {'one' if lacks == 1 else lacks} more {self.vote_noun}{'s' * (lacks > 1)}"
+        rivals = [
+            other
+            for other, each in everyone.items()
+            if other != name and (each.role, each.aim) == (CANDIDATE, own.aim) and each.votes
+        ]
+        return f"{needs}, and {they(rivals, 'competes', 'compete', 3)} with it." if rivals else f"{needs}."
 
     def _shortage(self, everyone: dict[str, Voter]) -> str:
         running = [own for name, own in everyone.items() if self.servers.runs(name) and own.voters]
@@ -177,7 +184,9 @@ class ElectionReporter(Reporter):
         else:
             self._tell_vacancy(everyone, self._eligible(everyone))
         if turn is not None and turn.node in everyone and everyone[turn.node].role in (ASKING, CANDIDATE):
-            self._tell_campaign(everyone, turn.node, leader)
+            self._tell_campaign(everyone, turn, leader)
+            aim = self._rounds[-1] if self._rounds else 0
+            self._rivals = [name for name, own in everyone.items() if (own.role, own.aim) == (CANDIDATE, aim)]
 
     def _tell_step_downs(self, everyone: dict[str, Voter], leader: str) -> None:
         for name in self._deposed:
@@ -200,7 +209,7 @@ class ElectionReporter(Reporter):
         elif not self._is_led:
             self.say(f"{leader} reaches a {self.quorum_noun} again and goes on leading.", (leader,), is_outcome=True)
         self._leader_told, self._is_led, self._has_quorum = (leader, own.aim), True, True
-        self._rounds, self._heard = [], {}
+        self._rounds = []
 
     def _tell_absent(self, everyone: dict[str, Voter], leader: str, present: list[str]) -> None:
         own = everyone[leader]
@@ -227,11 +236,9 @@ class ElectionReporter(Reporter):
             cause = f"is cut off from the {self.quorum_noun}" if trouble == "cut off" else f"is {trouble}"
             self.say(f"The leader {old} {cause}. Nothing commits until there is a new one.", (old,), Health.DOWN)
         self._is_led, self._has_quorum = False, bool(eligible)
-        for name in eligible:
-            if everyone[name].role == FOLLOWER and (timer := self.world.timer(name, self.service, self.timer)):
-                self._heard[name] = timer.set_at
 
-    def _tell_campaign(self, everyone: dict[str, Voter], name: str, leader: str) -> None:
+    def _tell_campaign(self, everyone: dict[str, Voter], turn: Turn, leader: str) -> None:
+        name = turn.node
         own, reached = everyone[name], self.servers.reached(name, everyone[name].voters)
         if spare(own.to_win, reached) < 0:
             if self._has_quorum and not self._is_hopeless_told:
@@ -241,12 +248,18 @@ class ElectionReporter(Reporter):
                 )
                 self._is_hopeless_told = True
         elif not leader and not self._rounds:
-            waited = f" for {lasting(self.world.now - self._heard[name])}" if name in self._heard else ""
-            self.say(f"{name} has heard no leader{waited} and calls an election.", (name,), Health.DOWN)
+            waited = f" for {lasting(self.world.now - self.timer_set[name])}" if name in self.timer_set else ""
+            if not self._leader_told[0]:
+                self.say(f"{name} calls the first election.", (name,), Health.DEGRADED)
+            elif type(turn.event) is TimerFired:
+                self.say(f"{name} has heard no leader{waited} and calls an election.", (name,), Health.DOWN)
+            else:
+                self.say(f"{name} calls an election without waiting for its timer.", (name,), Health.DEGRADED)
             self._rounds.append(own.aim)
         elif not leader and own.aim > self._rounds[-1] and len(self._rounds) < MOST_ROUNDS:
             again = f"{name} tries {self.term_noun} {own.aim}"
-            self.say(f"Nobody has won {self.term_noun} {self._rounds[-1]}, so {again}.", (name,), Health.DOWN)
+            what = f"{listed(self._rivals)} split the {self.vote_noun}s of" if self._rivals[1:] else "Nobody has won"
+            self.say(f"{what} {self.term_noun} {self._rounds[-1]}, so {again}.", (name,), Health.DOWN)
             self._rounds.append(own.aim)
 
     def _tell_members(self, own: Voter, leader: str) -> None:

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from algorithms.machine import Note
+from algorithms.machine import Note, SetTimer, TimerFired
 from nodes.faults import Fault, Kill, PowerLoss, Restart, StopService
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
@@ -52,7 +52,7 @@ class Monitor:
         """Become an observer of the world. A copy of a world has none."""
         self._world.add_observer(Watch(self._notice, nodes=()))
         for name, service in self.services.items():
-            self._world.add_observer(Watch(service.observe, name))
+            self._world.add_observer(Watch(service.observe, name, after_faults=service.look))
 
     def status(self, service: str) -> Status:
         """How the service is doing at this instant."""
@@ -80,6 +80,12 @@ class Monitor:
         """What sentences call the service: "Raft", "the ring", or the name that the user gave it."""
         reporter = self.services[service].reporter
         return reporter.title if reporter.title and service == reporter.system.name else service
+
+    def is_ready(self, service: str, has_workload: bool) -> bool:
+        """Whether a new service has started: it is healthy, and has served its workload's first request."""
+        watched = self.services[service]
+        is_serving = watched.requests.succeeded > 0 or not has_workload
+        return is_serving and watched.status().health is Health.OK and watched.reporter.is_ready()
 
     def tell(self, line: Line) -> None:
         """Add a line to the story."""
@@ -119,6 +125,7 @@ class ServiceMonitor:
         self.latest = Status(Health.DOWN, "starting", "The servers are starting.")
         """The status at the last look, which costs nothing to read."""
         self._cues = frozenset(rule.id for rule in kind.cues)
+        self._timer = kind.timer
         self._next_look = 0
         self._disturbed_at: int | None = None
         """The instant of a fault that no look has followed yet."""
@@ -134,13 +141,15 @@ class ServiceMonitor:
             self.requests.observe(seen)
         for effect in seen.effects:
             if type(effect) is Note and effect.rule in self._cues:
-                self._look(seen)
+                self.look(seen)
                 return
+            if type(effect) is SetTimer and effect.name == self._timer and type(seen.event) is not TimerFired:
+                self.reporter.timer_set[seen.node] = seen.at
         if seen.at >= self._next_look:
-            self._look(None)
+            self.look()
 
     def _disturb(self, seen: Observation) -> None:
-        """A fault is reported before it is carried out, so the look at its effect comes with the next turn."""
+        """A fault is reported before it has an effect. The look comes after the command, or with the next turn."""
         self._faults += 1
         self._next_look = seen.at + 1
         if self._disturbed_at is None:
@@ -151,7 +160,8 @@ class ServiceMonitor:
             case Injected(at, StopService(node, self._name)):
                 self.requests.abandon(node, at)
 
-    def _look(self, turn: Turn | None) -> None:
+    def look(self, turn: Turn | None = None) -> None:
+        """Bring the story and the lane up to date. `turn` is the cue, if there is one."""
         now = self._world.now
         self.reporter.narrate(turn)
         status = self.latest = self._assess()
@@ -202,5 +212,5 @@ class ServiceMonitor:
             sentence = f"Requests of {listed(stuck)} have just failed."
         else:
             return status
-        who = they(stuck, "is", "are") if len(stuck) <= 2 else f"{len(stuck)} clients are"
+        who = f"{stuck[0]} is" if len(stuck) == 1 else f"{len(stuck)} clients are"
         return replace(status, health=Health.DEGRADED, headline=f"{who} stuck", sentence=sentence)

@@ -30,6 +30,8 @@ class Reporter:
     """`narrate` is called right after each turn with a note that cites one of these rules."""
     episodes: ClassVar[Mapping[type[Record], str]] = {}
     """The messages for which time slows down during an episode, each with the noun for what it is part of."""
+    timer: ClassVar[str] = ""
+    """A timer that messages keep from running out. `timer_set` has, by node, when one last did."""
     blocking: ClassVar[tuple[str, ...]] = ()
     """Operations that may wait for ever in a healthy service, such as taking a lock, as histories name them."""
     refusals: ClassVar[tuple[str, ...]] = ()
@@ -40,6 +42,7 @@ class Reporter:
         self.settings: Any = service.settings
         self.system = system_of(service.kind)
         self.servers = Servers(world, service.name, clients)
+        self.timer_set: dict[str, int] = {}
         self._tell = tell
         self._known_leader = ""
 

@@ -29,7 +29,7 @@ MOVE = 5.0
 HOLD = 0.8
 """Real seconds for which time stands on an outcome."""
 
-ATTENTION, DOUBLING = 2.0, 0.4
+ATTENTION, DOUBLING = 2.8, 0.3
 """After this many real seconds of slow motion without news, the speed doubles in each further `DOUBLING`.
 
 Some exchanges have thousands of messages, and a minority campaigns for ever.
@@ -107,6 +107,7 @@ class Pacer:
                 self._since_news[name] = self._slowed[name] = 0.0
             if line.is_outcome or not line.service:
                 self._holding = HOLD
+                self._talking.pop(line.service, None)
         self._read = monitor.told
 
     def _listen(self, watched: Sequence[str]) -> bool:
@@ -140,7 +141,7 @@ class Pacer:
             speed = self._timer_speed(service, status.due)
         else:
             speed = self._impatient(service)
-        how = "slowed down" if speed < self._calm else "fast-forward"
+        how = "slowed down" if speed < self._calm else "waiting"
         return Tempo(speed, f"{how} for {title}'s {status.episode}")
 
     def _moving_speed(self, service: str, progress: float) -> float:
@@ -152,7 +153,7 @@ class Pacer:
         if self._timers.get(service, (0, 0.0))[0] != due:
             self._timers[service] = due, min(FASTEST, max(DRAINING, (due - self._world.now) / 1e6 / WAIT))
         speed = self._timers[service][1]
-        return speed if self._since_news[service] < ATTENTION else max(speed, self._impatient(service))
+        return speed if self._since_news[service] < WAIT else max(speed, self._impatient(service))
 
     def _impatient(self, service: str) -> float:
         return float(min(FASTEST, self._calm * 2 ** min(10.0, self._since_news[service] / IMPATIENCE)))

@@ -14,9 +14,7 @@ from playground.session import Session, play_again
 from playground.spec import Spec
 from playground.travel.branches import Branch
 from playground.travel.keyframes import Keyframe
-from tui.frame.builder import take
 from tui.frame.events import ScreenLog
-from tui.frame.moment import Aim
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.story import Remembered, Scripted
@@ -62,15 +60,8 @@ def go_to_request(run: LiveRun, service: str) -> None:
 
 
 def _ready(run: LiveRun) -> bool:
-    """Building a frame is expensive, so the clients are checked first."""
-    spec, world = run.session.spec, run.session.world
-    for service in spec.services:
-        views = (world.view(client, service.name) for client in spec.clients)
-        askings = (run.log.panes[service.name].asking(view) for view in views if view is not None)
-        if not any(each is not None and each.done for each in askings):
-            return False
-    aim = Aim(spec.services[0].name, spec.nodes[0], spec.clients, spec.services, spec.nodes)
-    return all(service.well for service in take(world, run.log, aim).services)
+    spec = run.session.spec
+    return all(run.monitor.is_ready(each.name, spec.work(each.name) is not None) for each in spec.services)
 
 
 def staged(scenario: Scenario, seed: int | str, pace: Pace, paused: bool = False) -> LiveRun:

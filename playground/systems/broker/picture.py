@@ -26,7 +26,7 @@ class Picture:
         active = (name for name, state in self.states.items() if state.active.epoch and self.reaches_majority(name))
         self.controller = max(active, key=lambda name: self.states[name].active.epoch, default="")
         """The active controller, if it can decide anything."""
-        names = list(self.image.brokers)
+        names = [name for name in world.nodes if name in self.image.brokers]
         if self.controller:
             self.gone = [name for name in names if not servers.talk(self.controller, name)]
         else:

@@ -128,7 +128,7 @@ class BrokerReporter(Reporter):
         if short := [each for each in thin if len(each.in_sync_replicas) < state.min_in_sync(each.partition.topic)]:
             sentence = f"Too few replicas of {seen.listed(short)} are in sync for acks=all."
             episode = "repair" * any(name not in seen.gone for name in seen.out_of_sync(short))
-            return Status(Health.DEGRADED, f"{len(short)} of {total} refuse writes", sentence, episode)
+            return Status(Health.DEGRADED, f"{len(short)} of {total} unwritable", sentence, episode)
         return None
 
     def _reassignment(self, seen: Picture) -> Status | None:
@@ -236,10 +236,12 @@ class BrokerReporter(Reporter):
             is_return = all(
                 each.leader == each.replicas[0] and seen.image.is_active(self._leaders[each.partition]) for each in led
             )
-            rest = ", as the preferred leader" if is_return else ""
-            if not is_return and not seen.leaderless():
-                rest = ", so every partition is led"
-            self.say(f"{_leaderships(seen, led)}{rest}.", (*by, *(each.leader for each in led)), is_outcome=True)
+            text = _leaderships(seen, led)
+            if is_return:
+                text = f"The controller goes back to the preferred leaders: {text}"
+            elif not seen.leaderless():
+                text += ", so every partition is led"
+            self.say(f"{text}.", (*by, *(each.leader for each in led)), is_outcome=True)
         if lost := [each for each in changed if not each.leader]:
             self.say(f"No in-sync replica is left to lead {seen.listed(lost)}.", by, Health.DOWN, is_outcome=True)
         if seen.image.offset:

@@ -33,7 +33,7 @@ class RaftReporter(ElectionReporter):
             term=state.current_term,
             aim=state.current_term + is_asking,
             leader=state.leader,
-            votes=sum(state.votes.values()),
+            votes=sum({state.name: state.role == "candidate", **state.votes}.values()),
             committed=state.commit_index,
             to_win=quorums,
             to_commit=quorums,

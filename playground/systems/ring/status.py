@@ -73,8 +73,10 @@ class RingReporter(Reporter):
         """Those that have moved in this epoch."""
         self._suspected: list[str] = []
         self._dead: list[str] = []
-        self._hinted: dict[str, int] = {}
-        """By node: the most hints that were kept for it since it had none."""
+        self._hinted: list[str] = []
+        """The nodes that have missed writes, until they have them."""
+        self._owed = 0
+        """How many hints there were when these nodes came back."""
 
     def episode_of(self, packet: Arrival) -> str:
         """A hint travels like any other write, but under the number of its parcel."""
@@ -134,7 +136,7 @@ class RingReporter(Reporter):
         count = sum(seen.hints[name] for name in seen.owed)
         timers = (self.world.timer(name, self.service, "hints") for name in seen.holders)
         due = max((timer.due for timer in timers if timer is not None), default=0)
-        sentence = f"{they(seen.owed, 'is', 'are', 3)} still owed {counted(count, 'missed write')}."
+        sentence = f"The ring still has to hand {counted(count, 'hint')} to {listed(seen.owed, 3)}."
         return Status(Health.DEGRADED, "handing back hints", sentence, "hand-off", due=due)
 
     def _rebalance(self, seen: Picture) -> Status:
@@ -173,39 +175,38 @@ class RingReporter(Reporter):
         self._ring, self._copies = ring, 0
 
     def _tell_beliefs(self, seen: Picture) -> None:
+        """Nodes that go missing together share their lines."""
         for name, watcher in seen.suspected.items():
             if name not in (*self._suspected, *self._dead) and (name in seen.missing or not self._hinted):
+                if not self._suspected:
+                    self.say(f"{name} answers no probe, so {watcher} suspects it.", (watcher, name), Health.DEGRADED)
                 self._suspected.append(name)
-                self.say(f"{name} answers no probe, so {watcher} suspects it.", (watcher, name), Health.DEGRADED)
-        for name, watcher in seen.dead.items():
-            if name in self._suspected:
-                self._suspected.remove(name)
-                self._dead.append(name)
-                silence = lasting(self.settings.suspicion_time)
-                text = f"{name} has not objected for {silence}, so the ring declares it dead."
-                self.say(text, (watcher, name), Health.DEGRADED, is_outcome=True)
-        known = (*self._suspected, *self._dead)
-        cleared = [name for name in known if name in seen.present and name not in (*seen.suspected, *seen.dead)]
-        if news := [name for name in cleared if name in self._dead and name not in self._hinted]:
-            self.say(f"{they(news, 'answers', 'answer')} again, and the whole ring knows it.", news, is_outcome=True)
-        self._suspected = [name for name in self._suspected if name in seen.ring.everyone and name not in cleared]
-        self._dead = [name for name in self._dead if name in seen.ring.everyone and name not in cleared]
+        dead = [name for name in seen.ring.everyone if name in self._suspected and name in seen.dead]
+        if dead and len(dead) == len(self._suspected):
+            silent = f"{they(dead, 'has', 'have')} not objected for {lasting(self.settings.suspicion_time)}"
+            text = f"{silent}, so the ring declares {'it' if len(dead) == 1 else 'them'} dead."
+            self.say(text, (seen.dead[self._suspected[-1]], *dead), Health.DEGRADED, is_outcome=True)
+            self._suspected, self._dead = [], [*self._dead, *dead]
+        doubted = (*seen.missing, *seen.suspected, *seen.dead)
+        if back := [name for name in seen.present if name in self._dead and name not in (*doubted, *self._hinted)]:
+            self.say(f"{they(back, 'answers', 'answer')} again, and the whole ring knows it.", back, is_outcome=True)
+        self._suspected = [name for name in self._suspected if name in doubted]
+        self._dead = [name for name in self._dead if name in doubted]
 
     def _tell_hints(self, seen: Picture) -> None:
-        if not self._hinted and any(seen.hints[name] for name in seen.missing):
-            keepers = they(seen.holders, "keeps", "keep", 3)
-            text = f"Writes go on: {keepers} those for {listed(seen.missing, 3)} as hints, to hand back later."
+        hinted = [name for name in seen.missing if seen.hints[name]]
+        if hinted and not self._hinted:
+            stand_ins = f"{they(seen.holders, 'stands', 'stand', 3)} in for {listed(seen.missing, 3)}"
+            text = f"Writes go on: {stand_ins}, and the missed writes are kept as hints."
             self.say(text, (*seen.holders, *seen.missing), Health.DEGRADED)
-        for name, count in seen.hints.items():
-            if name in seen.missing or name in self._hinted:
-                self._hinted[name] = max(count, self._hinted.get(name, 0))
-        served = [name for name in self._hinted if name in seen.present]
-        if served and not seen.owed:
-            count = sum(self._hinted.pop(name) for name in served)
-            self._dead = [name for name in self._dead if name not in served or name in seen.dead]
-            text = f"{they(served, 'is', 'are')} back and up to date: {counted(count, 'hint')} handed over."
-            self.say(text, served, is_outcome=True)
-        self._hinted = {name: count for name, count in self._hinted.items() if name in seen.ring.everyone}
+        self._hinted = [name for name in seen.ring.everyone if name in (*self._hinted, *hinted)]
+        back = [name for name in self._hinted if name in seen.present]
+        self._owed = max(self._owed, sum(seen.hints[name] for name in seen.owed)) if back else 0
+        if back and not seen.owed:
+            text = f"{they(back, 'is', 'are')} back, and the ring has handed over {counted(self._owed, 'hint')}."
+            self.say(text, back, is_outcome=True)
+            self._hinted = [name for name in self._hinted if name not in back]
+            self._dead = [name for name in self._dead if name not in back]
 
 
 def _change(ring: Ring) -> str:
