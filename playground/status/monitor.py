@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from algorithms.machine import Note, SetTimer, TimerFired
+from nodes.agenda import Arrival
 from nodes.faults import Fault, Kill, PowerLoss, Restart, StopService
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
@@ -80,6 +81,10 @@ class Monitor:
         """What sentences call the service: "Raft", "the ring", or the name that the user gave it."""
         reporter = self.services[service].reporter
         return reporter.title if reporter.title and service == reporter.system.name else service
+
+    def episode_of(self, packet: Arrival) -> str:
+        """What a message under way is part of, such as "election"; empty for routine."""
+        return self.services[packet.service].reporter.episode_of(packet)
 
     def is_ready(self, service: str, has_workload: bool) -> bool:
         """Whether a new service has started: it is healthy, and has served its workload's first request."""

@@ -14,17 +14,19 @@ from typing import NamedTuple
 from nodes.draws import typical
 from nodes.world import World
 from playground.status.monitor import Monitor
+from playground.status.values import Status
 from tui.live.pace import CALM, speed_words
 
 CROSSING = 0.6
-"""Real seconds that a message of an episode takes to cross a link."""
+"""Real seconds in which a message of an episode crosses a link."""
 
 WAIT = 1.4
-"""Real seconds that it takes for a timer to run out, within the speeds `DRAINING` and `FASTEST`."""
+"""Real seconds in which an awaited timer runs out, as far as the speeds `DRAINING` and `FASTEST` allow."""
 DRAINING, FASTEST = 0.1, 4.0
 
 MOVE = 5.0
-"""Real seconds that it takes to move data, as in a rebalance."""
+"""Real seconds in which data moves, as in a rebalance, as far as the speeds `MOVING` and `FASTEST` allow."""
+MOVING = 0.03
 
 HOLD = 0.8
 """Real seconds for which time stands on an outcome."""
@@ -32,14 +34,14 @@ HOLD = 0.8
 ATTENTION, DOUBLING = 2.8, 0.3
 """After this many real seconds of slow motion without news, the speed doubles in each further `DOUBLING`.
 
-Some exchanges have thousands of messages, and a minority campaigns for ever.
+Some exchanges have thousands of messages, and some never come to an end.
 """
 
 IMPATIENCE = 1.2
 """While something is awaited whose time is unknown, the speed doubles in each such span of real seconds."""
 
 GIVING_UP = 8.0
-"""An episode without news for this many real seconds no longer sets the pace."""
+"""An episode that has waited this many real seconds without news no longer sets the pace."""
 
 
 class Tempo(NamedTuple):
@@ -49,116 +51,150 @@ class Tempo(NamedTuple):
     words: str
 
 
+class Attention:
+    """The speed that suits one service, from how long the viewer has already watched it do the same thing."""
+
+    def __init__(self, title: str, slow: float, calm: float) -> None:
+        self._title, self._slow, self._calm = title, slow, calm
+        self.exchange = ""
+        """What the messages under way are part of; empty if there are none."""
+        self.exchange_until = 0
+        self._slowed = self._waited = self._moved = 0.0
+        """Real seconds spent on messages, on waiting and on moving data."""
+        self._timer = (0, 0.0)
+        """When the awaited timer runs out, and the speed that was chosen for the wait."""
+        self._moving_since = 0
+
+    def refresh(self) -> None:
+        """There is news of the service, so it is worth watching again."""
+        self._slowed = self._waited = 0.0
+
+    @property
+    def slow_speed(self) -> float:
+        """The speed for its messages. Once that is the calm one, they are not listened to."""
+        return min(self._calm, self._slow * _doubled((self._slowed - ATTENTION) / DOUBLING))
+
+    def wish(self, status: Status, now: int) -> Tempo | None:
+        """None if any speed suits the service."""
+        if status.progress is None:
+            self._moving_since, self._moved = now, 0.0
+        if self.exchange:
+            return Tempo(self.slow_speed, f"slowed down for {self._title}'s {self.exchange}")
+        if not status.episode:
+            self._waited = 0.0
+        if not status.episode or self._waited > GIVING_UP:
+            return None
+        if status.progress is not None and self._moved < 1.5 * MOVE:
+            # The time so far, and how much has moved in it, tell how long the whole move takes.
+            whole = (now - self._moving_since) / 1e6 / max(status.progress, 0.05)
+            return Tempo(min(FASTEST, max(MOVING, whole / MOVE)), f"following {self._title}'s {status.episode}")
+        speed = self._waiting_speed(status.due, now)
+        how = "slowed down" if speed < self._calm else "waiting"
+        return Tempo(speed, f"{how} for {self._title}'s {status.episode}")
+
+    def spend(self, seconds: float, status: Status) -> None:
+        """A frame runs at this service's wish, or at least not in slow motion for another one."""
+        if self.exchange:
+            self._slowed += seconds
+        elif status.progress is not None and self._moved < 1.5 * MOVE:
+            self._moved += seconds
+        else:
+            self._waited += seconds
+
+    def _waiting_speed(self, due: int, now: int) -> float:
+        impatient = min(FASTEST, self._calm * _doubled(self._waited / IMPATIENCE))
+        if due <= now:
+            return impatient
+        if self._timer[0] != due:
+            self._timer = due, min(FASTEST, max(DRAINING, (due - now) / 1e6 / WAIT))
+        return self._timer[1] if self._waited < WAIT else max(self._timer[1], impatient)
+
+
 class Pacer:
     """Call `decide` once per frame, and `is_overtaken` after each `stride` of virtual time within the frame."""
 
     def __init__(self, monitor: Monitor, world: World) -> None:
         self._monitor, self._world = monitor, world
         self._latency = max(1, typical(world.network.usual))
-        self._slow = self._latency / 1e6 / CROSSING
+        self._slow = min(1.0, max(0.001, self._latency / 1e6 / CROSSING))
         self._calm = max(CALM, self._slow)
         self.stride = max(self._latency // 4, 100)
         """So short that no message crosses a link unseen (us)."""
         self.tempo = Tempo(self._calm, speed_words(self._calm))
+        self._attention = {name: Attention(monitor.title(name), self._slow, self._calm) for name in monitor.services}
         self._read = monitor.told
-        self._holding = 0.0
-        self._since_news = dict.fromkeys(("", *monitor.services), 0.0)
-        """By service: the real seconds since its last line. The empty name stands for any line."""
-        self._slowed = dict.fromkeys(monitor.services, 0.0)
-        """By service: the real seconds of slow motion that its messages have had since then."""
-        self._talking: dict[str, tuple[int, str]] = {}
-        """By service: until when it counts as exchanging messages, and what they are part of."""
-        self._timers: dict[str, tuple[int, float]] = {}
-        """By service: when the awaited timer runs out, and the speed that was chosen for the wait."""
-        self._moving_since: dict[str, int] = {}
+        self._holding = self._idled = 0.0
+        """Real seconds: what is left of a hold, and how long nothing has set the pace."""
 
     def skip(self) -> None:
         """Do not dwell on what has happened so far. The user has done it, or has jumped over it."""
-        self._take_news(tuple(self._monitor.services))
-        self._holding = 0.0
+        self._read, self._holding, self._idled = self._monitor.told, 0.0, 0.0
+        for attention in self._attention.values():
+            attention.refresh()
 
     def decide(self, seconds: float, watched: Sequence[str], awaits_step: bool) -> Tempo:
         """The tempo of a frame of `seconds`. With `awaits_step`, a scenario has more to come."""
-        for name in self._since_news:
-            self._since_news[name] += seconds * (self.tempo.speed >= DRAINING)
         self._holding -= seconds
         self._take_news(watched)
         if self._holding > 0:
             self.tempo = Tempo(0.0, "holding for a moment")
             return self.tempo
-        self._listen(watched)
-        wishes = [(tempo, name) for name in watched if (tempo := self._wish(name)) is not None]
-        self.tempo, service = min(wishes, default=(self._idle(awaits_step), ""))
-        if service in self._talking:
-            self._slowed[service] += seconds
+        statuses = {name: self._monitor.status(name) for name in watched}
+        self._listen([name for name in watched if statuses[name].episode])
+        wishes = {name: self._attention[name].wish(statuses[name], self._world.now) for name in watched}
+        tempos = {name: tempo for name, tempo in wishes.items() if tempo is not None}
+        self._idled = 0.0 if tempos else self._idled + seconds
+        self.tempo = min(tempos.values(), default=self._idle(awaits_step))
+        for name, tempo in tempos.items():
+            if tempo is self.tempo or self.tempo.speed >= DRAINING:
+                self._attention[name].spend(seconds, statuses[name])
         return self.tempo
 
     def is_overtaken(self, watched: Sequence[str]) -> bool:
         """Whether something has happened that the frame must not run past."""
-        return self._monitor.told != self._read or (self.tempo.speed > self._slow and self._listen(watched))
+        if self._monitor.told != self._read:
+            return True
+        services = self._monitor.services
+        return self.tempo.speed > self._slow and self._listen(
+            [name for name in watched if services[name].latest.episode]
+        )
 
     def _take_news(self, watched: Sequence[str]) -> None:
         monitor = self._monitor
         for line in islice(reversed(monitor.story), monitor.told - self._read):
             if line.service and line.service not in watched:
                 continue
-            self._since_news[""] = 0.0
+            self._idled = 0.0
             for name in (line.service,) if line.service else monitor.services:
-                self._since_news[name] = self._slowed[name] = 0.0
+                self._attention[name].refresh()
             if line.is_outcome or not line.service:
                 self._holding = HOLD
-                self._talking.pop(line.service, None)
+            if line.is_outcome:
+                self._attention[line.service].exchange = ""
         self._read = monitor.told
 
-    def _listen(self, watched: Sequence[str]) -> bool:
-        """Find the services whose episodes have messages under way. Returns whether one has begun to."""
-        now, services = self._world.now, self._monitor.services
-        before = self._talking = {name: each for name, each in self._talking.items() if each[0] > now}
-        busy = [name for name in watched if services[name].latest.episode and self._slow_speed(name) < self._calm]
-        found = {}
-        for packet in self._world.agenda.packets() if busy else ():
-            name = packet.service
-            if name in busy and name not in found and (noun := services[name].reporter.episode_of(packet)):
-                found[name] = now + self._latency, noun  # The answer may have to wait for a disk.
-        self._talking = before | found
-        return len(self._talking) > len(before)
-
-    def _slow_speed(self, service: str) -> float:
-        return float(self._slow * 2 ** (max(0.0, self._slowed[service] - ATTENTION) / DOUBLING))
-
-    def _wish(self, service: str) -> Tempo | None:
-        """The tempo that suits this service; None if any does."""
-        status, title = self._monitor.status(service), self._monitor.title(service)
-        if status.progress is None:
-            self._moving_since.pop(service, None)
-        if service in self._talking:
-            return Tempo(self._slow_speed(service), f"slowed down for {title}'s {self._talking[service][1]}")
-        if not status.episode or self._since_news[service] > GIVING_UP:
-            return None
-        if status.progress is not None:
-            speed = self._moving_speed(service, status.progress)
-        elif status.due > self._world.now:
-            speed = self._timer_speed(service, status.due)
-        else:
-            speed = self._impatient(service)
-        how = "slowed down" if speed < self._calm else "waiting"
-        return Tempo(speed, f"{how} for {title}'s {status.episode}")
-
-    def _moving_speed(self, service: str, progress: float) -> float:
-        """The time so far, and how much has moved in it, tell how long the whole move takes."""
-        elapsed = self._world.now - self._moving_since.setdefault(service, self._world.now)
-        return min(FASTEST, max(self._slow, elapsed / 1e6 / max(progress, 0.05) / MOVE))
-
-    def _timer_speed(self, service: str, due: int) -> float:
-        if self._timers.get(service, (0, 0.0))[0] != due:
-            self._timers[service] = due, min(FASTEST, max(DRAINING, (due - self._world.now) / 1e6 / WAIT))
-        speed = self._timers[service][1]
-        return speed if self._since_news[service] < WAIT else max(speed, self._impatient(service))
-
-    def _impatient(self, service: str) -> float:
-        return float(min(FASTEST, self._calm * 2 ** min(10.0, self._since_news[service] / IMPATIENCE)))
+    def _listen(self, busy: Sequence[str]) -> bool:
+        """Find out which of these services have messages of an episode under way. Returns whether one has begun to."""
+        now, has_begun = self._world.now, False
+        for attention in self._attention.values():
+            if attention.exchange_until <= now or attention.slow_speed >= self._calm:
+                attention.exchange = ""
+        unheard = {name: self._attention[name] for name in busy if self._attention[name].slow_speed < self._calm}
+        for packet in self._world.agenda.packets() if unheard else ():
+            if packet.service in unheard and (noun := self._monitor.episode_of(packet)):
+                attention = unheard.pop(packet.service)
+                has_begun = has_begun or not attention.exchange
+                # The exchange goes on while an answer waits for a disk.
+                attention.exchange, attention.exchange_until = noun, now + self._latency
+        return has_begun
 
     def _idle(self, awaits_step: bool) -> Tempo:
-        if awaits_step and self._since_news[""] > IMPATIENCE / 2:
-            return Tempo(self._impatient(""), "fast-forward to the next step")
+        if awaits_step and self._idled > IMPATIENCE / 2:
+            speed = min(FASTEST, self._calm * _doubled(self._idled / IMPATIENCE))
+            return Tempo(speed, "fast-forward to the next step")
         return Tempo(self._calm, speed_words(self._calm))
+
+
+def _doubled(times: float) -> float:
+    """The factor after so many doublings. It is capped, since a screen may stay open for days."""
+    return float(2 ** min(16.0, max(0.0, times)))

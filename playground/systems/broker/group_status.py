@@ -60,15 +60,15 @@ class GroupReporter:
             return []
         return [each.client for each in group.members.values() if not self._servers.talk(coordinator, each.client)]
 
-    def _consumers(self) -> list[tuple[str, str, int]]:
-        """State, group and number of partitions of each client that wants to read in a group."""
+    def _consumers(self) -> list[tuple[str, str]]:
+        """The state and the group of each client that wants to read in a group."""
         clients = (client_of(self._world, name, self._service) for name in self._clients)
         consumers = (each.consumer for each in clients if each is not None and each.consumer.group)
-        return [(each.state_word, each.group, each.partition_count) for each in consumers if each.state_word]
+        return [(each.state_word, each.group) for each in consumers if each.state_word]
 
     def is_ready(self) -> bool:
         """Whether every consumer has its partitions."""
-        return all(state == "stable" for state, _, _ in self._consumers())
+        return all(state == "stable" for state, _ in self._consumers())
 
     def _unread(self, group: Group) -> int:
         """How many records the members are behind, if some of them are older than `LAG`; else 0."""
@@ -94,9 +94,11 @@ class GroupReporter:
                 return Status(Health.DEGRADED, self._servers.short_absence(absent), sentence, "rebalance", due=due)
             if group.state in (PREPARING, COMPLETING):
                 return Status(Health.DEGRADED, "group rebalances", _phase(group), "rebalance")
-        for state, name, _ in self._consumers():
+        for state, name in self._consumers():
             if state != "stable":
-                return Status(Health.DEGRADED, "group rebalances", f"A consumer waits to join {name}.", "rebalance")
+                what = f"The members of {name} receive their partitions." if state == "syncing" else ""
+                sentence = what or f"A consumer waits to join {name}."
+                return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance")
         return None
 
     def backlog(self, seen: Picture) -> Status | None:
@@ -168,7 +170,8 @@ class GroupReporter:
             text = f"{they(owners, 'has', 'have')} given up all partitions, so nobody reads for a moment."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
         known.is_assigning = group.state == COMPLETING
-        if group.state == STABLE and group.generation > known.generation:
+        is_new = group.state == STABLE and group.generation > known.generation
+        if is_new and ("syncing", group.name) not in self._consumers():
             known.generation = group.generation
             self._say(f"{group.name} is stable: {_shares(seen, group)}.", (*by, *known.members), is_outcome=True)
 
@@ -176,7 +179,7 @@ class GroupReporter:
 def _phase(group: Group) -> str:
     if group.state == COMPLETING:
         leader = group.members.get(group.leader)
-        return f"{leader.client if leader else 'One member'} deals out the partitions among the members."
+        return f"{leader.client if leader else 'One member'} assigns the partitions for the new generation."
     late = [each.client for each in group.members.values() if each.joining is None]
     if late:
         return f"{group.name} waits for {listed(late, 3)} to join again."
@@ -184,9 +187,9 @@ def _phase(group: Group) -> str:
 
 
 def _shares(seen: Picture, group: Group) -> str:
-    """`c1 reads p0 p1, c2 p2 p3` is unreadable with more names, so a large group gets counts."""
+    """Who reads what; only counts if that would not fit into a line."""
     members = sorted(group.members.values(), key=lambda each: each.client)
-    shares = [f"{each.client} reads {listed(seen.names(each.assignment)) or 'nothing'}" for each in members]
+    shares = [f"{each.client} reads {listed(seen.names(each.assignment), 6) or 'nothing'}" for each in members]
     if len(text := "; ".join(shares)) <= 64:
         return text
     return f"{counted(len(members), 'consumer')} read {counted(len(group.assigned()), 'partition')}"

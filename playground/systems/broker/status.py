@@ -186,7 +186,8 @@ class BrokerReporter(Reporter):
             led = [each for each in seen.partitions if each.leader in new]
             what = f"{listed(new)} led {seen.listed(led)}" if led else f"{they(new, 'holds', 'hold')} replicas"
             if self._controller in new:
-                text = f"{what}, and {'' if len(new) == 1 else f'{self._controller} '}was the controller. Writes wait."
+                who = "it" if len(new) == 1 else self._controller
+                text = f"{what}, and {who} was the controller. Writes wait for a new one."
             else:
                 text = f"{what}. Writes wait until the controller misses the heartbeats."
             self.say(text, new, Health.DEGRADED)

@@ -52,11 +52,18 @@ class Picture:
         """The present nodes for which others keep hints."""
         return [name for name in self.present if self.hints[name]]
 
-    def moved(self) -> tuple[list[str], int, int, int]:
-        """The nodes that fetch ranges, the copies that they have fetched, and their complete and total ranges."""
+    def moved(self) -> tuple[list[str], int, int]:
+        """The nodes that fetch ranges, and how many of how many ranges they have."""
         moves = {name: state.moving for name, state in self.states.items() if state.moving is not None}
         held = [each for moving in moves.values() for each in moving.held]
-        return list(moves), sum(moving.keys for moving in moves.values()), sum(held), len(held)
+        return list(moves), sum(held), len(held)
+
+    def copies(self) -> tuple[int, int]:
+        """How many copies of keys the coming members lack, and how many there are. It hashes every key."""
+        state = next(each for each in self.states.values() if each.ring is self.ring)
+        keys = {key: None for each in self.states.values() for key in each.storage.keys}
+        lists = [(state.preference_list(key), state.coming_list(key)) for key in keys]
+        return sum(name not in old for old, new in lists for name in new), sum(len(new) for _, new in lists)
 
 
 class RingReporter(Reporter):
@@ -70,7 +77,7 @@ class RingReporter(Reporter):
         super().__init__(*given)
         self._ring = Picture(self).ring
         self._copies = 0
-        """Those that have moved in this epoch."""
+        """Those that move in this epoch."""
         self._suspected: list[str] = []
         self._dead: list[str] = []
         self._hinted: list[str] = []
@@ -142,13 +149,13 @@ class RingReporter(Reporter):
     def _rebalance(self, seen: Picture) -> Status:
         if absent := [name for name in seen.missing if name not in seen.ring.names]:
             return Status(Health.DEGRADED, "rebalance is stuck", f"{self.servers.absence(absent)} and cannot join.")
-        takers, copies, done, ranges = seen.moved()
+        takers, done, ranges = seen.moved()
         if ranges and done == ranges:
-            sentence = f"All {copies} copies have arrived; the nodes agree on the new ring."
+            sentence = "All copies have arrived; the nodes agree on the new ring."
             return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance")
         sentence = "The nodes learn of the new ring."
         if takers:
-            sentence = f"{they(takers, 'has', 'have', 3)} {done} of {ranges} new ranges, {copies} copies so far."
+            sentence = f"{they(takers, 'has', 'have', 3)} fetched the keys of {done} of {counted(ranges, 'range')}."
         return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=done / max(1, ranges))
 
     # ------------------------------------------------------------ story
@@ -161,18 +168,19 @@ class RingReporter(Reporter):
 
     def _tell_epoch(self, seen: Picture, turn: Turn | None) -> None:
         before, ring = self._ring, seen.ring
-        self._copies = max(self._copies, seen.moved()[1])
         if ring.epoch <= before.epoch:
             return
         by = (turn.node,) if turn is not None else ()
         if ring.coming:
-            self.say(_change(ring), by, Health.DEGRADED)
+            self._copies, total = seen.copies()
+            moves = f", so {self._copies:,} of the {total:,} copies of keys must move" if total > 1 else ""
+            self.say(f"{_change(ring)}{moves}.", by, Health.DEGRADED)
         elif before.coming and ring.members == before.members:
             self.say("The change of members is taken back, and the ring stays as it was.", by, is_outcome=True)
         elif before.coming:
             moved = "1 copy has" if self._copies == 1 else f"{self._copies:,} copies have"
             self.say(f"The ring has {counted(len(ring.members), 'node')} now; {moved} moved.", by, is_outcome=True)
-        self._ring, self._copies = ring, 0
+        self._ring = ring
 
     def _tell_beliefs(self, seen: Picture) -> None:
         """Nodes that go missing together share their lines."""
@@ -215,12 +223,12 @@ def _change(ring: Ring) -> str:
     joining = [name for name in coming if name not in ring.names]
     leaving = [name for name in ring.names if name not in coming]
     if joining and leaving:
-        return f"{they(joining, 'joins', 'join')} the ring and {they(leaving, 'leaves', 'leave')} it, so keys move."
+        return f"{they(joining, 'joins', 'join')} the ring and {they(leaving, 'leaves', 'leave')} it"
     if joining:
-        return f"{they(joining, 'joins', 'join')} the ring. Only the keys of the arcs that change hands move."
+        return f"{they(joining, 'joins', 'join')} the ring"
     if leaving:
-        return f"{they(leaving, 'leaves', 'leave')} the ring, and the next nodes take over the arcs."
-    return "The weights of the nodes change, so some arcs change hands."
+        return f"{they(leaving, 'leaves', 'leave')} the ring"
+    return "The weights of the nodes change"
 
 
 REPORTER = RingReporter
