@@ -60,7 +60,8 @@ def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
     tone = Health.OK if fault_line(first)[0] in (Sort.UP, Sort.HEALED) else Health.DEGRADED
     if isinstance(first, LinkFault):
         ways = [(each.source, each.target) for each in done if isinstance(each, LinkFault)]
-        return Line(at, "", _link_sentence(first).format(_links(ways)), (), tone)
+        text = _cut(ways) if isinstance(first, faults.Cut) else _link_sentence(first).format(_links(ways))
+        return Line(at, "", text, (), tone)
     if isinstance(first, faults.Partition):
         return Line(at, "", _partition(first.groups, servers), (), tone)
     nodes = tuple(dict.fromkeys(node for each in done if (node := getattr(each, "node", ""))))
@@ -118,18 +119,29 @@ def _link_sentence(fault: LinkFault) -> str:
             return "Restored {}."
 
 
+def _cut(ways: Sequence[tuple[str, str]]) -> str:
+    if (sides := _sides(ways)) and len(ways) > 2:
+        return f"Cut {listed(sides[0])} off from {listed(sides[1])}."
+    known = dict.fromkeys(ways)
+    return f"Cut {_links(ways)}{'' if any(way[::-1] in known for way in known) else ', one way only'}."
+
+
+def _sides(ways: Sequence[tuple[str, str]]) -> tuple[list[str], list[str]] | None:
+    """The two groups, if these are all the links between them in both directions."""
+    known = dict.fromkeys(ways)
+    theirs = [target for source, target in known if source == ways[0][0]]
+    ours = [name for name in dict.fromkeys(source for source, _ in known) if name not in theirs]
+    is_whole = all((one, other) in known and (other, one) in known for one in ours for other in theirs)
+    return (ours, theirs) if is_whole and len(known) == 2 * len(ours) * len(theirs) else None
+
+
 def _links(ways: Sequence[tuple[str, str]]) -> str:
     """`the link between n1 and n4`, `the links from n1 to n2 and n3`, `12 links`."""
     known = dict.fromkeys(ways)
+    if sides := _sides(ways):
+        one, other = map(listed, sides)
+        return f"the link between {one} and {other}" if len(known) == 2 else f"the links that join {one} to {other}"
     sources, targets = (list(dict.fromkeys(way[end] for way in known)) for end in (0, 1))
-    if all(way[::-1] in known for way in known):
-        others = [target for source, target in known if source == sources[0]]
-        ours = [name for name in sources if name not in others]
-        if len(known) == 2:
-            return f"the link between {ours[0]} and {others[0]}"
-        if len(known) == 2 * len(ours) * len(others) and all((a, b) in known for a in ours for b in others):
-            return f"the links that join {listed(ours)} to {listed(others)}"
-        return f"{len(known) // 2} links"
     if len(known) == len(sources) * len(targets):
-        return f"the link{'s' * (len(known) > 1)} from {listed(sources)} to {listed(targets)} in that direction"
-    return f"{len(known)} directions of links"
+        return f"the link{'s' * (len(known) > 1)} from {listed(sources)} to {listed(targets)}"
+    return f"{len({tuple(sorted(way)) for way in known})} links"

@@ -124,7 +124,8 @@ class ElectionReporter(Reporter):
         if len(own.to_win) > 1:
             return Status(Health.OK, "changing members", f"{leads} and changes the members.", "change of members")
         if not missing:
-            return Status(Health.OK, "healthy", f"{leads}, and all {len(present)} {self.voters_noun} are up to date.")
+            rest = f", and all {len(present)} {self.voters_noun} are up to date" if len(present) > 1 else " alone"
+            return Status(Health.OK, "healthy", f"{leads}{rest}.")
         is_tight = min(spare(own.to_commit, present), spare(own.to_win, present)) <= 0
         headline = f"no spare {self.vote_noun}" if is_tight else self.servers.short_absence(missing)
         deposed = [name for name in missing if self.servers.runs(name) and everyone[name].role == LEADER]

@@ -28,6 +28,10 @@ MAX_LINES = 1_000
 MAX_CHANGES = 1_000
 """Of a lane. Beyond that, the older half becomes coarser."""
 
+UNSERVED = "no client is served"
+LONG = 3
+"""The story tells of an outage that lasts this many times as long as a slow request."""
+
 CALM_LOOK, CLOSE_LOOK = 100_000, 20_000
 """The time between two routine looks at a service (us), and that during an episode."""
 
@@ -134,6 +138,8 @@ class ServiceMonitor:
         self._next_look = 0
         self._disturbed_at: int | None = None
         """The instant of a fault that no look has followed yet."""
+        self._outage: tuple[int, int] | None = None
+        """Of an outage that has been told: when it began, and how many requests had succeeded by then."""
         self._faults = 0
         self._remembered = (-1, -1, -1), self.latest
 
@@ -150,7 +156,7 @@ class ServiceMonitor:
                 return
             if type(effect) is SetTimer and effect.name == self._timer and type(seen.event) is not TimerFired:
                 self.reporter.timer_set[seen.node] = seen.at
-        if seen.at >= self._next_look:
+        if seen.at >= self._next_look or (self._outage is not None and self.requests.succeeded > self._outage[1]):
             self.look()
 
     def _disturb(self, seen: Observation) -> None:
@@ -170,11 +176,23 @@ class ServiceMonitor:
         now = self._world.now
         self.reporter.narrate(turn)
         status = self.latest = self._assess()
+        self._tell_outage(status)
         if not self.lane or self.lane[-1][1] is not status.health:
             self._change(now if self._disturbed_at is None else self._disturbed_at, status.health)
         self._disturbed_at = None
         # A turn is observed before its timers are set, so the look after a cue comes soon.
         self._next_look = now + (1 if turn is not None else CLOSE_LOOK if status.episode else CALM_LOOK)
+
+    def _tell_outage(self, status: Status) -> None:
+        """A long outage has lines of its own, unless the reporter knows its cause."""
+        requests = self.requests
+        if self._outage is None and status.headline == UNSERVED and status.stalled >= LONG * requests.outages.patience:
+            self._outage = self._world.now - status.stalled, requests.succeeded
+            self.reporter.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
+        elif self._outage is not None and requests.succeeded > self._outage[1]:
+            lasted = lasting(self._world.now - self._outage[0])
+            self.reporter.say(f"Clients are served again, after {lasted}.", is_outcome=True)
+            self._outage = None
 
     def _change(self, at: int, health: Health) -> None:
         lane = self.lane
@@ -206,7 +224,7 @@ class ServiceMonitor:
         if stalled := len(requests.outages.present(now)):
             if status.health is Health.OK or not status.episode:
                 sentence = f"No request has succeeded for {lasting(stalled)}."
-                status = replace(status, headline="no client is served", sentence=sentence)
+                status = replace(status, headline=UNSERVED, sentence=sentence)
             return replace(status, health=Health.DOWN, stalled=stalled)
         if status.health is not Health.OK:
             return status

@@ -163,7 +163,8 @@ def test_the_default_screen_begins_when_every_service_has_answered_somebody(seed
 
 def test_a_cluster_that_is_never_ready_begins_all_the_same() -> None:
     run = fresh(Spec(clients=("c1",)), 7, Pace(1.0), paused=True)
-    go_to_work(run)  # Its client sends no requests.
+    run.do("kill n1 n2 n3")
+    go_to_work(run)
     run.close()
     assert run.now == LONGEST_START
 

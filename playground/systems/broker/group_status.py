@@ -9,16 +9,20 @@ from algorithms.broker.groups.group import COMPLETING, EMPTY, PREPARING, STABLE,
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import TimerFired, counted
 from nodes.observation import Turn
-from playground.status.reporter import Reporter, cites
+from playground.status.reporter import Reporter
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.broker.overview import client_of
 from playground.systems.broker.picture import Picture
 
-CUES = (rules.REBALANCE, rules.GENERATION, rules.STABLE_GROUP, rules.EMPTY_GROUP, rules.COORDINATE, rules.REVOKE)
+CUES = (rules.REBALANCE, rules.GENERATION, rules.STABLE_GROUP, rules.EMPTY_GROUP, rules.COORDINATE)
+
+COOPERATIVE = "cooperative_sticky"
 
 LAG = 1_000_000
 """A group falls behind if it has not read what was written between one and two such times ago (us)."""
+FEW = 5
+"""So many unread records are no backlog. An open transaction alone holds back a few."""
 
 
 class Known:
@@ -77,7 +81,8 @@ class GroupReporter:
         read = [each for client in clients if client is not None for each in client.consumer.consumed_view()]
         if not any(0 <= each.position < old.get(each.partition, 0) for each in read):
             return 0
-        return sum(max(0, max(each.high_watermark, old.get(each.partition, 0)) - each.position) for each in read)
+        unread = sum(max(0, max(each.high_watermark, old.get(each.partition, 0)) - each.position) for each in read)
+        return unread if unread > FEW else 0
 
     # ------------------------------------------------------------ status
 
@@ -90,7 +95,7 @@ class GroupReporter:
                 # The timer is set for a time of the coordinator's own clock, which relates the two.
                 due = timer.due + ends - seen.states[coordinator].groups.timer_at if timer is not None else 0
                 when = f"in {lasting(due - self._world.now)}" if due > self._world.now else "soon"
-                sentence = f"{self._servers.absence(absent)}; {group.name} notices that {when}."
+                sentence = f"{self._servers.absence(absent)}; the group notices that {when}."
                 return Status(Health.DEGRADED, self._servers.short_absence(absent), sentence, "rebalance", due=due)
             if group.state in (PREPARING, COMPLETING):
                 return Status(Health.DEGRADED, "group rebalances", _phase(group), "rebalance")
@@ -105,7 +110,9 @@ class GroupReporter:
         """A group that reads more slowly than others write; None if there is none."""
         for group, _ in self._groups(seen):
             if unread := self._unread(group):
-                return Status(Health.DEGRADED, "consumers lag", f"{group.name} is {counted(unread, 'record')} behind.")
+                return Status(
+                    Health.DEGRADED, "consumers lag", f"The group {group.name} is {counted(unread, 'record')} behind."
+                )
         return None
 
     # ------------------------------------------------------------ story
@@ -119,8 +126,6 @@ class GroupReporter:
             self._ends.append((self._world.now, ends))
             for group, coordinator in groups:
                 self._tell_lag(group, self._known.setdefault(group.name, Known(coordinator)))
-        if turn is not None and cites(turn, rules.REVOKE):
-            self._say(f"{turn.node} gives up the partitions that another member is to read.", (turn.node,))
         for group, coordinator in groups:
             known = self._known.setdefault(group.name, Known(coordinator))
             if known.coordinator != coordinator and group.members:
@@ -133,8 +138,8 @@ class GroupReporter:
     def _tell_lag(self, group: Group, known: Known) -> None:
         if group.state == STABLE and not known.absent and known.is_behind != bool(unread := self._unread(group)):
             known.is_behind = bool(unread)
-            behind = f"{group.name} reads more slowly than the producers write, and is {unread} records behind."
-            text, tone = (behind, Health.DEGRADED) if unread else (f"{group.name} has caught up.", Health.OK)
+            behind = f"The group {group.name} cannot keep up with the producers: {unread:,} records are unread."
+            text, tone = (behind, Health.DEGRADED) if unread else (f"The group {group.name} has caught up.", Health.OK)
             self._say(text, [each.client for each in group.members.values()], tone)
 
     def _tell_absent(self, seen: Picture, group: Group, known: Known) -> None:
@@ -153,7 +158,7 @@ class GroupReporter:
         known.members, by = members, (known.coordinator,)
         then = "is empty" if group.state == EMPTY else "rebalances"
         if left and turn is not None and type(turn.event) is TimerFired:
-            text = f"{they(left, 'has', 'have')} been silent for too long, so {group.name} {then}."
+            text = f"{they(left, 'has', 'have')} been silent for too long, so the group {group.name} {then}."
             self._say(text, (*by, *left), Health.DEGRADED)
         elif left:
             text = f"{they(left, 'leaves', 'leave')} the group {group.name}, which {then}."
@@ -165,7 +170,7 @@ class GroupReporter:
     def _tell_assignment(self, seen: Picture, group: Group, known: Known) -> None:
         by = (known.coordinator,)
         owners = [each.client for each in group.members.values() if each.assignment]
-        is_eager = group.protocol != "cooperative_sticky"
+        is_eager = group.protocol != COOPERATIVE
         if group.state == COMPLETING and not known.is_assigning and owners and is_eager:
             text = f"{they(owners, 'has', 'have')} given up all partitions, so nobody reads for a moment."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
@@ -173,7 +178,7 @@ class GroupReporter:
         is_new = group.state == STABLE and group.generation > known.generation
         if is_new and ("syncing", group.name) not in self._consumers():
             known.generation = group.generation
-            self._say(f"{group.name} is stable: {_shares(seen, group)}.", (*by, *known.members), is_outcome=True)
+            self._say(_assignment(seen, group), (*by, *known.members), is_outcome=True)
 
 
 def _phase(group: Group) -> str:
@@ -182,14 +187,26 @@ def _phase(group: Group) -> str:
         return f"{leader.client if leader else 'One member'} assigns the partitions for the new generation."
     late = [each.client for each in group.members.values() if each.joining is None]
     if late:
-        return f"{group.name} waits for {listed(late, 3)} to join again."
-    return f"{group.name} waits a moment for more members."
+        return f"The group waits for {listed(late, 3)} to join again."
+    return f"The group {group.name} waits a moment for more members."
+
+
+def _assignment(seen: Picture, group: Group) -> str:
+    """A cooperative rebalance takes two generations. In the first, the partitions that change hands have no reader."""
+    topics = {topic: None for each in group.members.values() for topic in each.subscription(group.protocol).topics}
+    assigned = group.assigned()
+    revoked = [
+        each.partition for topic in topics for each in seen.image.of_topic(topic) if each.partition not in assigned
+    ]
+    if revoked and group.protocol == COOPERATIVE:
+        return f"The members of {group.name} give up only {listed(seen.names(revoked))}, and go on reading the rest."
+    return f"The group {group.name} is stable: {_shares(seen, group)}."
 
 
 def _shares(seen: Picture, group: Group) -> str:
     """Who reads what; only counts if that would not fit into a line."""
     members = sorted(group.members.values(), key=lambda each: each.client)
     shares = [f"{each.client} reads {listed(seen.names(each.assignment), 6) or 'nothing'}" for each in members]
-    if len(text := "; ".join(shares)) <= 64:
+    if len(text := "; ".join(shares)) <= 60:
         return text
     return f"{counted(len(members), 'consumer')} read {counted(len(group.assigned()), 'partition')}"

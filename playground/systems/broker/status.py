@@ -238,7 +238,9 @@ class BrokerReporter(Reporter):
                 each.leader == each.replicas[0] and seen.image.is_active(self._leaders[each.partition]) for each in led
             )
             text = _leaderships(seen, led)
-            if is_return:
+            if all(each.partition in self._moved for each in led) and is_return:
+                text = f"Leadership moves with the replicas: {text}"
+            elif is_return:
                 text = f"The controller goes back to the preferred leaders: {text}"
             elif not seen.leaderless():
                 text += ", so every partition is led"

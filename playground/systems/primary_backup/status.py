@@ -67,6 +67,8 @@ class PrimaryBackupReporter(Reporter):
             rivals = [each for each in self._primaries() if each != name]
             rest = f" {they(rivals, 'is', 'are')} primary too: the brain is split." if rivals else ""
             text = f"{name} has heard no primary for {lasting(machine.patience)} and takes over.{rest}"
+            if machine.state.epoch == 1 and not rivals:
+                text = f"{name} becomes the first primary."
             self.say(text, (name, *rivals), Health.DOWN if rivals else Health.OK, is_outcome=True)
             self._primary = name
         elif cites(turn, rules.GIVE_WAY):
