@@ -30,11 +30,11 @@ from playground.scenario import Scenario
 from playground.side_by_side import working
 from playground.spec import Spec
 from tui.config import USUAL, Config, load, over
+from tui.control.tools import Loaded
 from tui.drawing.theme import OWN, themes
 from tui.live.pace import Pace, gentle
 from tui.live.runs import fresh, go_through, loaded, staged
 from tui.live.signals import Ending
-from tui.screens.instruments import Loaded
 from tui.screens.main import MainScreen
 from tui.widgets.cells import CellWidget
 
@@ -79,7 +79,9 @@ class PlaygroundApp(App[int]):
     def on_mount(self) -> None:
         """Show the main screen."""
         asyncio.get_running_loop().set_exception_handler(self._on_loop_failed)
-        self.set_keymap({key.action: key.keys for key in self.main.keys if key.action in self.main.config.keys})
+        self.set_keymap(
+            {key.action: key.keys for key in self.main.controls.keys if key.action in self.main.config.keys}
+        )
         self.push_screen(self.main)
         collecting = asyncio.get_running_loop().call_later(START, self._collect_lazily)
         self._until_closed.callback(collecting.cancel)
@@ -101,6 +103,8 @@ class PlaygroundApp(App[int]):
         Textual runs a binding only after its key has bubbled up from the pane, so a priority key would overtake it.
         A lesson reads keys on that way up.
         """
+        if isinstance(event, events.InputEvent | events.Paste):
+            await self.main.views.settled()
         key = event.key if isinstance(event, events.Key) and not event.is_forwarded else ""
         if key and self._is_in_a_pane and await self._check_bindings(key):
             self.main.flush()
@@ -109,7 +113,7 @@ class PlaygroundApp(App[int]):
 
     @property
     def _is_in_a_pane(self) -> bool:
-        return self.main.is_active and self.main.beside is None and isinstance(self.main.focused, CellWidget)
+        return self.main.is_active and not self.main.reads_keys and isinstance(self.main.focused, CellWidget)
 
     def update_styles(self, node: DOMNode, animate: bool = True) -> None:
         """Nothing here has a transition, but only with `animate` does Textual skip widgets with unchanged styles."""
@@ -121,9 +125,9 @@ class PlaygroundApp(App[int]):
         while len(self.screen_stack) > 1:
             await self.pop_screen()
         old.run.close()
-        self.main = MainScreen(loaded(event.run, old.run.pace), old.config, title)
+        self.main = MainScreen(loaded(event.run, old.run.pace), old.config, title, old.views.home)
         await self.push_screen(self.main)
-        self.main.say(event.words)
+        self.main.status.say(event.words)
 
     def action_help_quit(self) -> None:
         """Ctrl-C copies where there is something to copy; elsewhere, say how to leave."""
@@ -207,7 +211,7 @@ def play(
         door.recording = lambda: app.main.run.session.recording()
         if recording is not None:
             go_through(app.main.run, recording)
-            app.main.fatal = violation
+            app.main.inquiry.fatal = violation
         elif when_ready:
             app.main.start_when_ready(coach and config.coach)
         return asyncio.run(_show(app, ending))
@@ -224,7 +228,7 @@ def serve(scenario: Scenario, binding: Binding) -> tuple[Run, Server, int]:
         door.recording = live.session.recording
         with closing(live.ports):
             app = PlaygroundApp(ServingScreen(live, config))
-            app.main.select_leader()
+            app.main.selection.select_leader()
             code = asyncio.run(_show(app, ending))
             live.ports.hang_up()
     return live.judged, live.server, code

@@ -52,7 +52,7 @@ class Measured(PlaygroundApp):
         run = fresh(spec, 1, pace(spec, config))
         super().__init__(MainScreen(run, config))
         self.main.start_when_ready(coached=True)
-        self.main.everything = speed is not None
+        self.main.selection.everything = speed is not None
         self.worked, self.painted = 0.0, asyncio.Event()
         self._work, run.work = run.work, self._counted  # type: ignore[method-assign]
 
@@ -77,7 +77,7 @@ async def opened(speed: float | None, *keys: str) -> AsyncIterator[Measured]:
     async with app.run_test(size=SIZE):
         for key in keys:
             app.simulate_key(key)
-        while app.main._frames < 15 and not app.main.run.paused:
+        while app.main.playback.frames < 15 and not app.main.run.paused:
             await asyncio.sleep(0.1)
         yield app
 
@@ -86,12 +86,12 @@ async def frame(speed: float | None, key: str, frames: int) -> float:
     """Milliseconds of processor time a frame."""
     async with opened(speed, *key) as app:
         for line in BREAKPOINTS if key else ():
-            app.main.operate(line)
-        before, began = app.main._frames, process_time() - app.worked
-        while app.main._frames < before + frames:
+            app.main.console.answer(line)
+        before, began = app.main.playback.frames, process_time() - app.worked
+        while app.main.playback.frames < before + frames:
             assert not app.main.run.paused, "No breakpoint is hit in a calm cluster."
             await asyncio.sleep(0.1)
-        return (process_time() - app.worked - began) * 1_000 / (app.main._frames - before)
+        return (process_time() - app.worked - began) * 1_000 / (app.main.playback.frames - before)
 
 
 async def key_to_paint(count: int) -> float:
@@ -99,10 +99,10 @@ async def key_to_paint(count: int) -> float:
     dice, times = Random(1), []
     async with opened(1.0) as app:
         for _ in range(count):
-            before, pressed = app.main.selected, perf_counter() + dice.uniform(0.03, 0.1)
+            before, pressed = app.main.selection.node, perf_counter() + dice.uniform(0.03, 0.1)
             await asyncio.sleep(pressed - perf_counter())  # If the screen is busy then, the key waits, too.
             app.post_message(events.Key("j", "j"))
-            while app.main.selected == before or app.main.query_one("#map")._repaint_regions:
+            while app.main.selection.node == before or app.main.query_one("#map")._repaint_regions:
                 app.painted.clear()
                 await app.painted.wait()
             times.append(perf_counter() - pressed)

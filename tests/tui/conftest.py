@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tui.screens.lesson import LessonScreen
+from tui.control.lesson import LessonControl
 from tui.screens.waiting import Waiting
 
 
@@ -28,7 +28,7 @@ def _nothing_depends_on_real_time(request: pytest.FixtureRequest, monkeypatch: p
     """Only the monkey, which expects no answer, gets the screen as people do."""
     if request.path.name != "test_monkey.py":
         monkeypatch.setattr(Waiting, "after", 600.0)
-        monkeypatch.setattr(LessonScreen, "reaction_time", 0.0)
+        monkeypatch.setattr(LessonControl, "reaction_time", 0.0)
 
 
 @pytest.hookimpl(tryfirst=True)

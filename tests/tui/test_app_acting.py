@@ -24,11 +24,11 @@ SECOND = 1_000_000
 
 
 def leader(app: PlaygroundApp) -> str:
-    return in_role(app.main.run.session.world, app.main.service, "leader")[0]
+    return in_role(app.main.run.session.world, app.main.selection.service, "leader")[0]
 
 
 async def select(app: PlaygroundApp, pilot: Pilot[int], node: str) -> None:
-    while app.main.selected != node:
+    while app.main.selection.node != node:
         await pilot.press("tab")
 
 
@@ -48,7 +48,7 @@ async def test_a_leader_is_killed_by_key_and_another_one_is_elected() -> None:
 async def test_a_key_that_cannot_act_says_why() -> None:
     async with opened() as (app, pilot):
         await pilot.press("x", "z")
-        assert app.main.status.plain == f"{app.main.selected} is down: press x to restart it"
+        assert app.main.status.plain == f"{app.main.selection.node} is down: press x to restart it"
         await select(app, pilot, leader(app))
         await pilot.press("e")
         assert app.main.status.plain == f"{leader(app)} leads already"
@@ -134,7 +134,7 @@ async def test_the_mouse_selects_a_node_and_presses_a_key_of_the_footer() -> Non
             if app.main.query_one("#map")._node_at(_At(x, y)) == "n3"  # type: ignore[attr-defined]
         )
         await pilot.click("#map", offset=(x, y))
-        assert app.main.selected == "n3"
+        assert app.main.selection.node == "n3"
         place = next(columns[0] for _, columns, key in app.main.query_one("#keys")._places if key.action == "kill")  # type: ignore[attr-defined]
         await pilot.click("#keys", offset=(place, 0))
         await pilot.pause()
@@ -151,7 +151,7 @@ class _At:
 async def test_going_back_in_time_and_doing_something_else() -> None:
     async with opened(at=2 * SECOND) as (app, pilot):
         await pilot.press("x")
-        app.main.go_to("time")
+        app.main.views.current.go_to("time")
         await pilot.press("left")
         assert app.main.run.now < 2 * SECOND
         assert app.main.run.session.world.node("n1").up

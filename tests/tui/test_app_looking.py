@@ -30,7 +30,7 @@ async def test_a_mistake_in_the_console_is_shown_in_the_console() -> None:
         await pilot.pause()
         assert 'did you mean "kill"' in app.main.console.plain
         assert app.main.run.session.interventions == []
-        assert app.main.console.prompt.has_focus
+        assert app.main.console.widget.prompt.has_focus
 
 
 async def test_a_result_is_shown_when_it_arrives() -> None:
@@ -54,28 +54,28 @@ async def test_fast_typing_is_understood() -> None:
             app.post_message(Key(NAMES.get(key, key), key if len(key) == 1 else None))
         await pilot.pause(0.1)
         assert [each.text for each in app.main.run.session.interventions] == ["heal", "kill n2"]
-        assert app.main.console.prompt.value == "ca"
+        assert app.main.console.widget.prompt.value == "ca"
 
 
 async def test_letters_typed_into_the_console_are_no_keys() -> None:
     async with opened() as (app, pilot):
         await pilot.press("colon", *"xzHCqc:/")
         assert app.main.run.session.interventions == []
-        assert app.main.console.prompt.value == "xzHCqc:/"
+        assert app.main.console.widget.prompt.value == "xzHCqc:/"
         await pilot.press("escape")
-        assert app.main.pane == "map"
+        assert app.main.views.current.pane == "map"
         assert not app.main.has_class("typing")
 
 
 async def test_tab_completes_and_goes_round() -> None:
     async with opened() as (app, pilot):
         await pilot.press("colon", *"kil", "tab", "space", "tab")
-        first = app.main.console.prompt.value
+        first = app.main.console.widget.prompt.value
         assert first == "kill n1"
         await pilot.press("tab")
-        assert app.main.console.prompt.value == "kill n2"
+        assert app.main.console.widget.prompt.value == "kill n2"
         await pilot.press("shift+tab")
-        assert app.main.console.prompt.value == first
+        assert app.main.console.widget.prompt.value == first
 
 
 async def test_up_brings_back_what_was_typed_in_an_earlier_run() -> None:
@@ -83,7 +83,7 @@ async def test_up_brings_back_what_was_typed_in_an_earlier_run() -> None:
         await pilot.press("colon", *"isolate n2", "enter")
     async with opened() as (app, pilot):
         await pilot.press("colon", "up")
-        assert app.main.console.prompt.value == "isolate n2"
+        assert app.main.console.widget.prompt.value == "isolate n2"
 
 
 # ---------------------------------------------------------------- panes and sizes
@@ -115,14 +115,14 @@ async def test_at_a_narrow_size_brackets_go_from_pane_to_pane() -> None:
 
 async def test_a_pane_can_have_it_all_and_esc_takes_it_back() -> None:
     async with opened() as (app, pilot):
-        app.main.go_to("events")
+        app.main.views.current.go_to("events")
         await pilot.press("F")
         await pilot.pause()
         assert "cluster map" not in shown(app)
         await pilot.press("escape", "escape")
         await pilot.pause()
         assert "cluster map" in shown(app)
-        assert app.main.pane == "map"
+        assert app.main.views.current.pane == "map"
 
 
 async def test_the_filter_narrows_the_events_with_every_letter() -> None:
@@ -133,7 +133,7 @@ async def test_the_filter_narrows_the_events_with_every_letter() -> None:
         assert [line.text for line in lines] == ["wins term 1 with 3 of 5 votes"]
         await pilot.press("slash", "escape")
         await pilot.pause()
-        assert app.main.filter == ""
+        assert app.main.selection.filter == ""
 
 
 async def test_plain_glyphs_are_plain() -> None:
@@ -201,7 +201,7 @@ async def test_a_bug_in_a_machine_ends_the_program() -> None:
     assert app.return_code == BUG
 
 
-@pytest.mark.parametrize("place", ["tui.widgets.timeline.TimePane.paint", "tui.screens.panes.take"])
+@pytest.mark.parametrize("place", ["tui.widgets.timeline.TimePane.paint", "tui.control.camera.take"])
 async def test_a_bug_in_a_pane_or_a_frame_ends_the_program(place: str, monkeypatch: pytest.MonkeyPatch) -> None:
     app = await ended_by(lambda _: monkeypatch.setattr(place, fails))
     assert isinstance(app.failure, ValueError)

@@ -36,7 +36,7 @@ async def test_the_coach_takes_three_steps_and_leaves(size: tuple[int, int]) -> 
         assert "n5 leads term 2 after 126 ms without a leader." in shown(app)
         assert "raft n5 wins term 2 with 3 of 5 votes" in shown(app)
         await press(pilot, "x")
-        assert app.main.coach is None
+        assert app.main.controls.coaching.coach is None
         assert "n3 is back with what its disk holds: Raft has 5 of 5" in shown(app)
 
 
@@ -50,7 +50,7 @@ async def test_the_coach_waits_while_others_are_killed_and_leaves_with_escape() 
         assert "n3 was the leader: Raft has only 2 of 5" in shown(app)
         assert "nobody can win" in shown(app)
         await press(pilot, "escape")
-        assert app.main.coach is None
+        assert app.main.controls.coaching.coach is None
 
 
 @pytest.mark.parametrize("seed", range(8))
@@ -97,7 +97,7 @@ async def test_a_selected_event_stays_is_shown_whole_and_can_be_copied() -> None
         await press(pilot, "E", "up", "up", "y")
         picked = app.main.query_one(EventsPane).picked
         assert f"{picked.text} ({picked.source}, rule {picked.rule})" in app.clipboard
-        app.main.act("kill n1")
+        app.main.playback.act("kill n1")
         await let_pass(app, pilot, 1_000)
         assert [each in shown(app) for each in (picked.rule, "scrolled back", "killed")] == [True, True, False]
         await press(pilot, "end")

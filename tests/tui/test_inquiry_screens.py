@@ -6,6 +6,7 @@ import asyncio
 from threading import Event
 
 import pytest
+from helpers.screen.piloting import main_screen
 
 from playground.causes.command import fatal_moment
 from playground.outside.job import Cancelled
@@ -32,23 +33,23 @@ def go_always_arrives(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def screen(scenario: str = "") -> MainScreen:
     run = staged(load(scenario), 1, Pace(1.0), paused=True) if scenario else fresh(Spec(), 1, Pace(1.0), paused=True)
-    return MainScreen(run, Config())
+    return main_screen(run, Config())
 
 
 def typed(main: MainScreen, *lines: str) -> None:
     for line in lines:
-        main._do_typed(line)
+        main.console.enter(line)
 
 
 async def test_why_leads_from_a_new_leader_back_to_the_moment_of_the_crash() -> None:
     main = screen()
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         typed(main, *CRASH)
-        main.select_leader()
+        main.selection.select_leader()
         await pilot.press("w")
         assert "wins term 2" in pilot.app.screen.canvas.plain
         await pilot.press(*"j" * 14, "enter")
-        assert (pilot.app.screen, main.run.now, main.selected) == (main, SECOND, "n3")
+        assert (pilot.app.screen, main.run.now, main.selection.node) == (main, SECOND, "n3")
 
 
 @pytest.mark.parametrize("size", [(80, 24), (41, 14), (20, 5)])
@@ -82,9 +83,9 @@ async def test_a_broken_invariant_opens_by_itself_once() -> None:
 
 async def test_a_failure_opens_at_its_fatal_moment_with_the_reasons() -> None:
     recording, check = fatal_moment(load("primary-backup-split-brain"), "linearizable")
-    main = MainScreen(fresh(recording.spec, recording.seed, Pace(1.0)), Config())
+    main = main_screen(fresh(recording.spec, recording.seed, Pace(1.0)), Config())
     go_through(main.run, recording)
-    main.fatal = check
+    main.inquiry.fatal = check
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         for _ in range(1_000):
             await pilot.pause()
@@ -151,7 +152,7 @@ async def test_a_long_replay_takes_keys_and_escape_ends_it(monkeypatch: pytest.M
     async with PlaygroundApp(main).run_test() as pilot:
         typed(main, *CRASH, "go before", "kill n1")
         main.run.branches.all[0].end = 10**6 * SECOND
-        main.action_compare()
+        main.inquiry.action_compare()
         waiting = pilot.app.screen
         pilot.app.simulate_key("escape")
         with pytest.raises(Cancelled):
@@ -163,8 +164,8 @@ async def test_a_late_answer_is_shown_when_it_comes(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(Waiting, "after", 0.0)
     main, is_known = screen(), Event()
     async with PlaygroundApp(main).run_test() as pilot, asyncio.timeout(300):
-        assert main.work_out("thinking", is_known.wait, str) == "thinking ..."
-        main.action_why()
+        assert main.controls.jobs.work_out("thinking", is_known.wait, str) == "thinking ..."
+        main.inquiry.action_why()
         assert main.status.plain == "an earlier question is still being answered"
         is_known.set()
         while pilot.app.screen is not main:

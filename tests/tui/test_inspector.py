@@ -60,7 +60,7 @@ async def test_keys_act_on_timers_and_messages_and_the_run_replays() -> None:
         assert verbs == ["postpone", "fire", "delay", "hold", "release", "drop", "deliver", "double"]
         assert replay(app.main.run.session.recording()).world.in_flight() == app.main.run.session.world.in_flight()
         await press(pilot, "colon")
-        assert app.main.console.prompt.value.startswith("delay #")
+        assert app.main.console.widget.prompt.value.startswith("delay #")
 
 
 async def test_the_inspector_goes_from_turn_to_turn_and_from_node_to_node() -> None:

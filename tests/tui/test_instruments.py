@@ -72,7 +72,7 @@ async def test_configured_keys_replace_the_usual_ones_everywhere() -> None:
         assert "z Kill" in shown(app)
         await pilot.press("x", "colon", "z", ";", "z")
         assert texts(app) == ["pause n1", "kill n1"]
-        assert app.main.console.prompt.value == "z"
+        assert app.main.console.widget.prompt.value == "z"
 
 
 async def test_a_configured_key_beats_the_default_of_another_action() -> None:
@@ -81,7 +81,7 @@ async def test_a_configured_key_beats_the_default_of_another_action() -> None:
         assert (app.main.key_names["console"], app.main.key_names["kill"]) == ("c", ":")
         await pilot.press("x", "colon", "c", "z")
         assert texts(app) == ["pause n1", "kill n1"]
-        assert app.main.console.prompt.value == "z"
+        assert app.main.console.widget.prompt.value == "z"
 
 
 async def test_every_key_changes_what_is_on_the_screen() -> None:
@@ -89,12 +89,12 @@ async def test_every_key_changes_what_is_on_the_screen() -> None:
     async with app.run_test(size=(80, 24)) as pilot:
         # These change nothing here, or leave, or let time pass; other tests press them.
         for key in (each for each in KEYS if each.action not in ("out", "leave", "app.suspend_process", "pause")):
-            app.main.say("")
+            app.main.status.say("")
             await pilot.pause()
-            before = shown(app), app.main.pane
+            before = shown(app), app.main.views.current.pane
             await pilot.press(key.keys.split(",")[0])
             async with asyncio.timeout(300):
-                while (shown(app), app.main.pane) == before:
+                while (shown(app), app.main.views.current.pane) == before:
                     await pilot.pause(0.02)
                 while app.screen is not app.main or app.focused.id != "map" or app.main.has_class("full"):
                     await pilot.press("escape")

@@ -7,7 +7,7 @@ import re
 from collections import Counter
 
 from tui.input.keys import KEYS, SERVICE, footer_keys, for_pane, for_service, matching, rebound
-from tui.screens.panes import panes_of
+from tui.views.detail import panes_of
 
 EATEN = re.compile(r"f\d+|(ctrl|alt)\+.*")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 import pytest
-from helpers.screen.piloting import opened, press
+from helpers.screen.piloting import main_screen, opened, press
 from textual import events
 from textual.geometry import Size
 from textual.message import Message
@@ -16,11 +16,10 @@ from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.live.pace import Pace
 from tui.live.runs import fresh
-from tui.screens.main import MainScreen
 
 
 def paused() -> PlaygroundApp:
-    return PlaygroundApp(MainScreen(fresh(Spec(), 1, Pace(1.0), paused=True), Config()))
+    return PlaygroundApp(main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config()))
 
 
 @pytest.mark.parametrize("keys", [(), ("p",)], ids=["the main screen", "a menu"])
@@ -78,7 +77,10 @@ async def test_the_console_keeps_the_focus_that_the_key_before_it_has_moved() ->
         for key in ("right_square_bracket", "c", "k"):
             app.post_message(events.Key(key, key[0]))
         await press(pilot, "i")
-        assert (app.main.console.prompt.value, app.main.console.prompt._suggestion.strip()) == ("ki", "kill")
+        assert (app.main.console.widget.prompt.value, app.main.console.widget.prompt._suggestion.strip()) == (
+            "ki",
+            "kill",
+        )
 
 
 async def test_of_a_copied_pane_only_the_first_line_is_pasted() -> None:

@@ -20,6 +20,7 @@ from playground.lessons.progress import Progress, Sitting
 from playground.lessons.sheet import sheet
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
+from tui.control.lesson import LessonControl
 from tui.live.lesson import LessonRun, Taught
 from tui.live.pace import Pace
 from tui.screens.lesson import LessonScreen
@@ -40,7 +41,7 @@ class Reader:
 
     @property
     def sees(self) -> str:
-        return " ".join(self.screen.tutor.plain.split())
+        return " ".join(self.screen.lesson.view.tutor.plain.split())
 
     async def press(self, *keys: str) -> None:
         for key in keys:
@@ -48,16 +49,16 @@ class Reader:
             await self.settle()
 
     async def type(self, line: str) -> None:
-        self.screen._do_typed(line)
+        self.screen.console.enter(line)
         await self.settle()
 
     async def settle(self) -> None:
         await self.pilot.pause()
         screen = self.screen
-        while screen.player.stage is Stage.RUNNING or screen.player.scene.script is not None:
+        while screen.lesson.player.stage is Stage.RUNNING or screen.lesson.player.scene.script is not None:
             screen.run.run_to(screen.run.now + 1_000_000)
         screen.run.paused = True
-        screen.go_or_stand()
+        screen.playback.go_or_stand()
         await self.pilot.pause()
         self.screen._refresh_layout()  # Textual's own waits for a timer.
         await self.pilot.pause()
@@ -89,9 +90,9 @@ async def never_shown(sitting: Sitting, size: tuple[int, int], key: tuple[str, .
     wanted: dict[tuple[int, str], None] = {}
     seen: dict[int, str] = {}
     async with reading(sitting, size) as reader:
-        player = reader.screen.player
+        player = reader.screen.lesson.player
         while True:
-            page, tutor = player.number + (player.stage is Stage.OVER), reader.screen.tutor
+            page, tutor = player.number + (player.stage is Stage.OVER), reader.screen.lesson.view.tutor
             assert reader.screen.region.contains_region(tutor.region)
             text = re.sub(r"```\w+", "", " ".join(each.text for part in sheet(player) for each in part))
             wanted |= {(page, word): None for word in re.findall(r"[A-Za-z0-9]+|[\u4e00-\u9fff]", text)}
@@ -141,9 +142,13 @@ async def test_the_panes_follow_the_commands_and_show_what_the_page_names() -> N
     async with reading(written(body, '[cluster]\nservices = ["raft", "ring"]\n')) as reader:
         screen = reader.screen
         await reader.press("n")
-        assert (screen.service, "┤ c1 put x 1" in reader.sees) == ("ring", True)
+        assert (screen.selection.service, "┤ c1 put x 1" in reader.sees) == ("ring", True)
         await reader.press("n")
-        assert (screen.service, screen.selected, screen.query_one("#inspect").frame.now) == ("raft", "n4", 10_000)
+        assert (screen.selection.service, screen.selection.node, screen.query_one("#inspect").frame.now) == (
+            "raft",
+            "n4",
+            10_000,
+        )
         await reader.press("question_mark")
         assert "more than half" in reader.pilot.app.screen.entries("")[0].line.plain
 
@@ -186,7 +191,7 @@ async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None
         await reader.press("n", "i", "g")
         assert "Show the solution?" in reader.sees
         began = reader.screen.run.now
-        reader.screen._do_typed("wait 30ms")
+        reader.screen.console.enter("wait 30ms")
         await reader.type("kill n2")
         assert ("Done:" in reader.sees, reader.screen.run.now) == (True, began + 30_000)
         await reader.press("b")
@@ -202,21 +207,21 @@ async def test_a_watched_lesson_is_reloaded_on_its_page_and_survives_a_mistake()
         for second, (body, shown, said) in enumerate((("```rnu\n```\n", "Old.", "line 10"), ("New.\n", "New.", "")), 1):
             Path("mine.md").write_text(source(ELECT + body))
             os.utime("mine.md", (second, second))
-            reader.screen.reload()
+            reader.screen.lesson.reload()
             await reader.settle()
             assert (reader.sees.split()[0], said in reader.screen.status.plain) == (shown, True)
 
 
 async def test_a_key_that_comes_too_late_to_hurry_a_run_skips_no_page(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(LessonScreen, "reaction_time", 600.0)
+    monkeypatch.setattr(LessonControl, "reaction_time", 600.0)
     async with reading(Sitting(Course(), "one-copy"), (120, 60)) as reader:
-        player = reader.screen.player
+        player = reader.screen.lesson.player
         while player.stage is not Stage.RUNNING:
-            reader.screen.action_grow()
+            reader.screen.lesson.action_grow()
         await reader.settle()
         moves = len(player.attempt.moves)
         await reader.press("n", "n")
         assert len(player.attempt.moves) == moves
-        reader.screen._deaf_until = 0.0
+        reader.screen.lesson._deaf_until = 0.0
         await reader.press("n", "n")
         assert len(player.attempt.moves) > moves

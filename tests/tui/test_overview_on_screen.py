@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 import pytest
+from helpers.screen.piloting import main_screen
 from textual.geometry import Size
 from textual.pilot import Pilot
 
@@ -21,7 +22,6 @@ from tui.frame.moment import Aim
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.runs import LONGEST_START, fresh, go_to_work
-from tui.screens.main import MainScreen
 from tui.systems.keeper.frame import KeeperFrame
 from tui.widgets.cells import NodePicked
 from tui.widgets.overview_pane import paint_overview
@@ -35,7 +35,7 @@ SIZES = [(80, 24), (120, 36), (200, 60)]
 @asynccontextmanager
 async def opened(spec: Spec, size: tuple[int, int], **config: str) -> AsyncIterator[tuple[PlaygroundApp, Pilot[int]]]:
     """The app, paused after a second."""
-    app = PlaygroundApp(MainScreen(fresh(spec, 7, Pace(1.0), paused=True), Config(**config)))  # type: ignore[arg-type]
+    app = PlaygroundApp(main_screen(fresh(spec, 7, Pace(1.0), paused=True), Config(**config)))  # type: ignore[arg-type]
     async with app.run_test(size=size) as pilot:
         app.main.run.run_to(SECOND)
         app.main.paint()
@@ -54,7 +54,7 @@ async def test_the_overview_is_there_at_every_size(size: tuple[int, int]) -> Non
         assert "✓ keeper" not in shown(app)
         await pilot.press("o")
         await pilot.pause()
-        assert app.main.pane == "overview"
+        assert app.main.views.current.pane == "overview"
         for words in ("✓ ring", "✓ raft", "✓ paxos", "✓ broker", "✓ keeper", "unavailable"):
             assert words in shown(app)
         await pilot.press("pagedown")
@@ -65,7 +65,7 @@ async def test_o_hides_the_overview_and_brings_it_back() -> None:
     async with opened(FIVE, (120, 36)) as (app, pilot):
         await pilot.press("o", "o")
         await pilot.pause()
-        assert app.main.pane == "map"
+        assert app.main.views.current.pane == "map"
         assert "✓ keeper" not in shown(app)
         await pilot.press("o")
         await pilot.pause()
@@ -76,7 +76,7 @@ async def test_with_one_service_there_is_no_overview() -> None:
     async with opened(Spec(services=(service_of("keeper"),)), (120, 36)) as (app, pilot):
         await pilot.press("o")
         await pilot.pause()
-        assert app.main.pane == "map"
+        assert app.main.views.current.pane == "map"
         assert "keeper is the only service" in shown(app)
 
 
@@ -107,10 +107,10 @@ async def test_everything_is_plain_in_ascii() -> None:
 
 async def test_a_click_on_news_of_several_nodes_selects_none() -> None:
     async with opened(FIVE, (120, 36)) as (app, pilot):
-        before = app.main.selected
+        before = app.main.selection.node
         app.main.post_message(NodePicked("n1 n5 n4", opened=True))
         await pilot.pause()
-        assert app.main.selected == before
+        assert app.main.selection.node == before
 
 
 def test_one_kill_is_seen_in_every_service_at_once() -> None:

@@ -11,7 +11,7 @@ from math import inf
 
 import msgspec
 import pytest
-from helpers.screen.piloting import newcomer, press
+from helpers.screen.piloting import main_screen, newcomer, press, serving_screen
 
 from playground.histories.workload import WorkloadSpec
 from playground.lessons.library import Course
@@ -25,8 +25,6 @@ from tui.config import Config
 from tui.live.pace import Pace
 from tui.live.runs import fresh, staged
 from tui.live.served import ServedRun
-from tui.screens.main import MainScreen
-from tui.screens.serving import ServingScreen
 
 SEED = 7
 STORY = ((1_200_000, "cut n2 -- n5"), (1_300_000, "slow n1 -> n3 20ms"), (1_400_000, "kill leader(raft)"))
@@ -43,13 +41,13 @@ def paused() -> PlaygroundApp:
         run.do(line)
     run.run_to(ELECTION)
     run.patience = inf
-    return PlaygroundApp(MainScreen(run, Config()))
+    return PlaygroundApp(main_screen(run, Config()))
 
 
 def after_the_first_kill(microseconds: int) -> PlaygroundApp:
     """Five systems, this long after a newcomer has done as the coach said."""
     app = newcomer()
-    app.main.run.do(f"kill {app.main.selected}")
+    app.main.run.do(f"kill {app.main.selection.node}")
     app.main.run.run_to(app.main.run.now + microseconds)
     return app
 
@@ -65,7 +63,7 @@ def with_a_violation() -> PlaygroundApp:
     """A deposed leader has answered a read."""
     run = staged(load("raft-deposed-leader-read"), 1, Pace(1.0), paused=True)
     run.run_to(2_000_000)
-    return PlaygroundApp(MainScreen(run, Config()))
+    return PlaygroundApp(main_screen(run, Config()))
 
 
 def serving() -> PlaygroundApp:
@@ -74,7 +72,7 @@ def serving() -> PlaygroundApp:
     live.paused = True
     for number, port in enumerate(live.ports.of("raft"), 6379):
         port.address = port.address[0], number
-    app = PlaygroundApp(ServingScreen(live, Config()))
+    app = PlaygroundApp(serving_screen(live, Config()))
     app._until_closed.callback(live.ports.close)
     return app
 

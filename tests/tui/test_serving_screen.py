@@ -7,6 +7,7 @@ from collections.abc import Callable
 from contextlib import closing
 
 from helpers.dialing import complaints, replayed_digest
+from helpers.screen.piloting import serving_screen
 from helpers.zookeeper_frames import hello
 
 from playground.serving.cluster import served_scenario
@@ -23,7 +24,7 @@ async def until(condition: Callable[[], object]) -> None:
 
 
 def screen_of(system: str, *settings: str) -> ServingScreen:
-    return ServingScreen(ServedRun(served_scenario([system], None, settings, print), Binding()), Config(frames=5))
+    return serving_screen(ServedRun(served_scenario([system], None, settings, print), Binding()), Config(frames=5))
 
 
 def banner(screen: ServingScreen) -> str:
@@ -33,8 +34,8 @@ def banner(screen: ServingScreen) -> str:
 
 async def test_a_client_is_served_while_the_leader_is_killed_and_the_past_is_changed() -> None:
     screen = screen_of("raft")
-    screen.select_leader()
-    live, leader = screen.live, screen.selected
+    screen.selection.select_leader()
+    live, leader = screen.serving.live, screen.selection.node
     port = next(each for each in live.ports.of("raft") if each.server != leader)
 
     async def count() -> bytes:
@@ -45,12 +46,12 @@ async def test_a_client_is_served_while_the_leader_is_killed_and_the_past_is_cha
         async with asyncio.timeout(300), PlaygroundApp(screen).run_test() as pilot:
             reader, writer = await asyncio.open_connection(*port.address)
             assert await count() == b":1\r\n"
-            screen.action_kill()
+            screen.controls.faults.action_kill()
             assert await count() == b":2\r\n"
-            screen.travel("go before")
+            screen.console.answer("go before")
             await until(lambda: screen.run.paused)
             assert screen.run.session.world.node(leader).up
-            screen.act("kill all")
+            screen.playback.act("kill all")
             assert "detached replay" in banner(screen)
             assert await count() == b":3\r\n"
             await pilot.press("escape")
@@ -63,19 +64,19 @@ async def test_a_client_is_served_while_the_leader_is_killed_and_the_past_is_cha
 
 async def test_a_client_brings_real_time_which_only_slows_down_with_a_banner() -> None:
     screen = screen_of("keeper", "keeper.max_session_timeout=1h")
-    live = screen.live
+    live = screen.serving.live
     with closing(live.ports):
         async with asyncio.timeout(300), PlaygroundApp(screen).run_test():
-            screen.action_slower()
+            screen.playback.action_slower()
             assert (live.pace.speed, banner(screen)) == (0.5, "")
             reader, writer = await asyncio.open_connection(*live.ports.of("keeper")[0].address)
             writer.write(hello(timeout_ms=3_000_000))
             await reader.read(1)
-            screen.action_faster()
+            screen.playback.action_faster()
             assert live.pace.speed == 1
-            screen.action_slower()
+            screen.playback.action_slower()
             assert banner(screen).startswith("Time runs at 0.5x")
-            screen.action_pause()
+            screen.playback.action_pause()
             paused_at, first = live.now, banner(screen)
             assert "the first session timeout runs out in" in first
             await until(lambda: banner(screen) != first)

@@ -9,6 +9,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from helpers.screen.piloting import main_screen
 
 from playground.histories.digest import Digest
 from playground.scenario import load
@@ -20,7 +21,6 @@ from tui.live import live
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.runs import fresh, moment, staged
-from tui.screens.main import MainScreen
 
 SECOND = 1_000_000
 
@@ -94,10 +94,10 @@ def test_a_command_in_the_past_starts_a_branch_and_the_old_future_is_kept() -> N
 
 
 async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path) -> None:
-    main = MainScreen(fresh(Spec(), 1, Pace(1.0), paused=True), Config())
+    main = main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config())
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
         for line in ("go 1s", "kill n1", "go +1s", "mark late", "go before", "kill n2", "rename other", "go late"):
-            main._do_typed(line)
+            main.console.enter(line)
         assert (main.run.now, main.run.branches.current.name) == (2 * SECOND, "main")
         await pilot.press("full_stop")
         at = main.run.now
@@ -105,7 +105,7 @@ async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path
         assert main.run.now == at
         await pilot.press("b", "2")
         assert (main.run.now, main.run.branches.current.name) == (SECOND - 1, "other")
-        main._do_typed(f"export {tmp_path / 'both.html'}")
+        main.console.enter(f"export {tmp_path / 'both.html'}")
         packed = (tmp_path / "both.html").read_text(encoding="utf-8").partition('data-film="')[2].partition('"')[0]
         assert [each["name"] for each in json.loads(zlib.decompress(b64decode(packed)))["branches"]] == [
             "main",
@@ -113,7 +113,7 @@ async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path
         ]
         path = tmp_path / "other.toml"
         for line in (f"save {path}", f"save {path}", "prune other", "prune main", "go late", "go", "share"):
-            main._do_typed(line)
+            main.console.enter(line)
         assert played(load(str(path))).story == main.run.session.recording()
         for complaint in ("exists already", "switch to another one", 'no bookmark "late"', "write go TIME"):
             assert complaint in main.console.plain

@@ -17,8 +17,8 @@ from playground.errors import BadInput, nearest
 
 @dataclass(frozen=True, slots=True)
 class Key:
-    """`action` is a method of the main screen, `keys` are Textual's names. `label` is shown in the footer if `rank` is
-    set.
+    """`action` names a method of a view or a controller, `keys` are Textual's names. `label` is shown in the footer if
+    `rank` is set.
 
     `panes` are the panes that the key is about; empty for all. The lower the rank, the narrower the footer that still
     shows it.
@@ -37,7 +37,8 @@ class Key:
 
     def binding(self) -> Binding:
         """The binding for Textual. Its id is the action, so that a keymap can change it."""
-        return Binding(self.keys, self.action, self.label, show=False, key_display=self.shown, id=self.action)
+        action = self.action if self.action.startswith("app.") else f"perform('{self.action}')"
+        return Binding(self.keys, action, self.label, show=False, key_display=self.shown, id=self.action)
 
     def first_binding(self) -> Binding:
         """The same binding with priority: it runs before any widget sees the key, and before the next key is read."""

@@ -14,10 +14,10 @@ from playground.causes.diagram import Diagram
 from playground.causes.graph import Flight, Graph, Point, clocks
 from playground.causes.why import Explanation, Reason, chain
 from playground.outside.escaping import visible
+from tui.control.controls import Controls
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
 from tui.drawing.words import counted
-from tui.screens.panes import PanesScreen
 from tui.screens.sheet import Sheet
 from tui.widgets.cells import panel
 from tui.widgets.space_time import Lit, Plot, paint_diagram
@@ -32,10 +32,10 @@ MOST_CLOCKED = 5_000
 class Causes(Sheet):
     """With an `answer`, its reasons are listed and lit. `proof` has the lines of a violation, which come first."""
 
-    def __init__(self, main: PanesScreen, graph: Graph, answer: Explanation | None = None, proof: str = "") -> None:
-        super().__init__(main)
+    def __init__(self, controls: Controls, graph: Graph, answer: Explanation | None = None, proof: str = "") -> None:
+        super().__init__(controls)
         end = graph.recording.until
-        self.diagram = Diagram(graph, max(graph.since, end - USUAL_SPAN), end, main.service)
+        self.diagram = Diagram(graph, max(graph.since, end - USUAL_SPAN), end, controls.selection.service)
         self.answer: Explanation | None = None
         self.selected: Point | None = next(reversed(self.diagram.points), None)
         self._proof, self._line = proof.splitlines(), 0
@@ -161,7 +161,7 @@ class Causes(Sheet):
 
     def _type(self, key: str) -> None:
         only = self.diagram.only
-        edits = {"backspace": only[:-1], "escape": self.main.service, "enter": only.strip()}
+        edits = {"backspace": only[:-1], "escape": self.controls.selection.service, "enter": only.strip()}
         self.diagram = replace(self.diagram, only=edits.get(key, only + key * (len(key) == 1)))
         self._typing = key not in ("enter", "escape")
 
@@ -215,7 +215,7 @@ class Causes(Sheet):
         span = max(SHORTEST_SPAN, min(span, graph.recording.until))
         since = max(0, min(middle - span // 2, graph.recording.until - span))
         if since < graph.since and self.answer is None:
-            start = self.main.run.branches.keyframes.before(since - span, graph.recording.interventions)
+            start = self.controls.run.branches.keyframes.before(since - span, graph.recording.interventions)
             self.work_out(TRACING, partial(Graph.of, graph.recording, start), partial(self._show, since, span))
         else:
             self._show(since, span, graph)
@@ -226,10 +226,9 @@ class Causes(Sheet):
 
     def _go_there(self, point: Point) -> None:
         """Show that moment on the map, with its node and the link of its message selected."""
-        main = self.main
+        controls = self.controls
         self.dismiss()
-        main.link = (point.received.sender.node, point.node) if point.received else None
-        main.look_at(point.service or main.service)
-        main.attempt(lambda: main.go_to_moment(point.at))
-        if point.node in main.run.session.world.names:
-            main.select(point.node)
+        controls.selection.link = (point.received.sender.node, point.node) if point.received else None
+        controls.selection.look_at(point.service or controls.selection.service)
+        controls.voice.attempt(lambda: controls.travel.go_to_moment(point.at))
+        controls.selection.select(point.node)

@@ -11,13 +11,13 @@ from playground.recording import Recording
 from playground.session import Session, play_again
 from playground.travel.comparison import divergence, figures, number_text
 from playground.travel.keyframes import Keyframes
+from tui.control.controls import Controls
 from tui.drawing.paper import Paper, clip
 from tui.drawing.style import Look
 from tui.frame.builder import take
 from tui.frame.events import ScreenLog
 from tui.frame.frame import Frame
 from tui.frame.moment import Aim
-from tui.screens.panes import PanesScreen
 from tui.screens.sheet import Sheet
 from tui.widgets.cells import panel
 from tui.widgets.cluster_map import paint_map
@@ -93,8 +93,8 @@ class Pair:
 class Comparison(Sheet):
     """Keys move both histories through time."""
 
-    def __init__(self, main: PanesScreen, pair: Pair) -> None:
-        super().__init__(main)
+    def __init__(self, controls: Controls, pair: Pair) -> None:
+        super().__init__(controls)
         self._sides, self._parting, self._rows, self._stride = pair.sides, pair.parting, pair.rows, 50_000
         self._show(pair.glimpses)
 
@@ -103,7 +103,9 @@ class Comparison(Sheet):
 
     def _go(self, at: int) -> None:
         self.work_out(
-            "playing both runs", lambda: [each.glimpse(at, self.main.service) for each in self._sides], self._show
+            "playing both runs",
+            lambda: [each.glimpse(at, self.controls.selection.service) for each in self._sides],
+            self._show,
         )
 
     def draw(self, page: Paper, size: Size, look: Look) -> None:
@@ -139,7 +141,7 @@ class Comparison(Sheet):
         elif key in ("+", "-"):
             self._stride = min(self._stride * 10, 50_000_000) if key == "+" else max(self._stride // 10, 50)
         elif key == "v":
-            self.main.action_service()
+            self.controls.selection.action_service()
             self._go(self.at)
         elif key == "d" and self._parting is not None:
             self._go(self._parting.at)

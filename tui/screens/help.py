@@ -7,30 +7,29 @@ from functools import partial
 from textual.content import Content
 
 from playground.language import Form
+from tui.control.controls import Controls
 from tui.input.completion import FORMS
-from tui.input.keys import Key, for_pane, for_service, matching
+from tui.input.keys import Key, matching
 from tui.screens.finder import Entry, Finder, has_all
-from tui.screens.panes import PanesScreen
-from tui.systems.registry import pane_of
 
 
 class Help(Finder):
     """The help screen for the pane with keyboard focus."""
 
-    def __init__(self, main: PanesScreen) -> None:
-        about = next(each for each in main.panes if each.name == main.pane)
-        super().__init__(main, f"help: {about.title}", about.text)
-        self._main = main
-        pane, keys = main.pane, main.keys
-        self._keys = for_service(pane_of(pane).deeds, keys) if pane in main.systems else for_pane(pane, keys)
+    def __init__(self, controls: Controls) -> None:
+        view = controls.views.current
+        about = view.about()
+        super().__init__(controls.screen, f"help: {about.title}", about.text)
+        self._controls = controls
+        self._keys = view.help_keys(controls.keys)
 
     def entries(self, words: str) -> list[Entry]:
         """Keys about the pane come first."""
         keys = matching(words, self._keys)
         forms = [form for form in FORMS if has_all(words, f"{form.form} {form.help}")]
         return [
-            *(Entry(_key_line(key), partial(self._main.run_action, key.action)) for key in keys),
-            *(Entry(_form_line(form), partial(self._main.action_console, form.example)) for form in forms),
+            *(Entry(_key_line(key), partial(self._controls.perform, key.action)) for key in keys),
+            *(Entry(_form_line(form), partial(self._controls.console.action_console, form.example)) for form in forms),
         ]
 
 

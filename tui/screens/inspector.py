@@ -16,11 +16,11 @@ from textual.widgets import Static
 
 from playground.errors import BadInput
 from playground.outside.escaping import visible
+from tui.control.controls import Controls
 from tui.drawing.glyphs import in_ascii
 from tui.frame.tree import Path, Row, machine_tree, rows_of
 from tui.live.last_turn import LastTurn, view_before
 from tui.screens.modal import Lines, Modal
-from tui.screens.panes import PanesScreen
 
 DEEDS = {"now": "n", "later": "l", "double": "2", "drop": "d", "hold": "h"}
 """The key for each of `Entry.commands`."""
@@ -40,7 +40,7 @@ NAME = 24
 
 
 class Inspector(Modal[None]):
-    """Shows the selected node in the selected service of `main`."""
+    """Shows the selected node in the selected service of `controls`."""
 
     BLANK = True
     DEFAULT_CSS = """
@@ -50,11 +50,11 @@ class Inspector(Modal[None]):
     """
     BINDINGS: ClassVar[list[BindingType]] = [Binding(keys, action, priority=True) for keys, action in ACTIONS.items()]
 
-    def __init__(self, main: PanesScreen) -> None:
+    def __init__(self, controls: Controls) -> None:
         super().__init__()
-        self._main = main
-        self._was_paused, main.run.paused = main.run.paused, True
-        main.go_or_stand()
+        self._controls = controls
+        self._was_paused, controls.run.paused = controls.run.paused, True
+        controls.playback.go_or_stand()
         self.rows: list[Row] = []
         self._opened: dict[Path, bool] = {}
         self._lines, self._foot = Lines(compact=True), Static()
@@ -72,7 +72,7 @@ class Inspector(Modal[None]):
         self._last.close()
 
     def _follow(self) -> LastTurn:
-        run, node, service = self._main.run, self._main.selected, self._main.service
+        run, node, service = self._controls.run, self._controls.selection.node, self._controls.selection.service
         return LastTurn(run.session.world, node, service, view_before(run, node, service))
 
     # ------------------------------------------------------------ showing
@@ -84,10 +84,18 @@ class Inspector(Modal[None]):
 
     def _fill(self, said: str = "") -> None:
         """Show the machine as it is now. The cursor stays on its entry, or goes to what contained it."""
-        main, path = self._main, self.row.path if self.rows else ()
-        tree = machine_tree(main.run.session.world, main.run.log, main.selected, main.service, self._last.before)
+        controls, path = self._controls, self.row.path if self.rows else ()
+        tree = machine_tree(
+            controls.run.session.world,
+            controls.run.log,
+            controls.selection.node,
+            controls.selection.service,
+            self._last.before,
+        )
         self.rows, self._said = list(rows_of(tree, self._opened)), said
-        self._box.border_title = f"{main.selected} in {main.service} at {main.run.now / 1e6:.6f} s"
+        self._box.border_title = (
+            f"{controls.selection.node} in {controls.selection.service} at {controls.run.now / 1e6:.6f} s"
+        )
         scrolled = self._lines.scroll_y
         self._lines.set_options([self._line(row) for row in self.rows])
         self._lines.scroll_y = scrolled
@@ -99,7 +107,7 @@ class Inspector(Modal[None]):
         sign = {None: " ", True: "-", False: "+"}[row.is_open]
         name = f"{'*' if row.is_changed else ' '} {'  ' * (len(row.path) - 1)}{sign} {visible(row.path[-1])}"
         text = f"{name:<{NAME}}  {row.words}"
-        line = Content("".join(map(in_ascii, text)) if self._main.config.glyphs == "ascii" else text)
+        line = Content("".join(map(in_ascii, text)) if self._controls.config.glyphs == "ascii" else text)
         if row.is_changed:
             return line.stylize("bold $text-accent")
         return line.stylize("bold" if len(row.path) == 1 else "$text-primary", 0, len(name))
@@ -141,12 +149,12 @@ class Inspector(Modal[None]):
 
     def action_node(self, by: int) -> None:
         """Show the next or the previous node."""
-        (self._main.action_select_next if by > 0 else self._main.action_select_previous)()
+        (self._controls.selection.action_select_next if by > 0 else self._controls.selection.action_select_previous)()
         self._show_other()
 
     def action_service(self) -> None:
         """Show the next service."""
-        self._main.action_service()
+        self._controls.selection.action_service()
         self._show_other()
 
     def _show_other(self) -> None:
@@ -162,14 +170,14 @@ class Inspector(Modal[None]):
     def action_leave(self) -> None:
         """Go back to the map. Time continues if it ran before."""
         self.dismiss()
-        self._main.run.paused = self._was_paused
-        self._main.go_or_stand()
+        self._controls.run.paused = self._was_paused
+        self._controls.playback.go_or_stand()
 
     # ------------------------------------------------------------ acting
 
     def action_turn(self) -> None:
         """Run until the machine has had another turn."""
-        run, machine = self._main.run, (self._main.selected, self._main.service)
+        run, machine = self._controls.run, (self._controls.selection.node, self._controls.selection.service)
         if run.story and run.story.holds():
             self._fill("time waits for the lesson")
             return
@@ -185,24 +193,26 @@ class Inspector(Modal[None]):
             self._fill(f"{DEEDS[deed]} does nothing to this line")
             return
         try:
-            self._fill(self._main.run.do(self.row.commands[deed], "inspector").text)
+            self._fill(self._controls.run.do(self.row.commands[deed], "inspector").text)
         except BadInput as mistake:
             self._fill(str(mistake))
 
     def action_why(self) -> None:
         """Explain the field or the message under the cursor; for any other row, what the machine did last."""
-        main, (section, *path) = self._main, self.row.path
-        field = ".".join((main.selected, main.service, *path)).replace(" ", "_")
+        controls, (section, *path) = self._controls, self.row.path
+        field = ".".join((controls.selection.node, controls.selection.service, *path)).replace(" ", "_")
         message = self.row.commands.get("drop", "").removeprefix("drop ")
         self._was_paused = True
         self.action_leave()
-        main.attempt(lambda: main.travel(f"why {field if section == 'state' else message or main.selected}"))
+        controls.voice.attempt(
+            lambda: controls.travel.read(f"why {field if section == 'state' else message or controls.selection.node}")
+        )
 
     def action_console(self) -> None:
         """Open the console with the command that delays this row, so that its time can be changed."""
         self._was_paused = True
         self.action_leave()
-        self._main.action_console(self.row.commands.get("later", ""))
+        self._controls.console.action_console(self.row.commands.get("later", ""))
 
 
 def _label(deed: str, command: str) -> str:

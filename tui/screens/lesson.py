@@ -1,12 +1,12 @@
-"""The keys of a lesson. One key goes on: it scrolls first, and asks before it gives anything away."""
+"""The main screen with a lesson, and its help.
+
+The keys are in `tui.control.lesson`, the layout is in `tui.views.lesson`.
+"""
 
 from __future__ import annotations
 
-import os
-from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import replace
-from time import monotonic
+from functools import partial
 from typing import ClassVar
 
 from textual import events
@@ -14,355 +14,92 @@ from textual.binding import BindingType
 from textual.content import Content
 from textual.widgets import Input
 
-from playground.errors import BadInput
-from playground.language.amounts import read_whole
-from playground.lessons import Stage
+from playground.lessons import LessonPlayer
 from playground.lessons.glossary import terms_in, terms_of
-from playground.lessons.lesson import Demonstration
-from playground.lessons.player import is_step
-from playground.lessons.progress import Sitting
-from playground.lessons.sheet import GAP, Passage, sheet
+from playground.lessons.sheet import sheet
 from tui.config import Config
+from tui.control.controls import Controls
+from tui.control.lesson import LessonControl
+from tui.control.views import DETAIL
 from tui.input.keys import LESSON_KEYS
-from tui.live.lesson import LessonRun, Taught
-from tui.live.pace import Pace
-from tui.screens.classroom import ClassroomScreen
+from tui.live.lesson import LessonRun
 from tui.screens.finder import Entry, has_all
 from tui.screens.help import Help
-from tui.widgets.typing_line import TypingLine
+from tui.screens.main import MainScreen
 
 WATCH = 0.5
 """Real seconds between two looks at the file of a lesson that is being written."""
 
 
-class LessonScreen(ClassroomScreen):
+class LessonScreen(MainScreen):
     """One screen shows clusters of one spec. For another spec or another lesson it is replaced."""
 
+    CSS_PATH: ClassVar = ["main.tcss", "lesson.tcss"]  # type: ignore[assignment]
     BINDINGS: ClassVar[list[BindingType]] = [key.binding() for key in LESSON_KEYS]
 
-    reaction_time = 0.8
-    """Real seconds after the end of a run in which the key that goes on was still meant to hurry it."""
+    reads_keys = True
 
     def __init__(self, run: LessonRun, config: Config, greeting: str = "") -> None:
-        super().__init__(run, config)
-        self.sitting = self.taught.sitting
+        super().__init__(run, config, run.taught.player.lesson.name, DETAIL)
         self._greeting = greeting
-        self._named = {key.action: key.shown for key in (*LESSON_KEYS, *self.keys)}
-        self._line = TypingLine(
-            placeholder=self.words("type-answer"), compact=True, id="answer-line", select_on_focus=False
-        )
-        self._line.cursor_blink = False
-        self._doubt = ""
-        """The question that the last key has raised, and that the same key confirms."""
-        self._saved = len(self.player.attempt.moves)
-        self._following: tuple[Passage, ...] = ()
-        self._changed_at = self._file_time()
-        self._was_running, self._deaf_until = False, 0.0
+        self.lesson = lesson = LessonControl(self.controls, run.taught, self._hand_over)
+        self.controls.parts.append(lesson)
+        self.views.add(DETAIL, lambda: lesson.view)
+        self.tools.irreplaceable = "the lesson needs this cluster"
+        self.tools.help = lambda: LessonHelp(self.controls, lesson.player)
 
     def on_mount(self) -> None:
-        """Textual calls the base classes' handlers after this one."""
-        self.mount(self._line, before=self.status)
+        """Textual calls the main screen's handler after this one."""
+        self.mount(self.lesson.line, before=self.status)
         if self._greeting:
-            self.call_after_refresh(self.say, self._greeting)
-        if self.sitting.is_watched:
-            self.set_interval(WATCH, self.reload)
+            self.call_after_refresh(self.status.say, self._greeting)
+        if self.lesson.sitting.is_watched:
+            self.set_interval(WATCH, self.lesson.reload)
+
+    def show(self, everything: bool) -> None:
+        self.lesson.around_frame(partial(super().show, everything))
+
+    def pace_in_words(self) -> str:
+        return self.lesson.pace_in_words()
+
+    def labels(self) -> dict[str, str]:
+        return self.lesson.labels(super().labels())
 
     def farewell(self) -> str:
         """Save, and say what is kept."""
-        return self.sitting.farewell(self.player)
-
-    # ------------------------------------------------------------ showing
-
-    def show(self, everything: bool) -> None:
-        """Every move is followed by a frame, so this is where it is saved."""
-        if self.player.scene is not self.run.scene:
-            self.call_later(self._move, lambda: None)  # A run has ended, and the next page needs a new cluster.
-            return
-        if self._was_running and not self._is_running:
-            self._deaf_until = monotonic() + self.reaction_time
-        self._was_running = self._is_running
-        super().show(everything)
-        self.on_tutor_moved()
-        if self._saved != len(self.player.attempt.moves):
-            self._saved, self._doubt = len(self.player.attempt.moves), ""
-            self.sitting.save()
-            self.go_or_stand()
-
-    def turned(self) -> None:
-        self._doubt, self._following = "", ()
-        self.run.relax()
-        self.sitting.save()
-        self.say(self.sitting.trouble, "$text-error")
-        if self.player.stage is Stage.OVER:
-            following = self.sitting.following()
-            self._following = (Passage("ask", following.title, self.words("next-lesson")),) if following else ()
-
-    def closing_words(self) -> tuple[Passage, ...]:
-        if self.player.stage is Stage.OVER:
-            return (*self._following, Passage("muted", self.words("yours")))
-        return (GAP, Passage("ask", "", self._doubt)) if self._doubt else ()
-
-    def on_tutor_moved(self) -> None:
-        """Name the keys that matter now."""
-        keys = self._keys()
-        if self.tutor.has_more and self.player.stage is not Stage.RUNNING:
-            keys = {"grow": "more"} | {action: word for action, word in keys.items() if action != "grow"}
-        if self.has_class("narrow") or not self.is_reading:
-            keys["tutor"] = "cluster" if self.is_reading else "lesson"
-        keys |= {"branches": "back"} if self.player.number else {}
-        keys = {"out": "out"} if self.has_class("typing") else keys | {"help": "glossary"}
-        self.tutor.offer(
-            [(self._named.get(action, action), self.words(f"key-{word}")) for action, word in keys.items()]
-        )
-
-    def _keys(self) -> dict[str, str]:
-        player, asked = self.player, self.player.asked
-        mend = {"repeat": "put-right"} if player.changes else {}
-        onward = {"grow": "run" if isinstance(player.page.task, Demonstration) else "next"}
-        match player.stage:
-            case Stage.ASKING if asked is not None:
-                bet = {f"0-{len(asked.options)}": "bet"} if asked.options else {"onward": "type"}
-                return mend | (onward if player.number in player.bets else {}) | bet
-            case Stage.RUNNING:
-                return {"grow": "hurry"}
-            case Stage.TRYING:
-                return (
-                    mend
-                    | {"console": "console", "lesson_hint": "hint", "lesson_solution": "solution"}
-                    | (mend or {"repeat": "repeat"})
-                )
-            case Stage.CODING:
-                return {"onward": "try", "lesson_hint": "hint", "lesson_solution": "solution"}
-            case Stage.OVER:
-                return ({"grow": "next-lesson"} if self._following else {}) | {"leave": "leave"}
-            case _:
-                return mend | onward
-
-    def pace_in_words(self) -> str:
-        """Says so if time waits for the reader."""
-        if self.taught.holds():
-            return self.words("time-stands" if self.player.stage is Stage.TRYING else "time-waits")
-        return super().pace_in_words()
-
-    def labels(self) -> dict[str, str]:
-        """The lesson's own keys are named under its text."""
-        is_read = self.player.stage in (Stage.READING, Stage.ASKING)
-        labels = super().labels() | {"grow": "", "pause": "Run" if self.run.standing else "Pause"}
-        named = {key.action: key.label for key in self.keys} | labels
-        named |= {"pause": "", "step": ""} if is_read else {}
-        return {action: self.words.label(label) for action, label in named.items()}
-
-    # ------------------------------------------------------------ going on
-
-    def action_grow(self) -> None:
-        """Go on."""
-        self._move(self._go_on)
-
-    def action_onward(self) -> None:
-        """Type an answer or try code where that is wanted; elsewhere, go on."""
-        asked = self.player.asked
-        if asked is not None and not asked.options and self.player.number not in self.player.bets:
-            self._open_line()
-        elif self.player.stage is Stage.CODING:
-            self._move(lambda: self.say(self.sitting.hand_in(self.player)))
-        else:
-            self.action_grow()
-
-    @property
-    def _is_running(self) -> bool:
-        return self.player.stage is Stage.RUNNING or self.player.scene.script is not None
-
-    def _go_on(self) -> None:
-        player = self.player
-        if self._is_running:
-            self.run.paused = False
-            self.run.hurry()
-        elif self._was_running or monotonic() < self._deaf_until:
-            return
-        elif not self._is_open:
-            self.remove_class("full", "typing")
-            self.is_reading = True
-        elif self.tutor.has_more:
-            self.tutor.turn(1)
-        elif player.stage is Stage.OVER:
-            if following := self.sitting.following():
-                self._begin(Sitting(self.sitting.course, following.name, self.sitting.progress))
-        elif player.is_stuck:
-            self._give_up("grow")
-        elif player.asked is None or player.number in player.bets or self._is_sure("sure-no-bet", "grow"):
-            self.run.paused = False
-            player.advance()
-
-    def _is_sure(self, sentence: str, action: str) -> bool:
-        """False the first time, when it asks."""
-        asked, self._doubt = self._doubt, self.words(sentence, self._named[action])
-        return asked == self._doubt
-
-    def _give_up(self, action: str) -> None:
-        self.is_reading = True
-        if not self.player.is_stuck or self._is_sure("sure-solution", action):
-            self.run.paused = False
-            self.player.give_up()
-
-    def action_lesson_solution(self) -> None:
-        """Let the lesson reach the goal by itself."""
-        self._move(lambda: self._give_up("lesson_solution"))
-
-    def action_lesson_hint(self) -> None:
-        """Show one more hint."""
-        self.is_reading = True
-        self._move(self.player.hint)
-
-    def action_branches(self) -> None:
-        """Go back one page; from the score, to the last one."""
-        self._move(lambda: self.player.turn_to(self.player.number - (self.player.stage is not Stage.OVER)))
-
-    def action_repeat(self) -> None:
-        """Repeat the page, with the cluster as the lesson expects it."""
-        self._move(self.player.repeat)
-
-    def _move(self, move: Callable[[], None]) -> None:
-        """Make a move, and follow the player if it has started a new scene."""
-        if self.run.closed:
-            return
-        self.run.settle()
-        self.paint()  # A page that has just begun is shown before a key can pass it.
-        self.say("")
-        try:
-            move()
-        except BadInput as mistake:
-            self.say(str(mistake), "$text-warning")
-        if self.player.scene is not self.run.scene:
-            self.run.close()
-            self._go_over(LessonRun(self.taught, self.run.own_pace))
-        elif not self.run.closed:
-            self.go_or_stand()
-
-    def _go_over(self, run: LessonRun, greeting: str = "") -> None:
-        if run.taught is self.taught and run.scene.setup.spec == self.run.scene.setup.spec:
-            self.continue_with(run)
-        else:
-            self.hand_over(LessonScreen(run, self.config, greeting))
-
-    def _begin(self, sitting: Sitting, greeting: str = "") -> None:
-        self.run.close()
-        taught = Taught(sitting)
-        self._go_over(LessonRun(taught, self.run.own_pace), greeting or sitting.greeting(taught.player))
-
-    def hand_over(self, screen: LessonScreen) -> None:
-        """Give this screen's place to another, and close whatever has opened above it meanwhile."""
-        while self.app.screen is not self:
-            self.app.pop_screen()
-        screen._was_running = self._was_running
-        self.app.main = screen  # type: ignore[attr-defined]
-        self.app.switch_screen(screen)
-
-    # ------------------------------------------------------------ reading, and time
-
-    def action_tutor(self) -> None:
-        """Alternate between the lesson and the cluster."""
-        self.is_reading = not self.is_reading
-        self.paint()
-
-    def action_help(self) -> None:
-        """Open help, with the terms of this page first."""
-        self.app.push_screen(LessonHelp(self))
-
-    def action_read(self, pages: int) -> None:
-        """Scroll the lesson."""
-        self.tutor.turn(pages)
-
-    def action_pause(self) -> None:
-        """Scroll while there is more to read; then start or stop time, where that is the reader's to do."""
-        if not self.taught.holds():
-            super().action_pause()
-        elif self.tutor.has_more:
-            self.tutor.turn(1)
-        elif self.player.stage is Stage.TRYING:
-            self.run.paused = False
-            self._move(self.taught.release)
-        else:
-            self.say(self.words("time-waits"), "$text-warning")
-
-    def action_step(self) -> None:
-        """A goal can be approached event by event."""
-        self.taught.release()
-        super().action_step()
-
-    def set_pace(self, pace: Pace) -> None:
-        """Set the speed, for the following pages too."""
-        super().set_pace(pace)
-        self.run.keep_pace()
-
-    def travel(self, text: str) -> str | None:
-        """The console also takes `page NUMBER`, and steps such as `wait 1s`."""
-        verb, _, rest = text.partition(" ")
-        if verb == "page":
-            self._move(lambda: self.player.turn_to(read_whole(rest.strip()) - 1))
-            return self.words("page", self.player.number + 1, len(self.player.lesson.pages))
-        if is_step(text) and not self.run.closed:
-            self.run.take_step(text)
-            return text
-        return super().travel(text)
-
-    # ------------------------------------------------------------ answers
+        return self.lesson.sitting.farewell(self.lesson.player)
 
     def on_key(self, event: events.Key) -> None:
-        """A digit bets on an option, or begins an answer. Escape leaves the answer's line."""
-        asked, character = self.player.asked, event.character or ""
-        if self._line.display and event.key == "escape":
-            self._close_line()
-        elif asked is None or not character.isdigit():
-            return
-        elif asked.options:
-            self._move(lambda: self.player.answer(character))
-        else:
-            self._open_line()
-            self._line.insert_text_at_cursor(character)
-        event.stop()
-
-    def _open_line(self) -> None:
-        self._line.display = True
-        self.set_focus(self._line)
-
-    def _close_line(self) -> None:
-        self._line.display, self._line.value = False, ""
-        self.set_focus(self.tutor)
+        self.lesson.read_key(event)
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
-        """Enter places the typed bet."""
-        if event.input is self._line:
-            self._close_line()
-            self._move(lambda: self.player.answer(event.value))
+        if event.input is self.lesson.line:
+            self.lesson.submit(event.value)
 
-    # ------------------------------------------------------------ a lesson that is being written
-
-    def _file_time(self) -> int:
-        with suppress(OSError, BadInput):
-            return os.stat(self.sitting.course.path(self.sitting.name)).st_mtime_ns
-        return 0
-
-    def reload(self) -> None:
-        """If the file has changed, open it at the same page. A mistake in it is reported, and the old lesson stays."""
-        if (changed_at := self._file_time()) != self._changed_at:
-            self._changed_at = changed_at
-            self._move(lambda: self._begin(self.sitting.reread(), self.words("reloaded")))
+    def _hand_over(self, run: LessonRun, greeting: str) -> None:
+        """Give this screen's place to another, and close whatever has opened above it meanwhile."""
+        screen = LessonScreen(run, self.config, greeting)
+        while self.app.screen is not self:
+            self.app.pop_screen()
+        screen.lesson.was_running = self.lesson.was_running
+        self.app.main = screen  # type: ignore[attr-defined]
+        self.app.switch_screen(screen)
 
 
 class LessonHelp(Help):
     """The glossary and the keys of a lesson, before the usual help. A search finds the terms of other pages too."""
 
-    def __init__(self, main: LessonScreen) -> None:
-        super().__init__(main)
-        self._title, self._about = main.words("key-glossary"), main.words("glossary-help")
+    def __init__(self, controls: Controls, player: LessonPlayer) -> None:
+        super().__init__(controls)
+        self._title, self._about = player.say("key-glossary"), player.say("glossary-help")
         own = {key.action for key in LESSON_KEYS}
         about = [key for key in self._keys if "tutor" in key.panes]
         onward = "Scroll while there is more to read, then go on. During a run, hurry."
         first = (replace(key, label="Go on", help=onward) if key.action == "grow" else key for key in about)
         self._keys = (*first, *LESSON_KEYS, *(key for key in self._keys if key.action not in own and key not in about))
-        self._terms = terms_of(main.run.session.spec)
+        self._terms = terms_of(controls.run.session.spec)
         self._used = terms_in(
-            " ".join(f"{each.label} {each.text}" for part in sheet(main.player) for each in part), self._terms
+            " ".join(f"{each.label} {each.text}" for part in sheet(player) for each in part), self._terms
         )
 
     def entries(self, words: str) -> list[Entry]:

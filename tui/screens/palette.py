@@ -10,10 +10,10 @@ from typing import NamedTuple
 
 from textual.content import Content
 
+from tui.control.controls import Controls
 from tui.input.completion import FORMS
 from tui.live.pace import LADDER, Pace
 from tui.screens.finder import Entry, Finder, has_all
-from tui.screens.panes import PanesScreen
 
 SECRET = ("palette", "out")
 """Keys that make no sense in the palette."""
@@ -30,9 +30,9 @@ class Named(NamedTuple):
 class Palette(Finder):
     """A list of all actions."""
 
-    def __init__(self, main: PanesScreen) -> None:
-        super().__init__(main, "palette", "Everything that can be done, by name.")
-        self._all = tuple(_everything(main))
+    def __init__(self, controls: Controls) -> None:
+        super().__init__(controls.screen, "palette", "Everything that can be done, by name.")
+        self._all = tuple(_everything(controls))
 
     def entries(self, words: str) -> list[Entry]:
         """Matches in the title come before matches in the help text."""
@@ -45,19 +45,19 @@ def _line(named: Named) -> Content:
     return Content.assemble((f" {named.title}  ", "bold"), (named.help, "$text-muted"))
 
 
-def _everything(main: PanesScreen) -> Iterator[Named]:
-    for key in main.keys:
+def _everything(controls: Controls) -> Iterator[Named]:
+    for key in controls.keys:
         if key.action not in SECRET:
-            yield Named(f"{key.label}  ({key.shown})", key.help, partial(main.run_action, key.action))
-    for service in main.run.session.spec.services:
+            yield Named(f"{key.label}  ({key.shown})", key.help, partial(controls.perform, key.action))
+    for service in controls.run.session.spec.services:
         help = f"Show the roles, the pane and the node of {service.name}."
-        yield Named(f"Look at {service.name}", help, partial(main.pick_service, service.name))
-    for name in main.run.session.world.names:
-        yield Named(f"Select {name}", f"Let keys act on {name}.", partial(main.select, name))
+        yield Named(f"Look at {service.name}", help, partial(controls.selection.pick_service, service.name))
+    for name in controls.run.session.world.names:
+        yield Named(f"Select {name}", f"Let keys act on {name}.", partial(controls.selection.select, name))
     for speed in LADDER:
         pace = Pace(speed)
-        yield Named(f"Speed {pace.short()}", f"{pace.words()}.", partial(main.set_pace, pace))
-    for theme in main.app.available_themes:
-        yield Named(f"Theme {theme}", "Change the colours.", partial(setattr, main.app, "theme", theme))
+        yield Named(f"Speed {pace.short()}", f"{pace.words()}.", partial(controls.playback.set_pace, pace))
+    for theme in controls.screen.app.available_themes:
+        yield Named(f"Theme {theme}", "Change the colours.", partial(setattr, controls.screen.app, "theme", theme))
     for form in FORMS:
-        yield Named(f"Command {form.form}", f"{form.help}.", partial(main.action_console, form.example))
+        yield Named(f"Command {form.form}", f"{form.help}.", partial(controls.console.action_console, form.example))

@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from copy import copy
 
-from textual.app import ComposeResult
+from textual.actions import SkipAction
+from textual.widget import Widget
 from textual.widgets import Static
 
 from algorithms.machine import counted
-from playground.errors import BadInput
 from playground.serving.ports import Port
 from playground.serving.real_time import SECOND, TOLERATED
 from playground.travel.branches import Branch
 from tui.config import Config
-from tui.frame.frame import Frame
+from tui.control.controls import Controls
+from tui.control.views import DETAIL
+from tui.input.key_commands import CannotNow
 from tui.live.breakpoints import Breakpoints
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
@@ -29,9 +31,7 @@ BANNER = 0.2
 
 
 class ServingScreen(MainScreen):
-    """`live` is the run that the clients talk to. `run` is the one that is shown, which may be a copy of its past."""
-
-    opens_violations = False
+    """`live` is the run that the clients talk to."""
 
     DEFAULT_CSS = """
     #ports, #banner { height: auto; padding: 0 1; }
@@ -39,28 +39,50 @@ class ServingScreen(MainScreen):
     #banner { background: $warning; color: $background; text-style: bold; }
     """
 
-    irreplaceable = "real clients need this cluster"
+    def __init__(self, live: ServedRun, config: Config, home: str = DETAIL) -> None:
+        super().__init__(live, config, live.judged.scenario.title, home)
+        self.serving = Serving(self.controls, live)
+        self.controls.parts.append(self.serving)
+        self.inquiry.opens_violations = False
+        self.tools.irreplaceable = "real clients need this cluster"
 
-    def __init__(self, live: ServedRun, config: Config) -> None:
-        super().__init__(live, config, live.judged.scenario.title)
-        self.live = live
-        self._ports = Static(id="ports", markup=False)
-        self._banner = Static(id="banner", markup=False)
-        self._next_look: asyncio.TimerHandle | None = None
-
-    def compose(self) -> ComposeResult:
-        widgets = iter(super().compose())
-        yield next(widgets)
-        yield self._ports
-        yield self._banner
-        yield from widgets
+    def banners(self) -> Iterable[Widget]:
+        return self.serving.lines
 
     def on_mount(self) -> None:
-        """Begin to serve."""
-        self._serve()
-        self.set_interval(BANNER, self._show_clients)
+        self.serving.start()
 
     def on_unmount(self) -> None:
+        self.serving.stop()
+
+    def show(self, everything: bool) -> None:
+        super().show(everything)
+        if everything:
+            self.serving.show()
+
+
+class Serving:
+    """Serves the clients of `live`. The run that is shown may be a copy of its past."""
+
+    def __init__(self, controls: Controls, live: ServedRun) -> None:
+        self.live = live
+        self._screen, self._playback, self._voice = controls.screen, controls.playback, controls.voice
+        self.lines = Static(id="ports", markup=False), Static(id="banner", markup=False)
+        self._next_look: asyncio.TimerHandle | None = None
+        controls.playback.before_new_pace.append(self._refuse_to_hurry)
+        controls.playback.before_new_run.append(self._follow)
+        controls.travel.shortcut = self._to_live_cluster
+
+    @property
+    def _run(self) -> LiveRun:
+        return self._playback.run
+
+    def start(self) -> None:
+        """Begin to serve."""
+        self._serve()
+        self._screen.set_interval(BANNER, self.show)
+
+    def stop(self) -> None:
         """Serve no longer."""
         if self._next_look is not None:
             self._next_look.cancel()
@@ -72,13 +94,10 @@ class ServingScreen(MainScreen):
 
     # ------------------------------------------------------------ showing
 
-    def show_panes(self, frame: Frame) -> None:
-        super().show_panes(frame)
-        self._show_clients()
-
-    def _show_clients(self) -> None:
+    def show(self) -> None:
+        """Update the line with the ports, and the banner."""
         warnings = (self.live.ports.binding.warning, self._about_copy(), self._about_time())
-        for widget, text in ((self._ports, self._about_ports()), (self._banner, "\n".join(filter(None, warnings)))):
+        for widget, text in zip(self.lines, (self._about_ports(), "\n".join(filter(None, warnings))), strict=True):
             widget.display = bool(text)
             if text != widget.content:
                 widget.update(text)
@@ -93,7 +112,7 @@ class ServingScreen(MainScreen):
         return "   ".join((f"{counted(len(ports.peers), 'connection')} at {ports.binding.host}", *spoken))
 
     def _about_copy(self) -> str:
-        if self.run is self.live:
+        if self._run is self.live:
             return ""
         return f"A detached replay. The live cluster is at {self.live.now / SECOND:.0f} s; escape returns to it."
 
@@ -114,53 +133,43 @@ class ServingScreen(MainScreen):
 
     # ------------------------------------------------------------ time
 
-    def set_pace(self, pace: Pace) -> None:
+    def _refuse_to_hurry(self, pace: Pace) -> None:
         """Faster than real time, the servers would expire the sessions of clients that are in good time."""
-        if self.run is self.live and self.live.ports.peers and pace.speed > 1:
-            self.say("real clients are connected, so time cannot run faster than theirs", "$text-warning")
-        else:
-            super().set_pace(pace)
+        if self._run is self.live and self.live.ports.peers and pace.speed > 1:
+            raise CannotNow("real clients are connected, so time cannot run faster than theirs")
 
-    def continue_with(self, run: LiveRun) -> None:
+    def _follow(self, run: LiveRun) -> None:
         """The live run keeps its own view of which branch is the current one."""
         live = self.live
         live.is_shown = run is live
-        live.branches = copy(self.run.branches)
+        live.branches = copy(self._run.branches)
         live.branches.current = live.home
         if live.home not in live.branches.all:
             live.branches.all.insert(0, live.home)
         if not live.is_shown:
             live.pace = REAL_TIME
-        super().continue_with(run)
-        if not live.is_shown:
             live.breakpoints = Breakpoints()  # They belong to the run that is shown.
 
-    def go_to_moment(self, at: int, branch: Branch | None = None) -> str:
+    def _to_live_cluster(self, at: int, branch: Branch | None) -> str | None:
         """The latest moment of the clients' branch is the live cluster. Any other is a copy."""
         home = self.live.home
-        if (branch or self.run.branches.current) is home and at >= (self.live.now if self.live.is_shown else home.end):
+        if (branch or self._run.branches.current) is home and at >= (self.live.now if self.live.is_shown else home.end):
             return self._go_live()
-        return super().go_to_moment(at, branch)
+        return None
 
     def action_out(self) -> None:
         """With nothing else to leave, leave the replay."""
-        if self.run is not self.live and not self.has_class("full"):
+        if self._run is not self.live and not self._screen.has_class("full"):
             self._go_live()
-        super().action_out()
+        raise SkipAction
 
     def _go_live(self) -> str:
-        self.run.note_branch()
-        self.run.close()
-        self.continue_with(self.live)
+        self._run.note_branch()
+        self._run.close()
+        self._playback.continue_with(self.live)
         self.live.note_branch()
-        self.say(text := "this is the live cluster")
+        self._voice.say(text := "this is the live cluster")
         return text
-
-    def operate(self, text: str) -> str | None:
-        """No other run can take the place of this one."""
-        if text.split()[:1] == ["load"]:
-            raise BadInput('real clients need this cluster; "playground open FILE" shows another run beside it')
-        return super().operate(text)
 
 
 def _numbers(group: Sequence[Port]) -> str:

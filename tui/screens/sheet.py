@@ -13,14 +13,13 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.geometry import Size
 
+from tui.control.controls import Controls
 from tui.drawing.glyphs import SETS
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
 from tui.frame.frame import Frame
 from tui.screens.modal import Modal
-from tui.screens.panes import PanesScreen
 from tui.widgets.cells import CellWidget
-from tui.widgets.cluster_map import MapPane
 
 T = TypeVar("T")
 
@@ -47,10 +46,10 @@ class Sheet(Modal[None]):
         Binding(key, f"press('{key}')", show=False, priority=True) for key in (*ascii_letters, *digits, *SIGNS, *NAMED)
     ]
 
-    def __init__(self, main: PanesScreen) -> None:
+    def __init__(self, controls: Controls) -> None:
         super().__init__()
-        self.main = main
-        self.canvas = _Canvas(SETS[main.config.glyphs])
+        self.controls = controls
+        self.canvas = _Canvas(SETS[controls.config.glyphs])
         self.canvas.painter = self._page
 
     def compose(self) -> ComposeResult:
@@ -58,7 +57,7 @@ class Sheet(Modal[None]):
 
     def on_mount(self) -> None:
         """A pane paints once it has a frame, though a sheet does not use it."""
-        if (frame := self.main.query_one(MapPane).frame) is not None:
+        if (frame := self.controls.camera.frame) is not None:
             self.canvas.show(frame)
 
     def draw(self, page: Paper, size: Size, look: Look) -> None:
@@ -79,14 +78,14 @@ class Sheet(Modal[None]):
             self.canvas.repaint()
 
     def work_out(self, doing: str, work: Callable[[], T], then: Callable[[T], None]) -> None:
-        """As the main screen's, for a result that changes this page."""
+        """As `Jobs.work_out`, for a result that changes this page."""
 
         def show(result: T) -> str:
             then(result)
             self.canvas.repaint()
             return ""
 
-        self.main.attempt(lambda: self.main.work_out(doing, work, show))
+        self.controls.voice.attempt(lambda: self.controls.jobs.work_out(doing, work, show))
 
     def _page(self, size: Size, look: Look) -> Paper:
         plain = look.on_panel(look.palette.text)

@@ -1,6 +1,6 @@
 """The console for the command language. Every line typed here is answered here, including mistakes.
 
-It knows no cluster. It posts `Console.Said`, and the screen calls `reply`, `complain` or `tell`.
+It knows no cluster. It posts `Console.Said`, and shows the transcript that the answers are added to.
 """
 
 from __future__ import annotations
@@ -12,17 +12,12 @@ from textual.content import Content
 from textual.message import Message
 from textual.widgets import Input, Static
 
-from playground.outside.escaping import visible
 from tui.input.completion import Offer, hint, last_word
 from tui.input.history import TypedLines
+from tui.input.transcript import Transcript
 from tui.widgets.typing_line import TypingLine
 
-MAX_LINES = 200
-"""The most lines of answers kept."""
-
 SHOWN_COMPLETIONS = 12
-
-WELCOME = "Type a command, such as kill leader(raft), cut n1 -> n2 or put x 1. Tab completes; help explains."
 
 
 class Prompt(TypingLine):
@@ -93,15 +88,15 @@ class Console(Vertical):
     class Left(Message):
         """The user leaves the console."""
 
-    def __init__(self, typed: TypedLines, offer: Offer, id: str | None = None) -> None:
+    def __init__(self, transcript: Transcript, typed: TypedLines, offer: Offer, id: str | None = None) -> None:
         super().__init__(id=id)
         self._typed = typed
         self._offer = offer
-        self._lines: list[Content] = [Content.styled(WELCOME, "$text-muted")]
+        self._transcript = transcript
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(can_focus=False, id="answers"):
-            yield Static(self._text())
+            yield Static()
         with Horizontal(id="prompt"):
             yield Static("> ", id="mark")
             yield Prompt(self._typed, self._offer)
@@ -112,33 +107,15 @@ class Console(Vertical):
         """The input line."""
         return self.query_one(Prompt)
 
-    @property
-    def plain(self) -> str:
-        """All answers as text."""
-        return self._text().plain
+    def on_mount(self) -> None:
+        """Follow the transcript from now on."""
+        self._transcript.listeners.append(self._show_answers)
+        self._show_answers()
 
-    # ------------------------------------------------------------ answers
-
-    def reply(self, text: str) -> None:
-        """Show the answer to a command."""
-        self._add(Content.styled("\n".join(f"  {visible(line)}" for line in text.split("\n")), "$text"))
-
-    def complain(self, text: str) -> None:
-        """Show why a command was impossible."""
-        self._add(Content.assemble(("x ", "$error"), (visible(text), "$text-error")))
-
-    def tell(self, text: str, good: bool) -> None:
-        """Show how a request ended."""
-        self._add(Content.styled(f"  {visible(text)}", "$text-success" if good else "$text-warning"))
-
-    def _add(self, line: Content) -> None:
-        self._lines = [*self._lines, line][-MAX_LINES:]
-        if self.is_mounted:
-            self.query_one("#answers Static", Static).update(self._text())
+    def _show_answers(self) -> None:
+        if self.is_attached:
+            self.query_one("#answers Static", Static).update(self._transcript.text)
             self.query_one("#answers", VerticalScroll).scroll_end(animate=False)
-
-    def _text(self) -> Content:
-        return Content("\n").join(self._lines)
 
     # ------------------------------------------------------------ typing
 
@@ -154,7 +131,7 @@ class Console(Vertical):
         text = event.value.strip()
         if text:
             self._typed.add(text)
-            self._add(Content.assemble(("> ", "$text-muted"), (visible(text), "bold")))
+            self._transcript.echo(text)
             self.post_message(self.Said(text))
 
     def on_input_changed(self, event: Input.Changed) -> None:

@@ -72,10 +72,10 @@ class KeyBar(Widget):
         self._places: list[tuple[int, range, Key]] = []
         """The row and the columns of each key."""
 
-    def show(self, labels: Mapping[str, str]) -> None:
-        """Rename keys for now: `labels` has the names by action."""
-        if labels != self._labels:
-            self._labels = labels
+    def show(self, labels: Mapping[str, str], keys: tuple[Key, ...]) -> None:
+        """Offer these keys. `labels` renames some of them, by action."""
+        if (labels, keys) != (self._labels, self._keys):
+            self._labels, self._keys = labels, keys
             self.refresh()
 
     def render(self) -> Content:
@@ -106,4 +106,4 @@ class KeyBar(Widget):
         """Press the key under the mouse."""
         found = next((key for row, columns, key in self._places if row == event.y and event.x in columns), None)
         if found is not None:
-            await self.screen.run_action(found.action)
+            await self.screen.run_action(found.binding().action)

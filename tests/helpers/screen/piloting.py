@@ -13,10 +13,24 @@ from playground.side_by_side import working
 from playground.spec import Spec
 from tui.app import STEADY, PlaygroundApp, pace
 from tui.config import Config
+from tui.control.views import DETAIL
+from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.runs import fresh
+from tui.live.served import ServedRun
 from tui.screens.main import MainScreen
+from tui.screens.serving import ServingScreen
 from tui.widgets.console import Console
+
+
+def main_screen(run: LiveRun, config: Config, heading: str = "", home: str = DETAIL) -> MainScreen:
+    """The main screen as tests open it: in the detail view, unless they ask for another."""
+    return MainScreen(run, config, heading, home)
+
+
+def serving_screen(live: ServedRun, config: Config, home: str = DETAIL) -> ServingScreen:
+    """As `main_screen`, with real clients."""
+    return ServingScreen(live, config, home)
 
 
 @asynccontextmanager
@@ -24,7 +38,7 @@ async def opened(
     size: tuple[int, int] = (120, 36), at: int = 1_000_000, spec: Spec | None = None, config: Config | None = None
 ) -> AsyncIterator[tuple[PlaygroundApp, Pilot[int]]]:
     """The app, paused at `at` (us)."""
-    app = PlaygroundApp(MainScreen(fresh(spec or Spec(), 7, Pace(1.0), paused=True), config or Config()))
+    app = PlaygroundApp(main_screen(fresh(spec or Spec(), 7, Pace(1.0), paused=True), config or Config()))
     app.main.run.patience = inf
     async with app.run_test(size=size) as pilot:
         app.main.run.run_to(at)
@@ -36,7 +50,7 @@ async def opened(
 def newcomer() -> PlaygroundApp:
     """The app as `playground` opens it, but paused."""
     spec = working()
-    main = MainScreen(fresh(spec, 1, pace(spec, STEADY), paused=True), STEADY)
+    main = main_screen(fresh(spec, 1, pace(spec, STEADY), paused=True), STEADY)
     main.start_when_ready(coached=True)
     main.run.patience = inf
     return PlaygroundApp(main)
@@ -62,7 +76,7 @@ async def let_pass(app: PlaygroundApp, pilot: Pilot[int], microseconds: int) -> 
 def answer(app: PlaygroundApp, line: str) -> str:
     """What the console answers to a line."""
     before = len(app.main.console.plain)
-    app.main.on_console_said(Console.Said(line))
+    app.main.console.on_console_said(Console.Said(line))
     return app.main.console.plain[before:].strip()
 
 

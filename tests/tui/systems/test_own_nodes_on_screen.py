@@ -6,6 +6,7 @@ import asyncio
 from pathlib import Path
 
 from helpers.own_nodes import subclass
+from helpers.screen.piloting import main_screen
 
 from playground.labs.grading import SECRET
 from playground.scenario import load
@@ -14,7 +15,6 @@ from tui.app import PlaygroundApp
 from tui.config import Config, from_environment
 from tui.live.pace import Pace
 from tui.live.runs import staged
-from tui.screens.main import MainScreen
 
 
 def write(path: Path, mood: str) -> None:
@@ -23,7 +23,7 @@ def write(path: Path, mood: str) -> None:
 
 async def test_a_changed_file_makes_the_same_moment_anew_and_a_broken_one_changes_nothing(tmp_path: Path) -> None:
     write(path := tmp_path / "mine.py", "'gloomy'")
-    app = PlaygroundApp(MainScreen(staged(load(str(path)), 1, Pace(1.0), paused=True), Config()))
+    app = PlaygroundApp(main_screen(staged(load(str(path)), 1, Pace(1.0), paused=True), Config()))
 
     async def until_shown(words: str) -> None:
         async with asyncio.timeout(120):
@@ -32,7 +32,7 @@ async def test_a_changed_file_makes_the_same_moment_anew_and_a_broken_one_change
 
     async with app.run_test(size=(200, 50)) as pilot:
         app.main.run.run_to(100_000)
-        app.main.act("kill n2")
+        app.main.playback.act("kill n2")
         await until_shown("mood gloomy")
         write(path, "(")
         await until_shown("line 3")

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from helpers.screen.piloting import main_screen
 from textual.geometry import Size
 
 from playground.errors import BadInput
@@ -23,7 +24,6 @@ from tui.frame.frame import Frame
 from tui.frame.moment import Aim
 from tui.live.pace import Pace
 from tui.live.runs import fresh
-from tui.screens.main import MainScreen
 from tui.systems import registry
 from tui.systems.registry import pane_of
 from tui.systems.usual import TableFrame, draw_table, facts
@@ -72,12 +72,12 @@ def test_a_system_without_a_pane_is_a_table_of_what_its_machines_say() -> None:
 
 @pytest.mark.usefixtures("no_rooms")
 async def test_a_system_without_a_pane_has_its_place_on_the_screen() -> None:
-    app = PlaygroundApp(MainScreen(fresh(Spec(), 7, Pace(1.0), paused=True), Config()))
+    app = PlaygroundApp(main_screen(fresh(Spec(), 7, Pace(1.0), paused=True), Config()))
     async with app.run_test(size=(120, 36)) as pilot:
         app.main.run.run_to(SECOND)
         await pilot.press("right_square_bracket", "question_mark", "escape", "e")
         await pilot.pause()
-        assert app.main.pane == "raft"
+        assert app.main.views.current.pane == "raft"
         assert "current term 1" in "\n".join(row.text for row in app.screen._compositor.render_strips())
         assert app.main.status.plain == "no service here can be asked for another leader"
 

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 import pytest
+from helpers.screen.piloting import main_screen
 from textual.pilot import Pilot
 
 from playground.spec import Spec, service_of
@@ -15,7 +16,6 @@ from tui.frame.builder import take
 from tui.frame.moment import Aim
 from tui.live.pace import Pace
 from tui.live.runs import fresh
-from tui.screens.main import MainScreen
 from tui.systems.broker.frame import BrokerFrame
 
 SECOND = 1_000_000
@@ -26,7 +26,7 @@ TOGETHER = Spec(services=(service_of("raft"), service_of("ring"), service_of("br
 @asynccontextmanager
 async def opened(spec: Spec, size: tuple[int, int]) -> AsyncIterator[tuple[PlaygroundApp, Pilot[int]]]:
     """A topic with a record in it and a reader, standing still after three seconds."""
-    app = PlaygroundApp(MainScreen(fresh(spec, 7, Pace(1.0), paused=True), Config()))
+    app = PlaygroundApp(main_screen(fresh(spec, 7, Pace(1.0), paused=True), Config()))
     async with app.run_test(size=size) as pilot:
         run = app.main.run
         run.run_to(SECOND)
@@ -58,7 +58,7 @@ async def test_up_and_down_choose_a_partition() -> None:
     async with opened(ALONE, (120, 36)) as (app, pilot):
         await pilot.press("right_square_bracket", "down", "down")
         await pilot.pause()
-        assert app.main.chosen["broker"] == "orders/1"
+        assert app.main.selection.chosen["broker"] == "orders/1"
         assert "▸ orders/1" in shown(app)
 
 

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 import pytest
+from helpers.screen.piloting import main_screen
 from textual.pilot import Pilot
 
 from playground.spec import Spec, service_of
@@ -16,7 +17,6 @@ from tui.frame.builder import take
 from tui.frame.moment import Aim
 from tui.live.pace import Pace
 from tui.live.runs import fresh
-from tui.screens.main import MainScreen
 from tui.systems.keeper.frame import KeeperFrame
 from tui.systems.paxos.frame import PaxosFrame
 
@@ -29,7 +29,7 @@ SIZES = [(80, 24), (120, 36), (200, 60)]
 @asynccontextmanager
 async def opened(spec: Spec, size: tuple[int, int], *commands: str) -> AsyncIterator[tuple[PlaygroundApp, Pilot[int]]]:
     """After a second, each of these commands with a quarter of a second behind it; then it stands still."""
-    app = PlaygroundApp(MainScreen(fresh(spec, 7, Pace(1.0), paused=True), Config()))
+    app = PlaygroundApp(main_screen(fresh(spec, 7, Pace(1.0), paused=True), Config()))
     async with app.run_test(size=size) as pilot:
         run = app.main.run
         run.run_to(SECOND)
@@ -62,7 +62,7 @@ async def test_up_and_down_choose_a_znode() -> None:
     async with opened(ALONE, (80, 24), *LOCKED) as (app, pilot):
         await pilot.press("right_square_bracket", "F", "down", "down")
         await pilot.pause()
-        assert app.main.chosen["keeper"] == "/config"
+        assert app.main.selection.chosen["keeper"] == "/config"
         assert "version 0" in shown(app)
 
 
@@ -77,13 +77,17 @@ async def test_the_paxos_pane_is_there_at_every_size(size: tuple[int, int]) -> N
 
 async def test_e_asks_the_leader_of_paxos_to_hand_over() -> None:
     async with opened(LOG, (120, 36)) as (app, pilot):
-        before = take(app.main.run.session.world, app.main.run.log, app.main._aim()).pane(PaxosFrame)
+        before = take(app.main.run.session.world, app.main.run.log, app.main.controls.camera.aim(app.main.run)).pane(
+            PaxosFrame
+        )
         assert before is not None
         other = next(name for name in LOG.nodes if name != before.leader)
-        app.main.select(other)
+        app.main.selection.select(other)
         await pilot.press("e")
         app.main.run.run_to(app.main.run.now + SECOND)
-        after = take(app.main.run.session.world, app.main.run.log, app.main._aim()).pane(PaxosFrame)
+        after = take(app.main.run.session.world, app.main.run.log, app.main.controls.camera.aim(app.main.run)).pane(
+            PaxosFrame
+        )
         assert after is not None
         assert after.leader == other
 

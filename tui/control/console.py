@@ -1,0 +1,121 @@
+"""Opens the console, and carries out what is typed there."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+from textual.dom import DOMNode
+
+from playground.errors import BadInput, nearest
+from playground.outside.folders import state_folder
+from tui.control.playback import Playback
+from tui.control.views import Views
+from tui.control.voice import Voice
+from tui.input.history import TypedLines
+from tui.input.transcript import Transcript
+
+if TYPE_CHECKING:
+    from tui.widgets.console import Console
+
+Reader = Callable[[str], str | None]
+"""Carries out a typed line and returns the answer; None if the line is not meant for it. Raises BadInput."""
+
+
+class ConsoleControl:
+    """A line that none of the `readers` takes is a command for the cluster.
+
+    Each view has a console widget of its own, and all show the same transcript. A view can place `new_widget()` among
+    its widgets; otherwise one is added below them when the console is first opened.
+    """
+
+    def __init__(self, screen: DOMNode, views: Views, transcript: Transcript, playback: Playback, voice: Voice) -> None:
+        self._screen, self._views, self._playback, self._voice = screen, views, playback, voice
+        self.transcript = transcript
+        self.readers: list[Reader] = [verbs(help=_explain)]
+        self._widgets: dict[str, Console] = {}
+
+    @cached_property
+    def _typed(self) -> TypedLines:
+        return TypedLines(state_folder() / "console-history")
+
+    def new_widget(self) -> Console:
+        """The console of the current view."""
+        from tui.widgets.console import Console
+
+        self._widgets[self._views.name] = Console(self.transcript, self._typed, self._offer, id="console")
+        return self.widget
+
+    @property
+    def widget(self) -> Console:
+        """The console of the current view, which must have one."""
+        return self._widgets[self._views.name]
+
+    @property
+    def plain(self) -> str:
+        """All answers as text."""
+        return self.transcript.text.plain
+
+    def _offer(self, text: str) -> list[str]:
+        from tui.input.completion import completions, instrument_completions, travel_completions
+
+        run = self._playback.run
+        spec, world = run.session.spec, run.session.world
+        own = travel_completions(text, run.branches) + instrument_completions(text, spec, world)
+        return completions(text, spec, world) + own
+
+    def action_console(self, text: str = "") -> None:
+        """Open the console, with `text` already typed."""
+        self._screen.add_class("typing")
+        self._views.current.console_opens()
+        if self._views.name in self._widgets:
+            self.widget.begin(text)
+        else:
+            widget = self.new_widget()
+            self._views.mount(self._views.root, widget, lambda: widget.begin(text))
+
+    def on_console_left(self, _: Console.Left) -> None:
+        """Close the console."""
+        self._screen.remove_class("typing")
+        self._views.current.console_closed()
+
+    def on_console_said(self, event: Console.Said) -> None:
+        """Carry out the typed line."""
+        self._voice.attempt(lambda: self.enter(event.text))
+
+    def enter(self, text: str) -> None:
+        """Carry out a line, and put the answer or the mistake into the transcript."""
+        try:
+            self.transcript.reply(self.answer(text))
+        except BadInput as mistake:
+            self.transcript.complain(str(mistake))
+
+    def answer(self, text: str) -> str:
+        """Carry out a line, and return the answer. Raises BadInput."""
+        for read in self.readers:
+            if (answer := read(text)) is not None:
+                return answer
+        run = self._playback.run
+        return f"{run.now / 1e6:.3f} s  {run.do(text).text}"
+
+
+def verbs(**table: Callable[[str], str]) -> Reader:
+    """A reader of the lines that begin with one of these verbs. Each function is given the rest of the line."""
+
+    def read(text: str) -> str | None:
+        verb, _, rest = text.partition(" ")
+        return table[verb](rest.strip()) if verb in table else None
+
+    return read
+
+
+def _explain(verb: str) -> str:
+    from tui.input.completion import FORMS
+
+    known = list(dict.fromkeys(form.verb for form in FORMS))
+    if not verb:
+        return f"help COMMAND explains one of these: {' '.join(sorted(known))}"
+    if verb not in known:
+        raise BadInput(f'there is no command "{verb}"{nearest(verb, known)}')
+    return "\n".join(f'{form.form}: {form.help}, as in "{form.example}"' for form in FORMS if form.verb == verb)

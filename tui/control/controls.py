@@ -1,0 +1,80 @@
+"""Makes the controllers that views and windows work with, and gives each what it needs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from textual.screen import Screen
+
+from tui.config import Config
+from tui.control.breakpoints import BreakpointControl
+from tui.control.camera import Camera
+from tui.control.coaching import Coaching
+from tui.control.console import ConsoleControl
+from tui.control.faults import Faults
+from tui.control.jobs import Jobs
+from tui.control.menus import Menus
+from tui.control.playback import Playback
+from tui.control.routing import has_action, perform
+from tui.control.selection import Selection
+from tui.control.travel import Travel
+from tui.control.views import DETAIL, Views
+from tui.control.voice import Voice
+from tui.input.keys import rebound
+from tui.input.transcript import Transcript
+from tui.live.live import LiveRun
+from tui.widgets.keybar import StatusLine
+
+
+class Controls:
+    """The controllers of one main screen. `paint` is the screen's, and `home` the view that it opens with."""
+
+    def __init__(
+        self, screen: Screen[Any], run: LiveRun, config: Config, heading: str, home: str, paint: Callable[[bool], None]
+    ) -> None:
+        self.screen, self.config = screen, config
+        self.keys = rebound(config.keys)
+        self.key_names = {key.action: key.shown for key in self.keys}
+        self.status = StatusLine(id="status")
+        transcript = Transcript()
+        self.views, self.menus, self.coaching = Views(screen, home), Menus(screen), Coaching(screen)
+        self.voice = voice = Voice(self.status, transcript, paint)
+        self.playback = playback = Playback(run, config, self.key_names, voice)
+        self.selection = selection = Selection(playback, voice)
+        self.camera = Camera(playback, selection, heading)
+        self.jobs = Jobs(screen, playback, voice)
+        self.console = console = ConsoleControl(screen, self.views, transcript, playback, voice)
+        self.faults = Faults(playback, selection, self.camera, voice, self.menus, console.action_console)
+        self.travel = Travel(playback, selection, voice, self.jobs, self.menus)
+        console.readers.append(self.travel.read)
+        breakpoints = BreakpointControl(playback, selection, voice, self.menus, console, self.key_names)
+        self.parts: list[object] = []
+        """Controllers that come before the view, such as a lesson's."""
+        self.shared: list[object] = [playback, selection, console, self.faults, self.travel, breakpoints]
+        """Controllers that come after the view."""
+
+    @property
+    def run(self) -> LiveRun:
+        """The run that is shown."""
+        return self.playback.run
+
+    @property
+    def chain(self) -> list[object]:
+        """All that can take an action or a message, in the order in which they are asked."""
+        return [*self.parts, self.views.current, *self.shared]
+
+    async def perform(self, action: str) -> bool:
+        """Carry out an action of the table of keys. One that only the detail view has leads there.
+
+        Returns False if the action has no meaning here.
+        """
+        if action.startswith("app."):
+            return await self.screen.app.run_action(action)
+        if await perform(self.chain, action):
+            return True
+        if self.views.name == DETAIL or not has_action(self.views[DETAIL], action):
+            return False
+        self.views.show(DETAIL)
+        await self.views.settled()
+        return await perform(self.chain, action)

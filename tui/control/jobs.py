@@ -1,0 +1,39 @@
+"""Work that can take long, such as playing a run again to answer a question."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TypeVar
+
+from textual.dom import DOMNode
+
+from playground.outside.job import Job
+from tui.control.playback import Playback
+from tui.control.voice import Voice
+from tui.input.key_commands import CannotNow
+
+T = TypeVar("T")
+
+
+class Jobs:
+    """Runs one job at a time, beside the screen."""
+
+    def __init__(self, screen: DOMNode, playback: Playback, voice: Voice) -> None:
+        self._screen, self._playback, self._voice = screen, playback, voice
+
+    def work_out(self, doing: str, work: Callable[[], T], then: Callable[[T], str]) -> str:
+        """Do `work`, which must leave the shown run alone, and pass its result to `then`. Returns what that says.
+
+        If it takes more than a moment, the run pauses, this returns `doing`, and the user can wait or cancel.
+        """
+        from tui.screens.waiting import Waiting
+
+        app, voice = self._screen.app, self._voice
+        if any(isinstance(each, Waiting) for each in app.screen_stack):
+            raise CannotNow("an earlier question is still being answered")
+        job = Job(work)
+        if job.has_ended(within=Waiting.after):
+            return then(job.result())
+        self._playback.stand_still()
+        app.push_screen(Waiting(doing, job, lambda: voice.attempt(lambda: voice.say(then(job.result())))))
+        return f"{doing} ..."

@@ -1,0 +1,315 @@
+"""The keys of a lesson. One key goes on: it scrolls first, and asks before it gives anything away."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from contextlib import suppress
+from time import monotonic
+
+from textual import events
+
+from playground.errors import BadInput
+from playground.language.amounts import read_whole
+from playground.lessons import Stage
+from playground.lessons.lesson import Demonstration
+from playground.lessons.player import is_step
+from playground.lessons.progress import Sitting
+from playground.lessons.sheet import GAP, Passage
+from tui.control.controls import Controls
+from tui.input.keys import LESSON_KEYS
+from tui.live.lesson import LessonRun, Taught
+from tui.views.lesson import LessonView
+from tui.widgets.tutor import Tutor
+from tui.widgets.typing_line import TypingLine
+
+
+class LessonControl:
+    """Its actions come before all others. `replace_screen` is called with a run of another spec or another lesson."""
+
+    reaction_time = 0.8
+    """Real seconds after the end of a run in which the key that goes on was still meant to hurry it."""
+
+    def __init__(self, controls: Controls, taught: Taught, replace_screen: Callable[[LessonRun, str], None]) -> None:
+        self._controls, self._screen, self._replace_screen = controls, controls.screen, replace_screen
+        self._playback, self._voice = controls.playback, controls.voice
+        self.taught, self.sitting, self.player, self.words = taught, taught.sitting, taught.player, taught.player.say
+        self.view = LessonView(controls, self.player, self._turned, self._closing_words)
+        self._named = {key.action: key.shown for key in (*LESSON_KEYS, *controls.keys)}
+        self.line = TypingLine(
+            placeholder=self.words("type-answer"), compact=True, id="answer-line", select_on_focus=False
+        )
+        """Where an answer is typed."""
+        self.line.cursor_blink = False
+        self._doubt = ""
+        """The question that the last key has raised, and that the same key confirms."""
+        self._saved = len(self.player.attempt.moves)
+        self._following: tuple[Passage, ...] = ()
+        self._changed_at = self._file_time()
+        self.was_running, self._deaf_until = False, 0.0
+        controls.console.readers.append(self._read)
+        controls.playback.after_new_pace.append(lambda: self.run.keep_pace())
+
+    @property
+    def run(self) -> LessonRun:
+        """The current scene."""
+        return self.view.run
+
+    # ------------------------------------------------------------ showing
+
+    def around_frame(self, show: Callable[[], None]) -> None:
+        """Call `show` unless the scene is over. Every move is followed by a frame, so this is where it is saved."""
+        if self.player.scene is not self.run.scene:
+            self._screen.call_later(self._move, lambda: None)  # A run has ended, and the next page needs a new cluster.
+            return
+        if self.was_running and not self._is_running:
+            self._deaf_until = monotonic() + self.reaction_time
+        self.was_running = self._is_running
+        show()
+        self.on_tutor_moved()
+        if self._saved != len(self.player.attempt.moves):
+            self._saved, self._doubt = len(self.player.attempt.moves), ""
+            self.sitting.save()
+            self._playback.go_or_stand()
+
+    def _turned(self) -> None:
+        self._doubt, self._following = "", ()
+        self.run.relax()
+        self.sitting.save()
+        self._voice.say(self.sitting.trouble, "$text-error")
+        if self.player.stage is Stage.OVER:
+            following = self.sitting.following()
+            self._following = (Passage("ask", following.title, self.words("next-lesson")),) if following else ()
+
+    def _closing_words(self) -> tuple[Passage, ...]:
+        if self.player.stage is Stage.OVER:
+            return (*self._following, Passage("muted", self.words("yours")))
+        return (GAP, Passage("ask", "", self._doubt)) if self._doubt else ()
+
+    def on_tutor_moved(self, _: Tutor.Moved | None = None) -> None:
+        """Name the keys that matter now."""
+        keys = self._keys()
+        if self.view.tutor.has_more and self.player.stage is not Stage.RUNNING:
+            keys = {"grow": "more"} | {action: word for action, word in keys.items() if action != "grow"}
+        if self._screen.has_class("narrow") or not self.view.is_reading:
+            keys["tutor"] = "cluster" if self.view.is_reading else "lesson"
+        keys |= {"branches": "back"} if self.player.number else {}
+        keys = {"out": "out"} if self._screen.has_class("typing") else keys | {"help": "glossary"}
+        self.view.tutor.offer(
+            [(self._named.get(action, action), self.words(f"key-{word}")) for action, word in keys.items()]
+        )
+
+    def _keys(self) -> dict[str, str]:
+        player, asked = self.player, self.player.asked
+        mend = {"repeat": "put-right"} if player.changes else {}
+        onward = {"grow": "run" if isinstance(player.page.task, Demonstration) else "next"}
+        match player.stage:
+            case Stage.ASKING if asked is not None:
+                bet = {f"0-{len(asked.options)}": "bet"} if asked.options else {"onward": "type"}
+                return mend | (onward if player.number in player.bets else {}) | bet
+            case Stage.RUNNING:
+                return {"grow": "hurry"}
+            case Stage.TRYING:
+                return (
+                    mend
+                    | {"console": "console", "lesson_hint": "hint", "lesson_solution": "solution"}
+                    | (mend or {"repeat": "repeat"})
+                )
+            case Stage.CODING:
+                return {"onward": "try", "lesson_hint": "hint", "lesson_solution": "solution"}
+            case Stage.OVER:
+                return ({"grow": "next-lesson"} if self._following else {}) | {"leave": "leave"}
+            case _:
+                return mend | onward
+
+    def pace_in_words(self) -> str:
+        """Says so if time waits for the reader."""
+        if self.taught.holds():
+            return self.words("time-stands" if self.player.stage is Stage.TRYING else "time-waits")
+        return self._playback.pace_in_words()
+
+    def labels(self, usual: dict[str, str]) -> dict[str, str]:
+        """The lesson's own keys are named under its text."""
+        is_read = self.player.stage in (Stage.READING, Stage.ASKING)
+        labels = usual | {"grow": "", "pause": "Run" if self.run.standing else "Pause"}
+        named = {key.action: key.label for key in self._controls.keys} | labels
+        named |= {"pause": "", "step": ""} if is_read else {}
+        return {action: self.words.label(label) for action, label in named.items()}
+
+    # ------------------------------------------------------------ going on
+
+    def action_grow(self) -> None:
+        """Go on."""
+        self._move(self._go_on)
+
+    def action_onward(self) -> None:
+        """Type an answer or try code where that is wanted; elsewhere, go on."""
+        asked = self.player.asked
+        if asked is not None and not asked.options and self.player.number not in self.player.bets:
+            self._open_line()
+        elif self.player.stage is Stage.CODING:
+            self._move(lambda: self._voice.say(self.sitting.hand_in(self.player)))
+        else:
+            self.action_grow()
+
+    @property
+    def _is_running(self) -> bool:
+        return self.player.stage is Stage.RUNNING or self.player.scene.script is not None
+
+    def _go_on(self) -> None:
+        player = self.player
+        if self._is_running:
+            self.run.paused = False
+            self.run.hurry()
+        elif self.was_running or monotonic() < self._deaf_until:
+            return
+        elif not self.view.is_open:
+            self._screen.remove_class("full", "typing")
+            self.view.is_reading = True
+        elif self.view.tutor.has_more:
+            self.view.tutor.turn(1)
+        elif player.stage is Stage.OVER:
+            if following := self.sitting.following():
+                self._begin(Sitting(self.sitting.course, following.name, self.sitting.progress))
+        elif player.is_stuck:
+            self._give_up("grow")
+        elif player.asked is None or player.number in player.bets or self._is_sure("sure-no-bet", "grow"):
+            self.run.paused = False
+            player.advance()
+
+    def _is_sure(self, sentence: str, action: str) -> bool:
+        """False the first time, when it asks."""
+        asked, self._doubt = self._doubt, self.words(sentence, self._named[action])
+        return asked == self._doubt
+
+    def _give_up(self, action: str) -> None:
+        self.view.is_reading = True
+        if not self.player.is_stuck or self._is_sure("sure-solution", action):
+            self.run.paused = False
+            self.player.give_up()
+
+    def action_lesson_solution(self) -> None:
+        """Let the lesson reach the goal by itself."""
+        self._move(lambda: self._give_up("lesson_solution"))
+
+    def action_lesson_hint(self) -> None:
+        """Show one more hint."""
+        self.view.is_reading = True
+        self._move(self.player.hint)
+
+    def action_branches(self) -> None:
+        """Go back one page; from the score, to the last one."""
+        self._move(lambda: self.player.turn_to(self.player.number - (self.player.stage is not Stage.OVER)))
+
+    def action_repeat(self) -> None:
+        """Repeat the page, with the cluster as the lesson expects it."""
+        self._move(self.player.repeat)
+
+    def _move(self, move: Callable[[], None]) -> None:
+        """Make a move, and follow the player if it has started a new scene."""
+        if self.run.closed:
+            return
+        self.run.settle()
+        self._voice.paint()  # A page that has just begun is shown before a key can pass it.
+        self._voice.say("")
+        try:
+            move()
+        except BadInput as mistake:
+            self._voice.say(str(mistake), "$text-warning")
+        if self.player.scene is not self.run.scene:
+            self.run.close()
+            self._go_over(LessonRun(self.taught, self.run.own_pace))
+        elif not self.run.closed:
+            self._playback.go_or_stand()
+
+    def _go_over(self, run: LessonRun, greeting: str = "") -> None:
+        if run.taught is self.taught and run.scene.setup.spec == self.run.scene.setup.spec:
+            self._playback.continue_with(run)
+        else:
+            self._replace_screen(run, greeting)
+
+    def _begin(self, sitting: Sitting, greeting: str = "") -> None:
+        self.run.close()
+        taught = Taught(sitting)
+        self._go_over(LessonRun(taught, self.run.own_pace), greeting or sitting.greeting(taught.player))
+
+    # ------------------------------------------------------------ reading, and time
+
+    def action_tutor(self) -> None:
+        """Alternate between the lesson and the cluster."""
+        self.view.is_reading = not self.view.is_reading
+        self._voice.paint()
+
+    def action_read(self, pages: int) -> None:
+        """Scroll the lesson."""
+        self.view.tutor.turn(pages)
+
+    def action_pause(self) -> None:
+        """Scroll while there is more to read; then start or stop time, where that is the reader's to do."""
+        if not self.taught.holds():
+            self._playback.action_pause()
+        elif self.view.tutor.has_more:
+            self.view.tutor.turn(1)
+        elif self.player.stage is Stage.TRYING:
+            self.run.paused = False
+            self._move(self.taught.release)
+        else:
+            self._voice.say(self.words("time-waits"), "$text-warning")
+
+    def action_step(self) -> None:
+        """A goal can be approached event by event."""
+        self.taught.release()
+        self._playback.action_step()
+
+    def _read(self, text: str) -> str | None:
+        """The console also takes `page NUMBER`, and steps such as `wait 1s`."""
+        verb, _, rest = text.partition(" ")
+        if verb == "page":
+            self._move(lambda: self.player.turn_to(read_whole(rest.strip()) - 1))
+            return self.words("page", self.player.number + 1, len(self.player.lesson.pages))
+        if is_step(text) and not self.run.closed:
+            self.run.take_step(text)
+            return text
+        return None
+
+    # ------------------------------------------------------------ answers
+
+    def read_key(self, event: events.Key) -> None:
+        """A digit bets on an option, or begins an answer. Escape leaves the answer's line."""
+        asked, character = self.player.asked, event.character or ""
+        if self.line.display and event.key == "escape":
+            self._close_line()
+        elif asked is None or not character.isdigit():
+            return
+        elif asked.options:
+            self._move(lambda: self.player.answer(character))
+        else:
+            self._open_line()
+            self.line.insert_text_at_cursor(character)
+        event.stop()
+
+    def _open_line(self) -> None:
+        self.line.display = True
+        self._screen.set_focus(self.line)
+
+    def _close_line(self) -> None:
+        self.line.display, self.line.value = False, ""
+        self._screen.set_focus(self.view.tutor)
+
+    def submit(self, answer: str) -> None:
+        """Place the typed bet."""
+        self._close_line()
+        self._move(lambda: self.player.answer(answer))
+
+    # ------------------------------------------------------------ a lesson that is being written
+
+    def _file_time(self) -> int:
+        with suppress(OSError, BadInput):
+            return os.stat(self.sitting.course.path(self.sitting.name)).st_mtime_ns
+        return 0
+
+    def reload(self) -> None:
+        """If the file has changed, open it at the same page. A mistake in it is reported, and the old lesson stays."""
+        if (changed_at := self._file_time()) != self._changed_at:
+            self._changed_at = changed_at
+            self._move(lambda: self._begin(self.sitting.reread(), self.words("reloaded")))

@@ -1,0 +1,22 @@
+"""Opens menus. Their widgets are imported with the first one, since the first picture has none."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from textual.dom import DOMNode
+
+from tui.input.key_commands import Choice
+
+
+class Menus:
+    """Lets a controller ask the user without knowing the screen."""
+
+    def __init__(self, screen: DOMNode) -> None:
+        self._screen = screen
+
+    def open(self, title: str, choices: tuple[Choice, ...], then: Callable[[Choice], None]) -> None:
+        """`then` is called with the choice, unless the user leaves without one."""
+        from tui.screens.menu import Menu
+
+        self._screen.app.push_screen(Menu(title, choices, then))

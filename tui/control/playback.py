@@ -1,0 +1,173 @@
+"""Runs the cluster frame by frame, and has the keys for time: pause, step and speed."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+
+from textual.message_pump import MessagePump
+from textual.timer import Timer
+
+from algorithms.machine import Failed, Ok, Record, Unknown
+from tui.config import Config
+from tui.control.voice import Voice
+from tui.input.key_commands import CannotNow
+from tui.live.driver import Driver
+from tui.live.live import LiveRun
+from tui.live.pace import Pace
+
+SLOW_PANES = 3
+"""What moves is painted in every frame, everything else in every third."""
+
+
+class Playback:
+    """Owns the run that is shown. Other controllers ask for `run` each time, because going back replaces it."""
+
+    def __init__(self, run: LiveRun, config: Config, key_names: Mapping[str, str], voice: Voice) -> None:
+        self.run = run
+        self.frames = 0
+        """How many frames have passed."""
+        self.before_new_run: list[Callable[[LiveRun], None]] = []
+        """Called with a run that is about to replace `run`."""
+        self.before_new_pace: list[Callable[[Pace], None]] = []
+        """Called with the pace that the user asks for. One that raises CannotNow refuses it."""
+        self.after_new_pace: list[Callable[[], None]] = []
+        self._config, self._key_names, self._voice = config, key_names, voice
+        self._timer: Timer | None = None
+        self._driver: Driver | None = None
+
+    # ------------------------------------------------------------ frames
+
+    def start(self, screen: MessagePump) -> None:
+        """Start the frames, on a timer of the screen."""
+        self._driver = Driver(self.run, asyncio.get_running_loop())
+        self._timer = screen.set_interval(1 / self._config.frames, self._frame, pause=self.run.paused)
+
+    def _frame(self) -> None:
+        """Let the world run on for one frame, and show it."""
+        assert self._driver is not None, "Frames begin when the screen is mounted."
+        self._driver.frame()
+        self.frames += 1
+        if self.run.standing:
+            self.go_or_stand()
+        else:
+            self._voice.paint(everything=self.frames % SLOW_PANES == 0)
+
+    def go_or_stand(self) -> None:
+        """Start or stop the frames. While time stands still there are none, so a paused screen costs nothing."""
+        assert self._timer is not None, "Keys come when the screen is mounted."
+        assert self._driver is not None, "Keys come when the screen is mounted."
+        if self.run.standing:
+            self.run.settle()
+            self.run.seeking = False
+            self._timer.pause()
+        else:
+            self._driver.begin()
+            self._timer.resume()
+        self._voice.paint()
+
+    def continue_with(self, run: LiveRun) -> None:
+        """Show another run. The old one must be closed."""
+        for listener in self.before_new_run:
+            listener(run)
+        self.run = run
+        self._driver = Driver(run, asyncio.get_running_loop())
+        self.go_or_stand()
+
+    # ------------------------------------------------------------ commands and their outcomes
+
+    def act(self, command: str) -> None:
+        """Carry out the command of a key or menu, and report it."""
+        self._voice.attempt(lambda: self._voice.say(self.run.do(command, "key").text))
+
+    def report(self) -> None:
+        """Tell which requests have ended and which breakpoint was hit. Raises the exception that ended the run."""
+        run = self.run
+        if run.failure is not None:
+            raise run.failure
+        for text, outcome in run.answers():
+            self._voice.tell(*self._in_words(text, outcome))
+        if run.hit:
+            self._voice.tell(f"paused at {run.now / 1e6:.6f} s by {run.hit}", False)
+            run.hit = ""
+
+    def _in_words(self, text: str, outcome: Record) -> tuple[str, bool]:
+        match outcome:
+            case Ok(value):
+                nothing = "null" if text.split(": ")[-1].startswith("get ") else "ok"
+                return f"{text}: {nothing if value is None else repr(value)}", True
+            case Failed(reason):
+                return f"{text}: failed, {reason}", False
+            case Unknown(reason):
+                return f"{text}: unknown (perhaps done), {reason}", False
+            case _:
+                found = (pane.outcome(text, outcome) for pane in self.run.log.panes.values())
+                return next(filter(None, found), (f"{text}: {outcome}", True))
+
+    # ------------------------------------------------------------ pausing
+
+    def stand_still(self) -> None:
+        """Pause, unless time stands already."""
+        if not self.run.standing:
+            self.action_pause()
+
+    def action_pause(self) -> None:
+        """Pause, or continue."""
+        self._voice.attempt(self._pause)
+
+    def _pause(self) -> None:
+        self.refuse_if_held()
+        self.run.paused = not self.run.paused
+        self.go_or_stand()
+
+    def refuse_if_held(self) -> None:
+        """Raises CannotNow while a lesson holds time still."""
+        if self.run.story and self.run.story.holds():
+            raise CannotNow("time waits for you: the lesson's last line says what to press")
+
+    def action_step(self) -> None:
+        """Run to the next event and pause."""
+        self._voice.attempt(self._step)
+
+    def _step(self) -> None:
+        self.refuse_if_held()
+        if not self.run.step():
+            raise CannotNow("nothing more will happen")
+        self.go_or_stand()
+
+    # ------------------------------------------------------------ speed
+
+    def action_faster(self) -> None:
+        """Increase the speed by one step."""
+        self.set_pace(self.run.pace.faster())
+
+    def action_slower(self) -> None:
+        """Decrease the speed by one step."""
+        self.set_pace(self.run.pace.slower())
+
+    def set_pace(self, pace: Pace) -> None:
+        """Set the speed."""
+        self._voice.attempt(lambda: self._set_pace(pace))
+
+    def _set_pace(self, pace: Pace) -> None:
+        for guard in self.before_new_pace:
+            guard(pace)
+        self.run.pace = replace(pace, hurry=self._config.hurry)
+        for listener in self.after_new_pace:
+            listener()
+        self._voice.say(self.run.pace.words())
+
+    def pace_in_words(self) -> str:
+        """How fast time passes, or why it does not."""
+        run = self.run
+        if run.paused:
+            return f"paused: {self._key_names['pause']} continues, {self._key_names['step']} steps"
+        if run.seeking:
+            return "hurries to the next breakpoint"
+        if run.rushing_to is not None:
+            return f"hurries to {run.rushing_to / 1e6:.3f} s"
+        if run.behind:
+            return f"{run.pace.words()} (too much to do: {run.real_speed:.3g}x)"
+        hurries = run.pace.waiting_speed() > run.pace.speed
+        return run.pace.words() + (", faster while no message is under way" if hurries else "")

@@ -1,0 +1,141 @@
+"""What the user has selected: a node, a link, a service, an item of each service, and which events to see."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+
+from tui.control.playback import Playback
+from tui.control.voice import Voice
+from tui.live.live import LiveRun
+from tui.widgets.cells import EventPicked, NodePicked
+from tui.widgets.service_pane import ItemPicked, ServicePicked
+
+
+class Selection:
+    """All views share it. Keys act on `node`, in `service`."""
+
+    def __init__(self, playback: Playback, voice: Voice) -> None:
+        self._playback, self._voice = playback, voice
+        spec = playback.run.session.spec
+        self.node = spec.nodes[0]
+        self.service = spec.services[0].name
+        self.link: tuple[str, str] | None = None
+        self.filter = ""
+        """The words that an event must have to be shown."""
+        self.everything = False
+        """Whether the messages and events of all services are shown."""
+        self.chosen: dict[str, str] = {}
+        """The chosen item of each service: a key, a partition, a znode."""
+        self.after_new_service: list[Callable[[], None]] = []
+        self._times_asked: dict[str, int] = {}
+        playback.before_new_run.append(self._keep_node_valid)
+
+    # ------------------------------------------------------------ nodes
+
+    def select(self, node: str) -> None:
+        """Select a node. A name that is no node of the cluster changes nothing."""
+        if node in self._playback.run.session.world.names:
+            self.node = node
+            self._voice.paint()
+
+    def select_leader(self) -> None:
+        """Select the leader if one is known."""
+        if service := self.able("elect"):
+            self.node = self._playback.run.session.leader(service) or self.node
+
+    def action_select_next(self) -> None:
+        """Select the next node, in the spec's order."""
+        self._select_by(1)
+
+    def action_select_previous(self) -> None:
+        """Select the previous node, in the spec's order."""
+        self._select_by(-1)
+
+    action_forth, action_back = action_select_next, action_select_previous
+
+    def _select_by(self, distance: int) -> None:
+        names = self._playback.run.session.world.names
+        self.select(names[(names.index(self.node) + distance) % len(names)])
+
+    def _keep_node_valid(self, run: LiveRun) -> None:
+        if self.node not in run.session.world.names:
+            self.node = run.session.spec.nodes[0]  # The node was added later, or in another branch.
+
+    def on_node_picked(self, event: NodePicked) -> None:
+        """A click selects the node."""
+        self.select(event.node)
+
+    def on_event_picked(self, event: EventPicked) -> None:
+        """A click on an event selects its node. An event of several nodes selects none."""
+        self.select(event.node)
+
+    # ------------------------------------------------------------ services
+
+    @property
+    def system(self) -> str:
+        """The system of the selected service."""
+        return next(each.kind for each in self._playback.run.session.spec.services if each.name == self.service)
+
+    def of_kind(self, kind: str) -> str:
+        """The service of this kind that keys act on: the selected one, else the first; empty if there is none."""
+        services = self._playback.run.session.spec.services
+        return self._selected_or_first(each.name for each in services if each.kind == kind)
+
+    def able(self, deed: str) -> str:
+        """The service on which this key acts (see `key_commands.DEEDS`); empty if it has a meaning for no service."""
+        return self._selected_or_first(
+            name for name, pane in self._playback.run.log.panes.items() if deed in pane.deeds
+        )
+
+    def _selected_or_first(self, services: Iterable[str]) -> str:
+        found = list(services)
+        return self.service if self.service in found else next(iter(found), "")
+
+    def look_at(self, service: str) -> None:
+        """Select a service, for the next picture."""
+        self.service = service
+        for listener in self.after_new_service:
+            listener()
+
+    def pick_service(self, service: str) -> None:
+        """Select a service, and show it."""
+        self.look_at(service)
+        self._voice.paint()
+
+    def action_service(self) -> None:
+        """Select the next service."""
+        names = [each.name for each in self._playback.run.session.spec.services]
+        if len(names) < 2:
+            self._voice.warn(f"{names[0]} is the only service of this cluster")
+        else:
+            self.pick_service(names[(names.index(self.service) + 1) % len(names)])
+
+    def on_service_picked(self, event: ServicePicked) -> None:
+        """A click on a service's name selects it."""
+        if event.service:
+            self.pick_service(event.service)
+
+    def action_everything(self) -> None:
+        """Show the messages and events of all services, or of the selected one."""
+        self.everything = not self.everything
+        self._voice.say(f"messages and events of {'all services' if self.everything else self.service}")
+        self._voice.paint()
+
+    # ------------------------------------------------------------ items
+
+    def items(self, run: LiveRun) -> dict[str, str]:
+        """The item of each service that the latest request or click has chosen."""
+        for name, log in run.log.services.items():
+            if log.times_asked != self._times_asked.get(name, 0):
+                self._times_asked[name], self.chosen[name] = log.times_asked, log.asked
+        return dict(self.chosen)
+
+    def choose(self, item: str, run: LiveRun) -> None:
+        """Choose an item of the selected service, whatever has been requested in `run` so far."""
+        self._times_asked[self.service] = run.log.services[self.service].times_asked
+        self.chosen[self.service] = item
+
+    def on_item_picked(self, event: ItemPicked) -> None:
+        """An item was chosen in a service's pane, or none."""
+        self.chosen[event.service] = event.item
+        self._voice.paint()

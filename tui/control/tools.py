@@ -1,0 +1,166 @@
+"""The keys and console commands of the program itself: help, the inspector, themes, files, the clipboard, leaving.
+
+Windows are imported when they are first opened, since the first picture needs none.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from functools import partial
+
+from textual.message import Message
+from textual.screen import Screen
+
+from playground.errors import BadInput
+from playground.outside.escaping import as_argument
+from playground.outside.output_file import Output
+from playground.outside.saved_files import keep_picture, keep_recording
+from playground.player.page import page
+from playground.recording import Recording
+from playground.scenario import Scenario
+from playground.session import replay
+from playground.travel.sharing import as_line, as_scenario, named
+from tui.control.console import verbs
+from tui.control.controls import Controls
+from tui.drawing.theme import OWN
+from tui.input.key_commands import CannotNow
+from tui.widgets.cells import CellWidget
+
+
+class Loaded(Message):
+    """Asks the app for a new main screen, since another cluster has other panes. `words` are for its status line."""
+
+    def __init__(self, run: Recording | Scenario, words: str) -> None:
+        super().__init__()
+        self.run = run
+        self.words = words
+
+
+class Tools:
+    """Nothing here changes a history, so nothing here is recorded."""
+
+    def __init__(self, controls: Controls) -> None:
+        self._controls, self._screen, self._voice = controls, controls.screen, controls.voice
+        self.irreplaceable = ""
+        """Why no other run can be loaded into this screen; empty if one can."""
+        self.help: Callable[[], Screen[None]] = self._usual_help
+        """Makes the window with help."""
+        controls.console.readers.append(verbs(load=self._load))
+        controls.travel.verbs |= {"save": self._save, "export": self._export, "share": self._share}
+
+    # ------------------------------------------------------------ windows
+
+    def action_help(self) -> None:
+        """Open help for the focused pane."""
+        self._screen.app.push_screen(self.help())
+
+    def _usual_help(self) -> Screen[None]:
+        from tui.screens.help import Help
+
+        return Help(self._controls)
+
+    def action_palette(self) -> None:
+        """Open the palette."""
+        from tui.screens.palette import Palette
+
+        self._screen.app.push_screen(Palette(self._controls))
+
+    def action_inspect(self) -> None:
+        """Open the full inspector on the selected node."""
+        from tui.screens.inspector import Inspector
+
+        self._screen.app.push_screen(Inspector(self._controls))
+
+    def action_theme(self) -> None:
+        """Switch to the next of the playground's own themes."""
+        app, names = self._screen.app, list(OWN)
+        app.theme = names[(names.index(app.theme) + 1) % len(names) if app.theme in names else 0]
+        self._voice.say(f'theme = "{app.theme}" in config.toml keeps these colours')
+
+    def action_leave(self) -> None:
+        """Leave the program."""
+        self._screen.app.exit(0)
+
+    def action_tutor(self) -> None:
+        """The keys of a lesson come here only if none is open."""
+        self._voice.warn("no lesson is open: `playground learn` lists them")
+
+    action_lesson_hint = action_lesson_solution = action_tutor
+
+    # ------------------------------------------------------------ files
+
+    def _load(self, argument: str) -> str:
+        """Whatever can fail does so here, while the present run is still there."""
+        if self.irreplaceable:
+            raise BadInput(f'{self.irreplaceable}; "playground open FILE" opens a run in another terminal')
+        if not argument:
+            raise BadInput('write load FILE, as in "load mine.toml"')
+        return self._controls.jobs.work_out("loading", lambda: _playable(argument.strip('"')), self._replace_run)
+
+    def _replace_run(self, found: Recording | Scenario) -> str:
+        words, run = "loaded", self._controls.run
+        run.settle()
+        if run.session.interventions:
+            words += f"; the run before is in {keep_recording(run.session.recording())}"
+        self._screen.app.post_message(Loaded(found, words))
+        return words
+
+    @property
+    def _recording(self) -> Recording:
+        return self._controls.run.session.recording()
+
+    def action_screenshot(self) -> None:
+        """Save a picture of the screen as SVG."""
+        self._voice.attempt(self._screenshot)
+
+    def _screenshot(self) -> None:
+        path = keep_picture(self._screen.app.export_screenshot(title="cluster playground"), self._recording)
+        self._voice.say(f"picture saved: {path}", "$text-success")
+
+    def action_save(self) -> None:
+        """Save the recording."""
+        self._voice.attempt(lambda: self._voice.say(f"saved: {keep_recording(self._recording)}", "$text-success"))
+
+    def _save(self, path: str) -> str:
+        _new_file("save", path).write(as_scenario(self._recording, "A session on the screen").encode())
+        return f"saved: playground run {as_argument(path)}"
+
+    def _export(self, path: str) -> str:
+        output, run = _new_file("export", path), self._controls.run
+        runs = {each.name: each.recording(run.session.world.seed) for each in run.branches.all}
+
+        def write(html: str) -> str:
+            output.write(html.encode())
+            return f"saved: open {as_argument(path)} in a browser"
+
+        return self._controls.jobs.work_out("making the page", partial(page, runs, "A session on the screen"), write)
+
+    # ------------------------------------------------------------ the clipboard
+
+    def action_copy(self) -> None:
+        """Copy the text of the focused pane, by the terminal's escape sequence OSC 52."""
+        self._voice.attempt(self._copy)
+
+    def _copy(self) -> None:
+        if not isinstance(pane := self._screen.focused, CellWidget):
+            raise CannotNow("select text with the mouse here, and press ctrl+c")
+        self._screen.app.copy_to_clipboard(pane.plain)
+        self._voice.say("sent to the terminal's clipboard")
+
+    def _share(self, _: str) -> str:
+        self._screen.app.copy_to_clipboard(f"playground open {as_line(self._recording)}")
+        return "sent to the terminal's clipboard; if it has none, press S and use playground share FILE"
+
+
+def _playable(name: str) -> Recording | Scenario:
+    found = named(name)
+    if isinstance(found, Recording):
+        replay(found, found.interventions[-1].at if found.interventions else 0)
+    return found
+
+
+def _new_file(verb: str, path: str) -> Output:
+    if os.path.lexists(path):
+        raise BadInput(f"{path} exists already; choose another name")
+    return Output(verb, path)

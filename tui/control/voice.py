@@ -1,0 +1,44 @@
+"""How controllers answer the user: in the status line, in the console, and with a new picture."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from playground.errors import BadInput
+from tui.input.key_commands import CannotNow
+from tui.input.transcript import Transcript
+from tui.widgets.keybar import StatusLine
+
+
+class Voice:
+    """`paint` shows the world as it is now. With False, it updates only what moves."""
+
+    def __init__(self, status: StatusLine, transcript: Transcript, paint: Callable[[bool], None]) -> None:
+        self._status, self._transcript, self._paint = status, transcript, paint
+
+    def paint(self, everything: bool = True) -> None:
+        """Show the world as it is now."""
+        self._paint(everything)
+
+    def say(self, text: str, style: str = "$text") -> None:
+        """Show a message in the status line."""
+        self._status.say(text, style)
+
+    def warn(self, text: str) -> None:
+        """Say why a key cannot act."""
+        self.say(text, "$text-warning")
+
+    def tell(self, text: str, good: bool) -> None:
+        """Report the end of a request in the console and in the status line, since the console may be closed."""
+        self._transcript.tell(text, good)
+        self.say(text, "$text-success" if good else "$text-warning")
+
+    def attempt(self, action: Callable[[], object]) -> None:
+        """Call `action`, and paint. If it is impossible now, say why."""
+        try:
+            action()
+        except CannotNow as reason:
+            self.warn(str(reason))
+        except BadInput as mistake:
+            self.say(str(mistake), "$text-error")
+        self.paint()
