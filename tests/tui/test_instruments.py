@@ -78,7 +78,7 @@ async def test_configured_keys_replace_the_usual_ones_everywhere() -> None:
 async def test_a_configured_key_beats_the_default_of_another_action() -> None:
     async with opened(config=Config(keys={"freeze": "x", "kill": ":"})) as (app, pilot):
         assert "x Kill" not in shown(app)
-        assert (app.main.key_names["console"], app.main.key_names["kill"]) == ("c", ":")
+        assert (app.main.controls.key_names["console"], app.main.controls.key_names["kill"]) == ("c", ":")
         await pilot.press("x", "colon", "c", "z")
         assert texts(app) == ["pause n1", "kill n1"]
         assert app.main.console.widget.prompt.value == "z"
