@@ -323,7 +323,7 @@ def test_the_changelog_speaks_of_this_version() -> None:
 def test_the_program_tells_its_version() -> None:
     ran = subprocess.run([sys.executable, "-m", "playground", "--version"], cwd=ROOT, capture_output=True, text=True)
     assert ran.returncode == 0, ran.stderr
-    assert PROJECT["version"] in ran.stdout
+    assert re.match(rf"playground {re.escape(PROJECT['version'])}\+[0-9a-f]{{8}} ", ran.stdout)
 
 
 def test_no_file_names_a_package_index() -> None:

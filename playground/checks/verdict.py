@@ -56,6 +56,20 @@ class CheckResult(Record, frozen=True):
     """The check's id: its system and its name, as in `raft.election-safety`."""
     promise: str = ""
     """What the check promises, with the paper's section if there is one."""
+    expected: Literal["pass", "fail", "either"] = "pass"
+    """What the scenario expects of the check: `fail` for those in its `fails`, `either` for those that may fail."""
+    found: Literal["pass", "fail", "unknown"] | None = None
+    """The check's own verdict, where an expectation has replaced it in `verdict`."""
+
+    @property
+    def held(self) -> bool | None:
+        """Whether the checked property held, whatever was expected; None if the check could not decide."""
+        return {"pass": True, "fail": False}.get(self.found or self.verdict)
+
+    @property
+    def is_expected_failure(self) -> bool:
+        """Whether the property was violated, and the scenario demands or allows that."""
+        return self.held is False and self.expected != "pass"
 
     @property
     def violations(self) -> tuple[Finding, ...]:

@@ -84,16 +84,22 @@ def event_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return command
 
 
+def _version(context: click.Context, option: click.Parameter, wanted: bool) -> None:
+    if wanted and not context.resilient_parsing:
+        from playground.release import this_release
+
+        say(f"playground {this_release()} ({'compiled' if is_compiled() else 'pure Python'})")
+        context.exit()
+
+
 @click.group(
     cls=Commands,
     invoke_without_command=True,
     epilog="Without a command, the screen opens on five systems on five nodes.",
     context_settings={"help_option_names": ["--help", "-h"]},
 )
-@click.version_option(
-    package_name="cluster-playground",
-    prog_name="playground",
-    message=f"%(prog)s %(version)s ({'compiled' if is_compiled() else 'pure Python'})",
+@click.option(
+    "--version", is_flag=True, expose_value=False, is_eager=True, callback=_version, help="Show the version and exit."
 )
 @click.pass_context
 def app(context: click.Context) -> int:

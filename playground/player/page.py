@@ -18,7 +18,7 @@ from playground.failure import one_door
 from playground.outside.escaping import brief, visible, visible_lines
 from playground.player.film import film
 from playground.recording import Recording
-from playground.runs.run import FAILS, LIVENESS, STEPS, played_by_itself
+from playground.runs.run import LIVENESS, STEPS, played_by_itself
 from playground.scenario import Scenario
 from playground.travel.sharing import as_line, played
 
@@ -86,7 +86,7 @@ def _judged(run: Recording | Scenario) -> tuple[Recording, list[CheckResult]]:
 
 
 def _verdict(check: CheckResult) -> str:
-    return "expected" if check.detail.startswith(FAILS) else check.verdict
+    return "expected" if check.is_expected_failure else check.verdict
 
 
 def _difference(first: Recording, other: Recording) -> str:

@@ -12,7 +12,7 @@ from rich.text import Text
 
 from playground.checks.verdict import CheckResult
 from playground.language import write_duration
-from playground.runs.run import FAILS, LIVENESS, SECOND, RunResult
+from playground.runs.run import LIVENESS, SECOND, RunResult
 from playground.runs.shown import Shown
 
 if TYPE_CHECKING:
@@ -105,7 +105,7 @@ def _rows(checks: tuple[CheckResult, ...], verbose: bool) -> list[CheckResult]:
         of_services.setdefault(check.service, []).append(check)
     rows = []
     for service, found in of_services.items():
-        telling = [check for check in found if not service or check.verdict != "pass" or check.detail.startswith(FAILS)]
+        telling = [check for check in found if not service or check.verdict != "pass" or check.is_expected_failure]
         holding = len(found) - len(telling)
         if holding:
             all_of = f"all {len(found)} checks hold" if not telling else f"{holding} of {len(found)} checks hold"

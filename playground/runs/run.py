@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -46,7 +47,7 @@ GRID = 5_000
 LIVENESS = "liveness"
 STEPS = "steps"
 FAILS = "fails, as it"
-"""The first words of the detail of a check that fails as expected."""
+"""The first words of the detail of a check that fails as expected. Code asks `is_expected_failure` instead."""
 
 
 class RunResult(Record, frozen=True):
@@ -83,6 +84,12 @@ class RunResult(Record, frozen=True):
     """What the seed has drawn, unless the storm is `uniform`."""
     sometimes: tuple[tuple[str, bool], ...] = ()
     """Each `sometimes` step, and whether its condition has held."""
+
+    @property
+    def held(self) -> bool | None:
+        """Whether every checked property held, whatever was expected; None if none failed and one is undecided."""
+        found = [check.held for check in self.checks]
+        return False if False in found else None if None in found else True
 
     @property
     def repeat(self) -> str:
@@ -357,14 +364,16 @@ class Run:
 
 def expected(check: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ...]) -> CheckResult:
     """Adjust a check's result for a scenario that demonstrates a weakness."""
-    replace = msgspec.structs.replace
+    replace = partial(msgspec.structs.replace, check, found=check.verdict)
     if check.name in fails:
         if check.verdict == "fail":
-            return replace(check, verdict="pass", detail=f"{FAILS} must here: {check.detail}")
-        return replace(check, verdict="fail", detail=f"this scenario must break it, and it held: {check.detail}")
+            return replace(expected="fail", verdict="pass", detail=f"{FAILS} must here: {check.detail}")
+        instead = "it held" if check.held else "that was not decided"
+        detail = f"this scenario must break it, and {instead}: {check.detail}"
+        return replace(expected="fail", verdict="fail", detail=detail)
     if check.name in may_fail and check.verdict == "fail":
-        return replace(check, verdict="pass", detail=f"{FAILS} may here: {check.detail}")
-    return check
+        return replace(expected="either", verdict="pass", detail=f"{FAILS} may here: {check.detail}")
+    return replace(expected="either") if check.name in may_fail else check
 
 
 def _judged(spec: Spec, name: str, kind: System) -> Judged:
@@ -432,7 +441,12 @@ def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] |
             "virtual_seconds": result.virtual_time / SECOND,
             "wall_seconds": round(wall_seconds, 6),
             "checks": [_check(check) for check in result.checks],
-            "stats": {**msgspec.structs.asdict(result.stats), **(counted or {})},
+            "stats": {
+                **msgspec.structs.asdict(result.stats),
+                "operations_failed": result.stats.operations_failed,
+                **(counted or {}),
+            },
+            "held": result.held,
             **_further(result),
         }
     )
@@ -440,7 +454,8 @@ def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] |
 
 def _check(check: CheckResult) -> dict[str, Any]:
     """With its findings, if it has any, and when, where and on what evidence the first one was made."""
-    told = {"name": check.name, "verdict": check.verdict, "detail": check.detail}
+    told: dict[str, Any] = {"name": check.name, "verdict": check.verdict, "detail": check.detail}
+    told |= {"held": check.held, "expected": check.expected}
     if not check.findings:
         return told
     first = check.findings[0]

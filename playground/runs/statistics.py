@@ -35,6 +35,11 @@ class Stats(Record, frozen=True):
     operations_under_way: int
     longest_gap: int
 
+    @property
+    def operations_failed(self) -> int:
+        """The earlier name of `operations_refused`."""
+        return self.operations_refused
+
 
 class Statistics:
     """Give its `watches` to a world before it starts.

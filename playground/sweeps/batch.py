@@ -2,22 +2,19 @@
 
 from __future__ import annotations
 
-import hashlib
 import os
 import pickle
 import platform
-from collections.abc import Iterable
-from functools import cache, lru_cache
-from importlib import metadata
-from pathlib import Path
+from functools import lru_cache
 from time import process_time
 from typing import Literal, NamedTuple
 
 import msgspec
 
 from playground.errors import BadInput, RunFailed
-from playground.failure import PACKAGES, one_door
+from playground.failure import one_door
 from playground.outside.escaping import visible_lines
+from playground.release import hash_of_files, this_release
 from playground.reports.cases import complaint_of
 from playground.runs.run import Run
 from playground.scenario import Scenario
@@ -107,22 +104,13 @@ def _judged(scenario: Scenario, seed: int) -> SeedResult:
 # ---------------------------------------------------------------- which runs are equal
 
 
-@cache
 def version() -> str:
-    """The playground's version with a hash of its code, as in `0.1.0+3fa2c1d9`: a checkout changes between releases."""
-    files = (path for name in ("algorithms", "nodes", "playground") for path in (PACKAGES / name).rglob("*.py"))
-    return f"{metadata.version('cluster-playground')}+{_hashed(b'', sorted(files, key=Path.as_posix))[:8]}"
+    """The playground's version with a hash of its code, as in `0.2.0+3fa2c1d9`: a checkout changes between releases."""
+    return str(this_release())
 
 
 def identity(scenario: Scenario) -> str:
     """A hash of everything in a scenario that decides its runs, with the files that its services run."""
     decisive = scenario.spec, [each.step for each in scenario.lines], scenario.chaos, scenario.expect.settle
     files = (path for each in scenario.spec.services for path in system_of(each.kind).files(each))
-    return _hashed(msgspec.json.encode(decisive), files)[:16]
-
-
-def _hashed(first: bytes, files: Iterable[Path]) -> str:
-    found = hashlib.sha256(first)
-    for path in files:
-        found.update(path.read_bytes().replace(b"\r\n", b"\n"))
-    return found.hexdigest()
+    return hash_of_files(msgspec.json.encode(decisive), files)[:16]

@@ -205,7 +205,7 @@ PASSED, FAILED, UNDECIDED = (CheckResult("x", verdict, "why") for verdict in ("p
         (FAILED, (), (), "fail", "why"),
         (FAILED, ("x",), (), "pass", "fails, as it must here: why"),
         (PASSED, ("x",), (), "fail", "this scenario must break it, and it held: why"),
-        (UNDECIDED, ("x",), (), "fail", "this scenario must break it, and it held: why"),
+        (UNDECIDED, ("x",), (), "fail", "this scenario must break it, and that was not decided: why"),
         (FAILED, (), ("x",), "pass", "fails, as it may here: why"),
         (PASSED, (), ("x",), "pass", "why"),
         (UNDECIDED, (), (), "unknown", "why"),
@@ -214,7 +214,17 @@ PASSED, FAILED, UNDECIDED = (CheckResult("x", verdict, "why") for verdict in ("p
 def test_an_expected_failure_turns_the_verdict_round(
     found: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ...], verdict: str, sentence: str
 ) -> None:
-    assert expected(found, fails, may_fail) == CheckResult("x", verdict, sentence)  # type: ignore[arg-type]
+    adjusted = expected(found, fails, may_fail)
+    assert (adjusted.verdict, adjusted.detail) == (verdict, sentence)
+    assert adjusted.held == {PASSED: True, FAILED: False, UNDECIDED: None}[found]
+    assert adjusted.expected == ("fail" if fails else "either" if may_fail else "pass")
+
+
+def test_the_json_report_says_that_an_expected_failure_did_not_hold(story) -> None:
+    report = json.loads(as_json(story("raft-deposed-leader-read"), 1))
+    (check,) = (each for each in report["checks"] if each["name"] == "linearizable")
+    assert (check["verdict"], check["held"], check["expected"]) == ("pass", False, "fail")
+    assert (report["verdict"], report["held"]) == ("pass", False)
 
 
 def test_a_check_that_does_not_exist_cannot_be_expected_to_fail() -> None:
@@ -256,12 +266,14 @@ def test_the_json_report_has_exactly_the_stated_fields() -> None:
         "wall_seconds",
         "checks",
         "stats",
+        "held",
     ]
     assert (report["scenario"], report["seed"], report["verdict"]) == ("t", 1, "pass")
     assert report["virtual_seconds"] == result.virtual_time / SECOND
     assert report["wall_seconds"] == 1.25
-    assert all(list(check) == ["name", "verdict", "detail"] for check in report["checks"])
+    assert all(list(check) == ["name", "verdict", "detail", "held", "expected"] for check in report["checks"])
     assert report["stats"]["operations_ok"] == 2
+    assert report["stats"]["operations_failed"] == report["stats"]["operations_refused"]
 
 
 def printed(
