@@ -166,23 +166,25 @@ def is_regular(calls: list[Call]) -> bool:
     return all(map(is_fresh, done(calls, "get")))
 
 
-def is_a_log(calls: list[Call]) -> bool:
+def is_a_log(calls: list[Call]) -> bool | None:
     """Compares every two records that clients saw."""
     sent = [(each, *each.result[0][2]) for each in done(calls, "send")]
     polled = [(each, *record) for each in done(calls, "poll") for record in each.result[0][1]["x"]]
-    offsets, real = [offset for _, offset, _ in polled], [each.value[0][2] for each in done(calls, "send", "ok info")]
+    senders = {each.value[0][2]: each for each in done(calls, "send", "ok info")}
+    offsets = {value: offset for _, offset, value in sent + polled}
     for process in {each.process for each in calls}:
-        unanswered = [each.began for each in done(calls, "poll", "fail info") if each.process == process]
+        unanswered = [each.began for each in done(calls, "poll", "info") if each.process == process]
         for (one, low, _), (other, high, _) in pairwise(each for each in polled if each[0].process == process):
             may_move = any(one.began < began < other.began for began in unanswered)
-            if not may_move and (high <= low or any(low < offset < high for offset in offsets)):
+            if not may_move and (high <= low or any(low < offset < high for offset in offsets.values())):
                 return False
-    return (
+    is_valid = (
         all((one[1] == other[1]) == (one[2] == other[2]) for one, other in combinations(sent + polled, 2))
-        and all(one[1] < other[1] for one, other in combinations(sent, 2) if one[0].process == other[0].process)
-        and all(offset in offsets or offset > max(offsets, default=-1) for _, offset, _ in sent)
-        and all(value in real for _, _, value in polled)
+        and all(value in senders and not in_real_time(poll, senders[value]) for poll, _, value in polled)
+        and all(offsets[a] < offsets[b] for a in offsets for b in offsets if in_a_session(senders[a], senders[b]))
+        and (not done(calls, "poll", "ok fail info") or {each[2] for each in sent} <= {each[2] for each in polled})
     )
+    return is_valid and (True if done(calls, "poll") else None)
 
 
 def one_of(*fs: str, values: Callable[[Random, int], Any] = lambda dice, fresh: fresh, keys: str = "") -> Workload:

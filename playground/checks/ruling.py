@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from typing import Any
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 
 from playground.checks.drawing import Proof, proof_text
-from playground.checks.search import never
+from playground.checks.search import LOOK_AT_THE_CLOCK, never
 from playground.histories.history import Operation
+
+T = TypeVar("T")
+
+
+class OutOfTime(Exception):
+    """Raised inside a model when `Terms.expired` says so. The history then has no verdict."""
 
 
 class Terms(msgspec.Struct, frozen=True):
@@ -31,12 +37,34 @@ class Terms(msgspec.Struct, frozen=True):
     fail_fast: bool = False
     explain: bool = True
 
+    def in_time(self, items: Iterable[T]) -> Iterator[T]:
+        """The items of a long loop. Raises OutOfTime."""
+        return iter(items) if self.expired is never else self._until_expired(items)
+
+    def _until_expired(self, items: Iterable[T]) -> Iterator[T]:
+        for count, item in enumerate(items):
+            if count % LOOK_AT_THE_CLOCK == 0 and self.expired():
+                raise OutOfTime
+            yield item
+
+
+class Guess(NamedTuple):
+    """Something that the history does not state, and that decides the verdict.
+
+    `clause` can follow "if". `otherwise` is the verdict without the guess, and `advice` names the option that settles
+    it.
+    """
+
+    clause: str
+    otherwise: bool | None
+    advice: str
+
 
 class Ruling(msgspec.Struct):
     """Whether a history keeps what its model promises; None if that could not be decided.
 
     `notes` are sentences about what was assumed and what else was found, and `facts` are further results for programs.
-    The caller of a model fills in the fields after `verdict`.
+    The caller of a model fills in `model`, `headline` and `history`.
     """
 
     holds: bool | None
@@ -50,6 +78,9 @@ class Ruling(msgspec.Struct):
     keys: int = 0
     history: list[Operation] = []
     """The operations as the model saw them."""
+    guess: Guess | None = None
+    vacuous: str = ""
+    """Why there was nothing to check, as a clause; empty if there was something."""
 
     def text(self) -> str:
         """The headline, the notes, and each proof with its drawing."""

@@ -60,6 +60,9 @@ class Line(msgspec.Struct, gc=False):
     """Whether this is one of the reads at the end of a test, when all faults have healed."""
     is_final: Any = msgspec.field(name="final?", default=None)
     rebalances: Any = msgspec.field(name="rebalance-log", default=None)
+    rewinds: Any = msgspec.field(name="seek-to-beginning?", default=None)
+    node: Any = None
+    """The server that answered."""
     offsets: Any = None
     """Where a poll asked to begin, by key."""
 

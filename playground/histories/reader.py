@@ -24,8 +24,13 @@ from playground.outside.input_file import lines
 TYPES = ("invoke", "ok", "fail", "info")
 WRITES = frozenset(("put", "write", "cas", "append"))
 NO_KEY = ""
-FINAL, REBALANCED = ("final", True), ("rebalanced", True)
-"""Details of an operation: a read at the end of a test; a poll during which partitions changed hands."""
+FINAL, REBALANCED, REWOUND = ("final", True), ("rebalanced", True), ("seek-to-beginning?", True)
+"""Details of an operation: a read at the end of a test; a poll during which partitions changed hands; an assignment
+that starts from the beginning."""
+OF_LOGS = frozenset(("send", "poll", "txn"))
+"""Operations whose completion may tell offsets although they did not succeed."""
+OF_COMMITS = frozenset(("commit_offsets", "list_committed_offsets"))
+"""Operations for which it matters which server answered."""
 OFFSETS = "offsets"
 """The name of the detail that says where a poll asked to begin."""
 LATEST = 10**30
@@ -99,7 +104,10 @@ class _Reader:
         f = line.f or self._implied_f(line)
         time = line.time
         self._micros = int(time // 1_000) if time is not None and 0 <= time < LATEST else None
-        self._details = _details(line) if line.final or line.is_final or line.rebalances or line.offsets else ()
+        is_marked = line.final or line.is_final or line.rebalances or line.offsets or line.rewinds
+        self._details = _details(line) if is_marked else ()
+        if f in OF_COMMITS and line.node is not None:
+            self._details += (("node", as_value(line.node)),)
         if line.type == "invoke":
             self._invoke(line, process, f)
         else:
@@ -195,7 +203,7 @@ class _Reader:
             call.key,
             call.argument,
             "refused" if line.refused and line.type == "fail" and f == "cas" else intern(line.type),
-            self._result(line, f) if line.type == "ok" and f not in WRITES else None,
+            self._result(line, call),
             call.began,
             self._position,
             call.invoked_at,
@@ -214,7 +222,13 @@ class _Reader:
         else:
             raise self._bad(f"process {shown(process)} ends a {brief(f)} ({line.type}) and has none open")
 
-    def _result(self, line: Line, f: str) -> Value:
+    def _result(self, line: Line, call: Operation) -> Value:
+        f = call.f
+        if line.type != "ok":
+            told = as_value(line.value) if f in OF_LOGS and line.value.__class__ is list else None
+            return None if told == call.argument else told
+        if f in WRITES:
+            return None
         if line.value is not msgspec.UNSET:
             return as_value(line.value)
         if f in ("get", "read"):
@@ -238,7 +252,7 @@ def _details(line: Line) -> Details:
     details: Details = (FINAL,) if line.final or line.is_final else ()
     if isinstance(line.offsets, dict):
         details += ((OFFSETS, as_value(line.offsets)),)
-    return (*details, REBALANCED) if line.rebalances else details
+    return details + (REBALANCED,) * bool(line.rebalances) + (REWOUND,) * bool(line.rewinds)
 
 
 # ---------------------------------------------------------------- values

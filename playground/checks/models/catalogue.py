@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from playground.checks.drawing import WITH_STEPS, counted, short
-from playground.checks.models import logs
+from playground.checks.models import kafka, logs
 from playground.checks.models.counters import judge_counter
 from playground.checks.models.locks import FencedLock, Mutex, judge_fenced_lock
 from playground.checks.models.queues import judge_fifo_queue, judge_queue
@@ -19,7 +19,7 @@ from playground.checks.models.sessions import judge_sessions
 from playground.checks.models.sets import judge_echo, judge_ids, judge_set
 from playground.checks.models.siblings import judge_siblings, looks_like_siblings
 from playground.checks.objects import linearizable
-from playground.checks.ruling import Ruling, Terms
+from playground.checks.ruling import OutOfTime, Ruling, Terms
 from playground.checks.transactions.list_append import judge_lists
 from playground.checks.transactions.rw_register import ASSUMPTIONS
 from playground.errors import BadInput, nearest
@@ -80,7 +80,7 @@ MODELS = {
     "fencing-lease": Model(
         partial(linearizable, FencedLock(expires=True)), ("acquire", "release", "write"), LINEARIZABLE
     ),
-    "kafka": Model(logs.judge_logs, logs.OPERATIONS, by_key=False),
+    "kafka": Model(kafka.judge_kafka, kafka.OPERATIONS, options=("assume",), by_key=False),
 }
 
 ALIASES = {
@@ -145,7 +145,10 @@ def rule(operations: list[Operation], name: str | None, terms: Terms, keys: tupl
     _check_terms(name, terms)
     notes += _rename(operations, name)
     operations = _on_keys(operations, keys) if keys else operations
-    ruling = _key_by_key(model, operations, terms) if model.by_key else model.judge(operations, terms)
+    try:
+        ruling = _key_by_key(model, operations, terms) if model.by_key else model.judge(operations, terms)
+    except OutOfTime:
+        ruling = Ruling(None, notes=["The time ran out; --timeout SECONDS sets another limit."])
     found = {each.key for each in operations}
     count = ruling.keys if found == {NO_KEY} else len(found)
     size = counted(len(operations), "operation") + (f" on {counted(count, 'key')}" if count else "")
@@ -164,8 +167,9 @@ def _check_terms(name: str, terms: Terms) -> None:
             others = ", ".join(other for other, model in MODELS.items() if option in model.options)
             raise BadInput(f"--{option.replace('_', '-')} does not apply to the model {name}, only to {others}.")
     for each in terms.assume:
-        if each not in ASSUMPTIONS:
-            raise BadInput(f'There is no assumption "{each}"; there are {", ".join(ASSUMPTIONS)}.')
+        known = (kafka.REBALANCES,) if name == "kafka" else tuple(ASSUMPTIONS)
+        if each not in known:
+            raise BadInput(f'There is no assumption "{each}"; the model {name} has {", ".join(known)}.')
 
 
 def _own_name(f: str, known: tuple[str, ...]) -> str | None:
@@ -222,7 +226,7 @@ def _on_keys(operations: list[Operation], keys: tuple[str, ...]) -> list[Operati
     kept = []
     for each in operations:
         if each.key != NO_KEY or each.f not in WITH_STEPS:
-            kept += [each] if each.f in logs.MOVES or wanted(each.key) else []
+            kept += [each] if each.f in kafka.MOVES or wanted(each.key) else []
         elif argument := narrowed(each.argument):
             kept.append(replace(each, argument=argument, result=narrowed(each.result)))
     for key in keys:

@@ -6,10 +6,10 @@ outcome counts as committed once one of its writes has been read; what it read i
 
 from __future__ import annotations
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterable, Iterator
 from typing import Any
 
-from playground.checks.drawing import Proof, short
+from playground.checks.drawing import WITH_STEPS, Proof, short
 from playground.checks.graph import Graph, components, link, process_order, realtime_order
 from playground.checks.model import Atom, element
 from playground.checks.objects import UNDECIDED
@@ -29,7 +29,7 @@ MEANINGS = {
     "G-nonadjacent": "a cycle in which several transactions miss a write, but no two in a row",
     "G2-item": "a cycle in which two transactions in a row miss a write",
 }
-NO_ORDER = "no-version-order"
+NO_ORDER, ALTERED = "no-version-order", "altered-steps"
 STEPS, STEPS_PER_TRANSACTION = 5_000_000, 200
 """The limit of the search for an order of versions. A step takes about a microsecond."""
 MOST_DEAD_ENDS = 12
@@ -54,6 +54,33 @@ def steps_of(operation: Operation, writes: tuple[str, ...]) -> list[Step]:
                 line = (known and operation.ended) or operation.began
                 raise BadLine(line, f"in this model a transaction is a list of {forms}, and {shown(step)} is neither")
     return steps
+
+
+def altered_steps(operations: Iterable[Operation]) -> Iterator[Proof]:
+    """The transactions whose completion has other steps than their invocation."""
+    for each in operations:
+        if each.outcome == "ok" and each.f in WITH_STEPS and each.result != each.argument:
+            asked, done = plain(each.argument), plain(each.result)
+            if isinstance(asked, list) and isinstance(done, list) and not _answers(asked, done):
+                clause = f"a transaction asked for {shown(asked)}, and was acknowledged as {shown(done)}"
+                yield Proof.of(ALTERED, clause, each)
+
+
+def _answers(asked: list[Any], done: list[Any]) -> bool:
+    if len(asked) != len(done) or not all(isinstance(step, list) and step for step in asked + done):
+        return False
+    if all(step[0] in READS for step in asked + done):  # Reads alone may come back in any order.
+        return sorted(repr(step[1:2]) for step in asked) == sorted(repr(step[1:2]) for step in done)
+    return all(map(_answers_step, asked, done))
+
+
+def _answers_step(asked: list[Any], done: list[Any]) -> bool:
+    match asked, done:
+        case ["poll", *_], ["poll", *_]:
+            return True
+        case ["send", key, value], ["send", same_key, [_, same_value]] if asked != done:
+            return bool((key, value) == (same_key, same_value))
+    return asked[:2] == done[:2] if asked[0] in READS else asked == done
 
 
 class Analysis:

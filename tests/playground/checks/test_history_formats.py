@@ -221,7 +221,7 @@ def test_transactions_need_no_process_no_f_and_no_invocation(checked: Checked) -
 
 
 def test_a_poll_may_go_back_if_it_asks_to(checked: Checked) -> None:
-    sent = done("send", "[[:send :x :a]]", "[[:send :x [0 :a]]]") + done("commit_offsets", "{:x 0}")
+    sent = done("send", "[[:send :x :a]]", "[[:send :x [0 :a]]]")
     polls = [done("poll", "[[:poll]]", f"[[:poll {{:x [[0 :a]]}}]], :offsets {{:x {offset}}}") for offset in (0, 1)]
     assert [checked(sent + polls[0] + second)[0] for second in polls] == [0, 1]
 

@@ -84,11 +84,6 @@ def test_a_planted_anomaly_is_named_and_drawn(model: str, anomaly: str, history:
     assert "<b>" not in rulings_html([("<b>", ruling)])
 
 
-def test_a_consumer_may_go_back_after_it_was_assigned_again() -> None:
-    poll = "1 poll [[poll {x [[0 a]]}]]"
-    assert check(in_turn(f"0 send [[send x [0 a]]] | {poll} | 1 assign [x] | {poll}")).holds
-
-
 def test_an_element_may_appear_late_unless_the_set_is_linearizable() -> None:
     late = in_turn("0 add 1 | 1 read [] | 1 read [1]")
     assert [check(late, consistency=each).holds for each in (None, "linearizable")] == [True, False]

@@ -1,0 +1,319 @@
+"""The model kafka: the anomalies that Jepsen's checker for Kafka finds, in histories of Jepsen and of Maelstrom.
+
+A history does not show the logs. Their order is put together from the offsets in all polls, including those of
+transactions that failed, and from the sends that must have committed. Offsets may have gaps, so a consumer has only
+skipped a record if some client has seen one in between.
+
+Two things that Jepsen reports and allows are not looked for: sends of two transactions that interleave, and cycles that
+need the order of sends.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator
+from itertools import chain, pairwise
+from typing import Any, NamedTuple
+
+from playground.checks.drawing import WITH_STEPS, Proof, counted, short
+from playground.checks.graph import Graph, cycles, link, realtime_order
+from playground.checks.model import Atom, element
+from playground.checks.models.commits import COMMIT, LISTING, wrong_listings
+from playground.checks.models.logs import OWN_SENDS, judge_own_logs
+from playground.checks.ruling import Guess, Ruling, Terms, ruled
+from playground.checks.transactions.analysis import altered_steps
+from playground.checks.transactions.cycles import REALTIME, WR
+from playground.histories.edn import key_text
+from playground.histories.formats import BadLine, shown
+from playground.histories.history import Operation
+from playground.histories.reader import FINAL, OFFSETS, REBALANCED, REWOUND, plain
+
+MOVES = ("assign", "subscribe", "crash")
+"""Operations that change which keys a consumer reads."""
+OPERATIONS = (*WITH_STEPS, *MOVES, *OWN_SENDS, "read", "debug-topic-partitions", "commit", COMMIT, LISTING)
+POLLS = (["poll"], ["poll", None], ["poll", {}])
+"""How an invocation writes a poll."""
+REBALANCES = "rebalances"
+"""The assumption that a consumer's group may move a key away from it and back between two polls."""
+
+
+class Record(NamedTuple):
+    """A record as one operation sent or polled it. `place` is that operation's place in the history."""
+
+    key: str
+    value: Atom
+    offset: int | None
+    place: int
+
+    @property
+    def name(self) -> tuple[str, Atom]:
+        """What identifies the record: a value is sent to its key once."""
+        return self.key, self.value
+
+    def __str__(self) -> str:
+        return f"{short(self.value)} of key {short(self.key)}"
+
+
+def _records(operation: Operation, place: int) -> tuple[list[Record], list[Record]]:
+    """What an operation sent, and what it polled. Even one that failed may tell some offsets. Raises BadLine."""
+    sent: list[Record] = []
+    polled: list[Record] = []
+    has_ended = operation.result is not None
+    steps = plain(operation.result if has_ended else operation.argument) if operation.f in WITH_STEPS else []
+    for step in steps if isinstance(steps, list) else [steps]:
+        match step:
+            case ["send", key, [int() | None as offset, value]] if has_ended:
+                sent.append(Record(key_text(key), element(value), offset, place))
+            case ["send", key, value]:
+                sent.append(Record(key_text(key), element(value), None, place))
+            case ["poll", dict(found)] if all(map(_are_records, found.values())):
+                for key, pairs in found.items():
+                    polled += (Record(key, element(value), offset, place) for offset, value in pairs or ())
+            case ["poll"] | ["poll", None] | None:
+                pass
+            case _:
+                forms = '["send", key, value] or ["poll", {key: [[offset, value], ...]}]'
+                line = (has_ended and operation.ended) or operation.began
+                raise BadLine(line, f"a step is {forms}, not {shown(step)}")
+    return sent, polled
+
+
+def _are_records(pairs: Any) -> bool:
+    return pairs is None or (
+        isinstance(pairs, list)
+        and all(isinstance(each, list) and len(each) == 2 and isinstance(each[0], int | None) for each in pairs)
+    )
+
+
+def _by_key(records: list[Record]) -> dict[str, list[Record]]:
+    found: dict[str, list[Record]] = {}
+    for each in records:
+        if each.offset is not None:
+            found.setdefault(each.key, []).append(each)
+    return found
+
+
+class _Logs:
+    """What all clients together know about the logs."""
+
+    def __init__(self, operations: list[Operation], terms: Terms) -> None:
+        self.operations, self.terms = operations, terms
+        records = [_records(each, place) for place, each in enumerate(terms.in_time(operations))]
+        self.sent, self.polled = [sent for sent, _ in records], [polled for _, polled in records]
+        self.read = {each.name: each for each in self._all(self.polled) if self._outcome(each) == "ok"}
+        self.senders: dict[tuple[str, Atom], list[Record]] = {}
+        for each in self._all(self.sent):
+            self.senders.setdefault(each.name, []).append(each)
+        self.committed = [
+            each.outcome == "ok" or (each.outcome == "info" and any(map(self._was_read_from, sent)))
+            for each, sent in zip(operations, self.sent, strict=True)
+        ]
+        self.placed = [
+            record
+            for (sent, polled), committed in zip(records, self.committed, strict=True)
+            for record in (sent + polled if committed else polled)
+            if record.offset is not None
+        ]
+        self.at: dict[str, dict[int, Record]] = {each.key: {} for each in self._all(self.sent + self.polled)}
+        self.first: dict[tuple[str, Atom], Record] = {}
+        for each in terms.in_time(self.placed):
+            self.at[each.key].setdefault(each.offset or 0, each)
+            self.first.setdefault(each.name, each)
+        self.offsets = {key: sorted(log) for key, log in self.at.items()}
+
+    def _all(self, records: list[list[Record]]) -> Iterator[Record]:
+        return chain.from_iterable(self.terms.in_time(records))
+
+    def _outcome(self, record: Record) -> str:
+        return self.operations[record.place].outcome
+
+    def _was_read_from(self, send: Record) -> bool:
+        return send.name in self.read and len(self.senders[send.name]) == 1
+
+    def _proof(self, anomaly: str, clause: str, *records: Record) -> Proof:
+        return Proof.of(anomaly, clause, *(self.operations[each.place] for each in records))
+
+    def _located(self, send: Record) -> Record:
+        """The send with the offset at which it was polled, if it did not learn one itself."""
+        if send.offset is None and send.name in self.first and len(self.senders[send.name]) == 1:
+            return send._replace(offset=self.first[send.name].offset)
+        return send
+
+    # ------------------------------------------------------------ records
+
+    def contradictions(self) -> Iterator[Proof]:
+        """Offsets with two values, and values at more offsets than they were sent."""
+        offsets: dict[tuple[str, Atom], set[int | None]] = {}
+        for each in self.terms.in_time(self.placed):
+            other, known = self.at[each.key][each.offset or 0], offsets.setdefault(each.name, set())
+            if each.offset in known:
+                continue
+            known.add(each.offset)
+            if other.value != each.value:
+                both = f"both {short(other.value)} and {short(each.value)}"
+                clause = f"offset {each.offset} of key {short(each.key)} holds {both}"
+                yield self._proof("inconsistent-offsets", clause, each, other)
+            if len(known) > max(1, len(self.senders.get(each.name, ()))):
+                first = self.first[each.name]
+                yield self._proof("duplicate", f"{each} is at offsets {first.offset} and {each.offset}", each, first)
+
+    def dirty_reads(self) -> Iterator[Proof]:
+        """Polls of records that were never sent, were aborted, or were not yet committed."""
+        for each in self._all(self.polled):
+            senders = self.senders.get(each.name, [])
+            if not senders:
+                yield self._proof("unexpected", f"{each} was polled and never sent", each)
+            elif self._outcome(each) == "ok" and all(self._outcome(send) == "fail" for send in senders):
+                yield self._proof("aborted-read", f"{each} was polled, but its send failed (G1a)", each, senders[0])
+            elif all(send.place == each.place for send in senders):
+                yield self._proof("precommitted-read", f"a transaction polled its own {each} before it committed", each)
+
+    def missing(self) -> tuple[list[Proof], list[Record]]:
+        """The records that polls have passed without seeing them, and the acknowledged ones that no poll reached."""
+        furthest: dict[str, Record] = {}
+        for each in self.read.values():
+            if each.offset is not None and each.offset >= (furthest.setdefault(each.key, each).offset or 0):
+                furthest[each.key] = each
+        lost, unseen = [], []
+        for each in map(self._located, self._all(self.sent)):
+            if not self.committed[each.place] or each.name in self.read:
+                continue
+            last = furthest.get(each.key)
+            if last is not None and each.offset is not None and each.offset <= (last.offset or 0):
+                clause = f"{each} was written at offset {each.offset}, but polls up to offset {last.offset} lack it"
+                lost.append(self._proof("lost-write", clause, each, last))
+            elif self._outcome(each) == "ok":
+                unseen.append(each)
+        return lost, unseen
+
+    def cycle(self) -> Iterator[Proof]:
+        """A cycle of transactions that each polled what the one before sent, or began after it had ended."""
+        graph: Graph = [{} for _ in self.operations]
+        for each in self._all(self.polled):
+            senders = self.senders.get(each.name, [])
+            if len(senders) == 1 and "fail" not in (self._outcome(each), self._outcome(senders[0])):
+                link(graph, senders[0].place, each.place, WR)
+        for first, then in self.terms.in_time(realtime_order(self.operations)):
+            link(graph, first, then, REALTIME)
+        for anomaly, kinds, clause in (
+            ("G1c", WR, "each of these transactions polled a record that another of them had not yet committed"),
+            ("G1c-realtime", WR | REALTIME, "a record was polled before it can have been sent"),
+        ):
+            if places := next(cycles(graph, kinds, WR), None):
+                edges = [graph[at][to] & WR for at, to in zip(places, places[1:] + places[:1], strict=True)]
+                ends = [place for step, place in enumerate(places) if edges[step] or edges[step - 1]]
+                yield Proof.of(anomaly, clause, *(self.operations[place] for place in ends))
+                return
+
+    # ------------------------------------------------------------ each client's order
+
+    def _poll_step(self, last: Record, record: Record, prefix: str) -> Iterator[Proof]:
+        """The anomaly, if a consumer may not get this record directly after the last."""
+        low, high, offsets = last.offset or 0, record.offset or 0, self.offsets[record.key]
+        went = f"from offset {low} to {high} of key {short(record.key)}"
+        if high <= low:
+            yield self._proof(f"{prefix}nonmonotonic-poll", f"a consumer went back {went}", record, last)
+        elif (following := offsets[bisect_right(offsets, low)]) < high:
+            clause = f"a consumer went {went} and skipped {following}"
+            yield self._proof(f"{prefix}poll-skip", clause, record, last, self.at[record.key][following])
+
+    def disordered_polls(self) -> Iterator[tuple[Proof, bool]]:
+        """Polls that go back or skip a record, each with whether an unrecorded rebalance would explain it."""
+        positions: dict[object, dict[str, Record]] = {}
+        subscribed: set[object] = set()
+        for operation, polled in zip(self.terms.in_time(self.operations), self.polled, strict=True):
+            if operation.f == "subscribe" and operation.outcome != "fail":
+                subscribed.add(operation.process)
+            kept = positions[operation.process] = _still_read(positions.get(operation.process, {}), operation)
+            for key, records in _by_key(polled).items():
+                if REBALANCED not in operation.details:
+                    for last, record in pairwise(records):
+                        yield from ((each, False) for each in self._poll_step(last, record, "int-"))
+                if key in kept:
+                    for proof in self._poll_step(kept[key], records[0], ""):
+                        yield proof, operation.process in subscribed
+                if operation.outcome == "ok":  # After any other end, the consumer must return to where it was.
+                    kept[key] = records[-1]
+
+    def disordered_sends(self) -> Iterator[Proof]:
+        """Records that are in the log before one that their producer sent earlier."""
+        positions: dict[object, dict[str, Record]] = {}
+        for place, operation in enumerate(self.terms.in_time(self.operations)):
+            kept = positions[operation.process] = _still_assigned(positions.get(operation.process, {}), operation)
+            sent = [self._located(each) for each in self.sent[place]] if self.committed[place] else []
+            for key, records in _by_key(sent).items():
+                for last, record in zip([kept.get(key), *records], records, strict=False):
+                    if last is not None and (record.offset or 0) <= (last.offset or 0):
+                        anomaly = "int-nonmonotonic-send" if last.place == record.place else "nonmonotonic-send"
+                        clause = f"{record} was sent after {short(last.value)}, but is not after it in the log"
+                        yield self._proof(anomaly, clause, record, last)
+                if operation.outcome == "ok":
+                    kept[key] = records[-1]
+
+
+def _still_assigned(positions: dict[str, Record], operation: Operation) -> dict[str, Record]:
+    """A client's positions without those in the keys that this operation takes from it."""
+    if operation.f not in MOVES or operation.outcome == "fail":
+        return positions
+    keys = plain(operation.argument)
+    return {key: positions[key] for key in map(key_text, keys if isinstance(keys, list) else ()) if key in positions}
+
+
+def _still_read(positions: dict[str, Record], operation: Operation) -> dict[str, Record]:
+    """The positions from which a consumer must continue in this operation."""
+    has_lost_track = operation.f in ("poll", "txn") and operation.outcome == "info" and operation.result is None
+    if has_lost_track or REWOUND in operation.details or REBALANCED in operation.details:
+        return {}
+    for key, offset in (plain(dict(operation.details).get(OFFSETS)) or {}).items():
+        if key in positions and offset != (positions[key].offset or 0) + 1:
+            del positions[key]
+    return _still_assigned(positions, operation)
+
+
+def _polls(operation: Operation) -> bool:
+    steps = plain(operation.argument) if operation.f == "txn" else None
+    return operation.f == "poll" or (isinstance(steps, list) and any(step in POLLS for step in steps))
+
+
+def _reads_to_the_end(polls: list[Operation]) -> bool:
+    """Jepsen's and Maelstrom's clients always try to. Ours, whose processes are like c1/0, mark such polls as final."""
+    if any("/" in str(each.process) for each in polls):
+        return any(FINAL in each.details and each.outcome == "ok" for each in polls)
+    return bool(polls)
+
+
+def judge_kafka(operations: list[Operation], terms: Terms) -> Ruling:
+    """The model kafka."""
+    if any(each.f in OWN_SENDS for each in operations):
+        return judge_own_logs(operations, terms)
+    logs = _Logs(operations, terms)
+    polls = [each for each in operations if _polls(each)]
+    lost, unseen = logs.missing()
+    notes = []
+    if _reads_to_the_end(polls):
+        clause = "{} was acknowledged, and no poll ever returned it"
+        lost += (Proof.of("unseen", clause.format(each), operations[each.place], polls[-1]) for each in unseen)
+    elif unseen:
+        notes.append(f"Never polled: {counted(len(unseen), 'acknowledged record')}.")
+    disorder = list(logs.disordered_polls())
+    proofs = [
+        *lost,
+        *logs.contradictions(),
+        *logs.dirty_reads(),
+        *logs.cycle(),
+        *logs.disordered_sends(),
+        *(proof for proof, may_be_moved in disorder if not may_be_moved),
+        *wrong_listings(operations, logs.offsets, terms),
+        *altered_steps(terms.in_time(operations)),
+    ]
+    moves, guess = [proof for proof, may_be_moved in disorder if may_be_moved], None
+    if moves and (REBALANCES in terms.assume or any(REBALANCED in each.details for each in operations)):
+        notes.append(f"Subscribers went back or skipped {counted(len(moves), 'time')}, which rebalances allow.")
+    elif moves:
+        guess = None if proofs else Guess("no rebalance took place", True, f"--assume {REBALANCES} allows them")
+        proofs += moves
+    ruling = ruled(proofs, *notes)
+    ruling.keys, ruling.guess = len(logs.at), guess
+    if ruling.holds and not any(each.outcome == "ok" for each in polls):
+        ruling.holds, ruling.vacuous = None, "no poll succeeded"
+    return ruling
