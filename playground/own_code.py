@@ -5,15 +5,15 @@ One system hosts such code. This module is how the command line, lessons, labs a
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
-from playground.outside.escaping import as_argument
-from playground.systems.registry import OWN_CODE
+from playground.outside.escaping import as_argument, visible
+from playground.systems.registry import OWN_CODE, system_of
 
 if TYPE_CHECKING:
     from playground.scenario import Scenario
@@ -21,6 +21,10 @@ if TYPE_CHECKING:
 
 LABS = Path(__file__).with_name("systems") / OWN_CODE / "labs"
 """A folder for each built-in lab."""
+SECRET = "PLAYGROUND_LAB_SECRET"
+"""The environment variable from which labs derive their hidden seeds. Without it they come from the submission."""
+RUN_PROGRAMS = "PLAYGROUND_RUN_PROGRAMS"
+"""The environment variable that lets recordings and lessons start programs without a question."""
 
 
 class Hosting(Protocol):
@@ -59,6 +63,17 @@ def hosting() -> Hosting:
 def is_hosted(spec: Spec) -> bool:
     """Whether the cluster has a service that can run such code."""
     return any(each.kind == OWN_CODE for each in spec.services)
+
+
+def programs_of(spec: Spec) -> list[str]:
+    """The command lines that this cluster starts by itself, outside the sandbox."""
+    return [*dict.fromkeys(line for each in spec.services for line in system_of(each.kind).programs(each))]
+
+
+def listed(programs: Sequence[str]) -> str:
+    """The end of a sentence that says what is started. Nothing is shortened, or a long line could hide its end."""
+    lines = ", ".join(f'"{visible(each)}"' for each in programs)
+    return f"the program{'s' * (len(programs) > 1)} {lines} with your rights, outside the sandbox"
 
 
 def with_node(spec: Spec, node: str, source: str | None = None) -> Spec:

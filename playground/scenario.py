@@ -24,9 +24,10 @@ from playground.language.steps import requests
 from playground.language.validity import checks_of
 from playground.outside.escaping import as_argument, visible, visible_lines
 from playground.outside.input_file import read_text
+from playground.outside.notices import inform
 from playground.outside.ranges import PERIOD, STEPS
 from playground.outside.tables import Table, read_toml
-from playground.own_code import LABS, OPTIONS, hosting
+from playground.own_code import LABS, OPTIONS, hosting, listed, programs_of
 from playground.runs.script import Line
 from playground.spec import Spec, read_spec, with_workloads
 from playground.titles import SUFFIX, built_in, source_of
@@ -128,6 +129,8 @@ def _find(name: str) -> Scenario:
     if not os.path.exists(name):
         raise BadInput(f'there is no scenario and no file "{visible(name)}"{nearest(name, built_in())}')
     found = read_scenario(read_text(name), visible(Path(name).stem), visible(name))
+    if programs := programs_of(found.spec):
+        inform(f"{visible(name)} starts {listed(programs)}")
     return replace(found, typed=as_argument(name))
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Literal
 
+from msgspec.structs import force_setattr
+
 from algorithms.machine import Record
 from playground.checks.drawing import counted, draw, words
 from playground.checks.linearizability import judge
@@ -12,6 +14,7 @@ from playground.checks.model import value_text
 from playground.checks.search import never
 from playground.checks.witness import Witness
 from playground.histories.history import Operation
+from playground.outside.escaping import visible, visible_sentence
 
 LINEARIZABLE = "linearizable"
 MOST = 3
@@ -34,6 +37,11 @@ class Finding(Record, frozen=True):
     lost."""
     evidence: tuple[Record, ...] = ()
     """The operations that prove it, if the check knows them."""
+
+    def __post_init__(self) -> None:
+        """Checks put users' keys and values into their sentences, and such a text must never begin a line."""
+        force_setattr(self, "sentence", visible_sentence(self.sentence))
+        force_setattr(self, "cause", visible(self.cause))
 
     def __str__(self) -> str:
         when = f"{self.at / 1e6:.3f} s" if self.at is not None else ""
@@ -70,6 +78,12 @@ class CheckResult(Record, frozen=True):
     def is_expected_failure(self) -> bool:
         """Whether the property was violated, and the scenario demands or allows that."""
         return self.held is False and self.expected != "pass"
+
+    @property
+    def printable(self) -> str:
+        """`detail` for a terminal. Only a drawing of operations has lines; other line ends come from users."""
+        is_drawing = any(isinstance(proof, Operation) for each in self.findings for proof in each.evidence)
+        return self.detail if is_drawing else visible_sentence(self.detail)
 
     @property
     def violations(self) -> tuple[Finding, ...]:

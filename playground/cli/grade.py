@@ -6,7 +6,7 @@ import click
 
 from playground.cli.lab import grade_lab
 from playground.cli.node_options import node_options
-from playground.cli.terminal import say, say_json
+from playground.cli.terminal import confirm, say, say_json
 from playground.errors import BadInput
 
 
@@ -51,8 +51,10 @@ def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool) -
     import msgspec
 
     from playground.lessons import grading
+    from playground.lessons.consent import ask_about_programs
     from playground.lessons.library import Course
 
-    result = grading.grade(Course(course).load(name), solution)
+    ask_about_programs(lesson := Course(course).load(name), confirm)
+    result = grading.grade(lesson, solution)
     say_json(msgspec.json.encode(result).decode()) if as_json else say(result.report())
     return int(not result.ok)

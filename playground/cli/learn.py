@@ -9,11 +9,12 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from playground.cli.terminal import say, say_json, tell
+from playground.cli.terminal import confirm, say, say_json, tell
 from playground.errors import BadInput
 from playground.outside.escaping import as_argument, visible
 
 if TYPE_CHECKING:
+    from playground.lessons.lesson import Lesson
     from playground.lessons.library import Course
 
 MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
@@ -81,6 +82,7 @@ def _mode(options: dict[str, Any]) -> str:
 def _play(course: Course, name: str, options: dict[str, Any]) -> int:
     from playground.lessons.progress import Progress, Sitting
 
+    _ask_first(course.original(name))
     sitting = Sitting(course, name, None if options["watch"] else Progress(), options["restart"])
     if options["plain"]:
         from playground.lessons.plain import converse
@@ -95,6 +97,12 @@ def _play(course: Course, name: str, options: dict[str, Any]) -> int:
     return play(
         speed=options["speed"], glyphs=options["glyphs"], lesson=sitting.reread() if options["watch"] else sitting
     )
+
+
+def _ask_first(lesson: Lesson) -> None:
+    from playground.lessons.consent import ask_about_programs
+
+    ask_about_programs(lesson, confirm)
 
 
 def _list(course: Course) -> None:
@@ -127,6 +135,8 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
     from playground.lessons.parser import SEEDS
 
     lessons = {name: course.original(name) for name in names or (cover.name for cover in course.covers)}
+    for lesson in lessons.values():
+        _ask_first(lesson)
     misplaced, proofs = [] if names else course.misplaced(), []
     for name, lesson in lessons.items():
         proofs.append(proof := prove(lesson, seeds or SEEDS))
@@ -165,7 +175,8 @@ def _text(course: Course, name: str) -> None:
 def _html(course: Course, name: str) -> None:
     from playground.lessons.web import web_page
 
-    sys.stdout.buffer.write(web_page(course.load(name)).encode())  # The page is UTF-8 in every locale.
+    _ask_first(lesson := course.load(name))
+    sys.stdout.buffer.write(web_page(lesson).encode())  # The page is UTF-8 in every locale.
 
 
 def _catalogue(course: Course, name: str) -> None:

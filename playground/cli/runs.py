@@ -275,7 +275,7 @@ def replay_file(path: str, until: str | None, events: EventOptions = NO_EVENTS) 
     lines = [f"seed {recording.seed}, {len(session.interventions)} interventions, {session.world.now / SECOND:.6f} s"]
     for service in recording.spec.services:
         before = f"{service.name}, " if len(recording.spec.services) > 1 else ""
-        lines += [f"  {before}{line}" for line in system_of(service.kind).status(session.world, service.name)]
+        lines += [f"  {before}{visible(line)}" for line in system_of(service.kind).status(session.world, service.name)]
     return "\n".join([*lines, f"digest {running.digest}"])
 
 

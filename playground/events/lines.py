@@ -9,6 +9,7 @@ import msgspec
 from algorithms.machine import Record
 from playground.events.happening import Happening, Sort
 from playground.events.log import merged
+from playground.outside.escaping import visible, visible_sentence
 
 
 class Event(Record, frozen=True):
@@ -49,7 +50,7 @@ def _text(line: Happening, named: bool, rules: bool) -> str:
     who = " ".join(filter(None, (line.service if named else "", line.node)))
     more = f" (and {line.more} more)" if line.more else ""
     reasons = ", ".join(filter(None, (line.source, line.rule if rules else "")))
-    why = f"  [{reasons}]" if reasons else ""
+    why = f"  [{visible(reasons)}]" if reasons else ""
     numbers = "".join(f"  #{each}" for each in line.messages) if rules else ""
     mark = "✗ " if line.sort is Sort.WRONG else ""
-    return f"{line.at / 1e6:>11.6f}  {mark}{who}{': ' if who else ''}{line.text}{more}{why}{numbers}"
+    return f"{line.at / 1e6:>11.6f}  {mark}{who}{': ' if who else ''}{visible_sentence(line.text)}{more}{why}{numbers}"

@@ -14,7 +14,7 @@ from playground.errors import BadInput, nearest
 from playground.labs.lab import Lab
 from playground.outside.escaping import as_argument, visible
 from playground.outside.input_file import read_text
-from playground.own_code import hosting
+from playground.own_code import SECRET, hosting
 from playground.runs.run import LIVENESS
 from playground.scenario import Scenario, load
 from playground.spec import Spec
@@ -25,8 +25,6 @@ POINTS = 100
 VISIBLE = (1, 2)
 HIDDEN = 2
 """How many hidden seeds each test has."""
-SECRET = "PLAYGROUND_LAB_SECRET"
-"""The environment variable from which the hidden seeds are derived. Without it they come from the submission."""
 
 
 class Mark(NamedTuple):
@@ -58,7 +56,7 @@ def first_failure(scenario: Scenario, seeds: Sequence[int]) -> tuple[int, str] |
         checks = played(replace(scenario, seed=seed)).result().checks
         for check in sorted(checks, key=lambda each: (each.verdict != "fail", each.name == LIVENESS)):
             if check.verdict != "pass":
-                return seed, f"{check.name}: {check.detail}"
+                return seed, f"{check.name}: {check.printable}"
     return None
 
 

@@ -21,7 +21,7 @@ from playground.lessons.attempt import Attempt, Score
 from playground.lessons.lesson import Cover, Lesson
 from playground.lessons.library import Course
 from playground.lessons.player import LessonPlayer
-from playground.outside.escaping import visible
+from playground.outside.escaping import as_cell, visible
 from playground.outside.folders import data_folder
 from playground.outside.input_file import read_text
 from playground.outside.output_file import Output
@@ -181,5 +181,5 @@ def as_csv(records: list[dict[str, object]]) -> str:
     text = io.StringIO()
     writer = csv.DictWriter(text, list(records[0]), lineterminator="\n")
     writer.writeheader()
-    writer.writerows(records)
+    writer.writerows({name: as_cell(value) for name, value in each.items()} for each in records)
     return text.getvalue().rstrip("\n")

@@ -20,6 +20,7 @@ from playground.errors import BadInput
 from playground.language.conditions import Condition, Term, asks
 from playground.language.resolve import bind_node, resolve_node
 from playground.language.values import Group, Who
+from playground.lessons.consent import must_be_allowed
 from playground.lessons.lesson import Demonstration, Goal, Lesson, Page, Setup
 from playground.own_code import hosting, with_node
 from playground.runs.meter import breaks_something
@@ -58,6 +59,7 @@ class Scene:
     """A cluster at time 0. Its bug stays planted, in the whole process, until `close`."""
 
     def __init__(self, setup: Setup, opener: Opener = Session, code: Submission | None = None) -> None:
+        must_be_allowed(setup)
         self.setup, self.code = setup, code
         with ExitStack() as planting:
             planting.enter_context(with_bug(setup.bug))

@@ -31,9 +31,22 @@ def visible_lines(text: str) -> str:
     return _BUT_LINES.sub(_escape, text)
 
 
+def visible_sentence(text: str) -> str:
+    """Text as one line, except that the calls of a traceback (`    line 3, in f`) keep their own lines."""
+    return "\n".join(map(visible, re.split(r"\n(?=    line \d+, in )", text)))
+
+
 def visible_json(text: str) -> str:
     """JSON with the same meaning. Control characters can only occur in its strings, where JSON has escapes for them."""
     return _ALL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+
+
+def as_cell(value: object) -> object:
+    """A value for a CSV file. A text that a spreadsheet would take for a formula gets an apostrophe in front."""
+    if not isinstance(value, str):
+        return value
+    text = visible(value)
+    return f"'{text}" if text.lstrip().startswith(("=", "+", "-", "@")) else text
 
 
 def as_argument(text: str) -> str:

@@ -81,7 +81,8 @@ def _open(path: str | os.PathLike[str], name: str) -> BinaryIO:
         raise BadInput(f"{name} cannot be read: it is a folder")
     if not (stat.S_ISREG(mode) or stat.S_ISFIFO(mode)):
         raise BadInput(f"{name} cannot be read: it is neither a file nor a pipe")
-    return _open_pipe(path, name) if stat.S_ISFIFO(mode) else open(path, "rb")
+    # Windows has no O_NONBLOCK, and needs none: there, opening a pipe does not wait for a writer.
+    return _open_pipe(path, name) if stat.S_ISFIFO(mode) and hasattr(os, "O_NONBLOCK") else open(path, "rb")
 
 
 def _open_pipe(path: str | os.PathLike[str], name: str) -> BinaryIO:

@@ -9,6 +9,7 @@ from html import escape
 from typing import NamedTuple
 
 from playground.checks.verdict import CheckResult
+from playground.cli.terminal import WorkflowCommand
 from playground.outside.escaping import visible_lines
 from playground.runs.run import RunResult
 from playground.scenario import Scenario
@@ -97,7 +98,7 @@ def annotate(scenario: Scenario, case: Case, speak: Callable[[str], None]) -> No
         file = os.path.relpath(scenario.where, os.environ.get("GITHUB_WORKSPACE") or ".").replace(os.sep, "/")
         properties = {"file": file, "line": line[1] if line else "1", **properties}
     listed = ",".join(f"{name}={_quoted(value, ':,')}" for name, value in properties.items())
-    speak(f"::error {listed}::{_quoted(case.text)}")
+    speak(WorkflowCommand(f"::error {listed}::{_quoted(case.text)}"))
 
 
 def _quoted(text: str, also: str = "") -> str:

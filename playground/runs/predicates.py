@@ -23,6 +23,7 @@ from playground.language.conditions import (
     Word,
 )
 from playground.language.write import write_term
+from playground.outside.escaping import visible
 from playground.runs.inquiry import Inquiry, Nodes, Value, tell
 
 if TYPE_CHECKING:
@@ -78,7 +79,7 @@ def _sum(left: Value, sign: int, right: Value) -> Value:
 def explain(condition: Condition, session: Session, bound: Bound | None = None) -> str:
     """The current values of everything that the condition asks for: `role(n1) is follower, up(n2) is false`."""
     calls = dict.fromkeys(calls_in(condition))
-    return ", ".join(f"{write_term(call)} is {tell(look_up(call, session, bound))}" for call in calls)
+    return ", ".join(f"{write_term(call)} is {visible(tell(look_up(call, session, bound)))}" for call in calls)
 
 
 def _ask(function: str, arguments: tuple[Term, ...], session: Session, bound: Bound | None) -> Value:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+import sys
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
@@ -19,6 +20,11 @@ Task = TypeVar("Task")
 Done = TypeVar("Done")
 
 
+def pool_size(jobs: int) -> int:
+    """As many of `jobs` processes as a pool can have. Python refuses a larger one than 61 on Windows."""
+    return min(jobs, 61) if sys.platform == "win32" else jobs
+
+
 def spread(work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> Iterator[Done]:
     """Do `work` for every task in several processes, and yield the results in the order of the tasks. Closing the
     iterator ends the processes.
@@ -29,7 +35,7 @@ def spread(work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> It
         yield from map(work, tasks)
         return
     others = active_children()
-    with ProcessPoolExecutor(jobs, initializer=begin_worker) as pool:
+    with ProcessPoolExecutor(pool_size(jobs), initializer=begin_worker) as pool:
         try:
             with interrupts_held():
                 results = pool.map(work, tasks)

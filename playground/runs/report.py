@@ -12,6 +12,7 @@ from rich.text import Text
 
 from playground.checks.verdict import CheckResult
 from playground.language import write_duration
+from playground.outside.escaping import visible
 from playground.runs.run import LIVENESS, SECOND, RunResult
 from playground.runs.shown import Shown
 
@@ -39,7 +40,7 @@ def print_report(
     for shown in result.shown:
         _print_shown(shown, console)
     for line in (*summary_lines(result), _size(result, wall_seconds)):
-        _print_line(line, console)
+        _print_line(visible(line), console)
     _print_line(f"digest {result.digest}", console, "dim")
     if result.typed:
         _print_line(f"repeat: {result.repeat}", console, "dim")
@@ -73,15 +74,15 @@ def _print_shown(shown: Shown, console: Console) -> None:
     at = f"at {write_duration(shown.at)}"
     if not shown.columns:
         for line in shown.lines:
-            _print_line(f"{line} ({at})", console)
+            _print_line(f"{visible(line)} ({at})", console)
         return
-    _print_line(f"{shown.label} ({at})", console)
+    _print_line(f"{visible(shown.label)} ({at})", console)
     table = _table(shown, 2)
     if console.measure(table, options=console.options.update(max_width=WIDE)).maximum > console.width:
         table = _table(shown, 1)
     console.print(table)
     for line in shown.lines:
-        _print_line(line, console)
+        _print_line(visible(line), console)
 
 
 def _table(shown: Shown, gap: int) -> Table:
@@ -92,7 +93,7 @@ def _table(shown: Shown, gap: int) -> Table:
     for place, column in enumerate(shown.columns):
         table.add_column(column, justify="right" if place else "left", overflow="fold")
     for row in shown.rows:
-        table.add_row(*(Text(each) for each in row))
+        table.add_row(*(Text(visible(each)) for each in row))
     return table
 
 
@@ -125,7 +126,7 @@ def _print_checks(checks: list[CheckResult], console: Console) -> None:
     if not console.is_terminal:
         width = max((len(check.name) for check in checks), default=0)
         for check in checks:
-            text = f"  {MARKS[check.verdict][0]} {check.name:<{width}}  {check.detail}"
+            text = f"  {MARKS[check.verdict][0]} {check.name:<{width}}  {check.printable}"
             console.print(Text(text), soft_wrap=True)
         return
     from rich.table import Table
@@ -135,7 +136,7 @@ def _print_checks(checks: list[CheckResult], console: Console) -> None:
     for check in checks:
         mark, colour = MARKS[check.verdict]
         style = "dim" if check.verdict == "pass" else ""
-        sentence, _, lines = check.detail.partition("\n")
+        sentence, _, lines = check.printable.partition("\n")
         table.add_row(Text(f"  {mark} {check.name}", colour), Text(sentence, style))
         if lines:
             drawings.append(Text(lines, style))

@@ -14,6 +14,7 @@ import msgspec
 from playground.errors import BadInput, RunFailed
 from playground.failure import one_door
 from playground.outside.escaping import visible_lines
+from playground.own_code import SECRET
 from playground.release import hash_of_files, this_release
 from playground.reports.cases import complaint_of
 from playground.runs.run import Run
@@ -58,7 +59,7 @@ def run_batch(packed: bytes, seeds: range, wanted: str) -> list[SeedResult]:
 
 def pack(scenario: Scenario) -> bytes:
     """A scenario for `run_batch`, with the playground's environment variables, which say whose code it may run."""
-    variables = {name: value for name, value in os.environ.items() if name.startswith("PLAYGROUND_")}
+    variables = {name: value for name, value in os.environ.items() if name.startswith("PLAYGROUND_") and name != SECRET}
     return pickle.dumps((scenario, identity(scenario), variables))
 
 

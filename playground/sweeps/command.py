@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
+import os
 import re
-from collections.abc import Callable, Sequence
-from contextlib import nullcontext
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, nullcontext
 from importlib.util import find_spec
 from typing import NamedTuple
 
@@ -14,6 +15,7 @@ from playground.cli.terminal import tell
 from playground.errors import BUG, BadInput
 from playground.outside.escaping import brief
 from playground.outside.ranges import WHOLE
+from playground.own_code import SECRET
 from playground.reports.cases import annotate
 from playground.runs.run import refuse_unknown_checks
 from playground.scenario import Scenario, load
@@ -21,7 +23,7 @@ from playground.sweeps.batch import SeedResult
 from playground.sweeps.files import Files, as_case
 from playground.sweeps.history import show_command, totals_text
 from playground.sweeps.progress import Progress
-from playground.sweeps.store import Store, Summary, open_store
+from playground.sweeps.store import Store, Summary, open_store, usual_path
 from playground.sweeps.sweep import Sweep
 from playground.sweeps.workers import Workers, cores, processes
 
@@ -83,7 +85,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     for each in scenarios:
         refuse_unknown_checks(each)
     total = math.inf if options.is_endless else (seeds.stop - seeds.start) * len(scenarios)
-    with open_store(path) as store:
+    with _without_secret(), open_store(path, is_optional=path == usual_path()) as store:
         trouble = None
         with _hire(options, total) as workers:
             store.begin(scenarios, str(workers))
@@ -94,12 +96,23 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
                 state, trouble = "broken off", error
             summary = store.end(state)
         files.speak(totals_text(summary))
-        if path is not None:
-            files.speak(f"stored: {show_command(summary, path)}")
+        if store.path is not None:
+            files.speak(f"stored: {show_command(summary, store.path)}")
         files.write(store, summary, scenarios)
     if trouble is not None:
         raise trouble
     return _exit_code(summary)
+
+
+@contextmanager
+def _without_secret() -> Iterator[None]:
+    """Workers on this machine inherit the environment, and they may run a learner's code."""
+    secret = os.environ.pop(SECRET, None)
+    try:
+        yield
+    finally:
+        if secret is not None:
+            os.environ[SECRET] = secret
 
 
 def _hire(options: Options, runs: float) -> Workers:

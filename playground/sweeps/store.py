@@ -1,6 +1,7 @@
 """The results of all sweeps, in one SQLite file that several sweeps can write at the same time.
 
-A file that is damaged, belongs to another program or has a newer schema is never written. Every error is BadInput.
+A file that is damaged, belongs to another program or has a newer schema is never written. Every error is BadInput,
+unless the store is optional: then a sweep goes on with a temporary one, and warns.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ import os
 import sqlite3
 import time
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from datetime import UTC, datetime
 from itertools import starmap
@@ -19,6 +20,7 @@ from playground.chaos.profiles import AT_THE_BUDGET
 from playground.errors import BadInput
 from playground.outside.escaping import visible
 from playground.outside.folders import state_folder
+from playground.outside.notices import warn
 from playground.scenario import Scenario
 from playground.sweeps.batch import SeedResult, identity, version
 
@@ -90,10 +92,10 @@ class Flake(NamedTuple):
 
 
 class Store:
-    """An open store; see `open_store`."""
+    """An open store; see `open_store`. `path` is None if its results will not be kept."""
 
-    def __init__(self, connection: sqlite3.Connection) -> None:
-        self._connection = connection
+    def __init__(self, connection: sqlite3.Connection, path: str | None = None, is_optional: bool = False) -> None:
+        self._connection, self.path, self._is_optional = connection, path, is_optional
         self._sweep = 0
         self._identities: dict[str, str] = {}
         self._unwritten: list[SeedResult] = []
@@ -105,8 +107,8 @@ class Store:
         """Begin a sweep."""
         self._identities = {each.typed: identity(each) for each in scenarios}
         row = datetime.now(UTC).isoformat(timespec="seconds"), version(), workers
-        with self._connection as writing:
-            added = writing.execute("INSERT INTO sweeps (began, version, workers) VALUES (?, ?, ?)", row)
+        statement = "INSERT INTO sweeps (began, version, workers) VALUES (?, ?, ?)"
+        added = self._commit(lambda writing: writing.execute(statement, row))
         self._sweep, self._began = added.lastrowid or 0, time.monotonic()
 
     def add(self, results: Sequence[SeedResult]) -> None:
@@ -121,13 +123,41 @@ class Store:
         return self.summary(self._sweep)
 
     def _write(self, state: str) -> None:
-        rows = ((self._sweep, self._identities[each.scenario], *each) for each in self._unwritten)
+        rows = [(self._sweep, self._identities[each.scenario], *each) for each in self._unwritten]
         progress = state, round(time.monotonic() - self._began, 3), self._sweep
-        with self._connection as writing:
+
+        def write(writing: sqlite3.Connection) -> sqlite3.Cursor:
             # Ctrl-C may come between the commit and the end of this method, and then the rows are written again.
             writing.executemany(f"INSERT OR IGNORE INTO runs VALUES (?, ?{', ?' * len(SeedResult._fields)})", rows)
-            writing.execute("UPDATE sweeps SET state = ?, wall_seconds = ? WHERE id = ?", progress)
+            return writing.execute("UPDATE sweeps SET state = ?, wall_seconds = ? WHERE id = ?", progress)
+
+        self._commit(write)
         self._unwritten, self._written_at = [], time.monotonic()
+
+    def _commit(self, write: Callable[[sqlite3.Connection], sqlite3.Cursor]) -> sqlite3.Cursor:
+        """One transaction. An optional store that is read-only, locked or on a full disk is left for a copy."""
+        try:
+            with self._connection as writing:
+                return write(writing)
+        except sqlite3.OperationalError as error:
+            if self.path is None or not self._is_optional:
+                raise
+            _warn(self.path, error)
+        with closing(self._connection) as file:
+            self._connection, self.path = _connect(None), None
+            self._copy_this_sweep(file)
+        return self._commit(write)
+
+    def _copy_this_sweep(self, file: sqlite3.Connection) -> None:
+        if not self._sweep:
+            return
+        for table, column in (("sweeps", "id"), ("runs", "sweep")):
+            rows = file.execute(f"SELECT * FROM {table} WHERE {column} = ?", (self._sweep,))
+            self._connection.executemany(f"INSERT INTO {table} VALUES ({', '.join('?' * len(rows.description))})", rows)
+
+    def close(self) -> None:
+        """A temporary store vanishes."""
+        self._connection.close()
 
     # ------------------------------------------------------------ reading
 
@@ -183,23 +213,40 @@ def usual_path() -> str:
 
 
 @contextmanager
-def open_store(path: str | None) -> Iterator[Store]:
+def open_store(path: str | None, is_optional: bool = False) -> Iterator[Store]:
     """The store in this file, which is made if it is missing. For None, one that vanishes at the end of the block."""
+    try:
+        try:
+            connection = _connect(path)
+        except sqlite3.Error as error:
+            if path is None or not is_optional:
+                raise
+            _warn(path, error)
+            connection, path = _connect(None), None
+        with closing(Store(connection, path, is_optional)) as store:
+            yield store
+    except sqlite3.Error as error:
+        raise _unusable(path, error) from None
+
+
+def _connect(path: str | None) -> sqlite3.Connection:
+    """Raises sqlite3.Error for every reason why the file cannot be a store."""
     try:
         if path == usual_path():
             state_folder().mkdir(parents=True, exist_ok=True)
     except OSError as error:
-        raise _unusable(path, error.strerror) from None
+        raise sqlite3.OperationalError(error.strerror) from None
     if path is not None and os.path.exists(path or ".") and not os.path.isfile(path):
-        raise _unusable(path, "it is not a file")
+        raise sqlite3.OperationalError("it is not a file")
     if path is not None and os.path.isfile(path) and os.path.getsize(path) == 1:  # SQLite takes it for an empty file.
-        raise _unusable(path, "file is not a database")
+        raise sqlite3.DatabaseError("file is not a database")
+    connection = sqlite3.connect("" if path is None else os.path.abspath(path), LOCKED)
     try:
-        with closing(sqlite3.connect("" if path is None else os.path.abspath(path), LOCKED)) as connection:
-            _prepare(connection)
-            yield Store(connection)
-    except sqlite3.Error as error:
-        raise _unusable(path, error) from None
+        _prepare(connection)
+    except sqlite3.Error:
+        connection.close()
+        raise
+    return connection
 
 
 def _prepare(connection: sqlite3.Connection) -> None:
@@ -219,3 +266,7 @@ def _prepare(connection: sqlite3.Connection) -> None:
 def _unusable(path: str | None, reason: object) -> BadInput:
     name = "a temporary file" if path is None else f'"{visible(path)}"'
     return BadInput(f"{name} cannot be used as the store ({reason}), and is left as it is; --store names another")
+
+
+def _warn(path: str, reason: object) -> None:
+    warn(f'the results are not stored, because "{visible(path)}" cannot be used ({reason}); --store names another file')

@@ -13,7 +13,7 @@ from typing import Any, TypeVar
 
 from playground.cli.commands import MOST_JOBS
 from playground.cli.signals import interrupts_held
-from playground.runs.processes import begin_worker, end_workers
+from playground.runs.processes import begin_worker, end_workers, pool_size
 
 T = TypeVar("T")
 
@@ -96,7 +96,7 @@ def _begin_worker_in(scratch: str) -> None:
 
 def processes(jobs: int) -> Workers:
     """Workers on this machine. A single one is this process itself, where a debugger or a profiler can see it."""
-    return Processes(jobs) if jobs > 1 else Workers()
+    return Processes(pool_size(jobs)) if jobs > 1 else Workers()
 
 
 def cores() -> int:

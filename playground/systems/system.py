@@ -254,6 +254,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     """Settings of either sort, with the paths of the files that they name. Raises BadInput like `check`."""
     files: Callable[[ServiceSpec], Iterable[Path]] = lambda service: ()
     """The files whose content decides the service's runs."""
+    programs: Callable[[ServiceSpec], Iterable[str]] = lambda service: ()
+    """The command lines that its settings start. A scenario announces them, and a lesson asks first."""
     situate: Callable[[Factory, ServiceSpec, Spec, str], Factory] = lambda factory, service, spec, seed: factory
     """What `server` or `client` has returned, for machines that need the whole cluster and a seed of their own."""
     sockets: Callable[[Host, str, Callable[[], str]], AbstractContextManager[None]] | None = None

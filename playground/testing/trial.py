@@ -99,7 +99,7 @@ class Trial:
             random.setstate(numbers)
         if failed := [each for each in self.running.result().checks if each.verdict != "pass"]:
             self.failure = (failed[0].name,)
-            raise ChecksFailed("\n".join(f"{each.name}: {each.detail}" for each in failed))
+            raise ChecksFailed("\n".join(f"{each.name}: {each.printable}" for each in failed))
 
     async def _main(self, test: Callable[[], Awaitable[object]]) -> None:
         __tracebackhide__ = True

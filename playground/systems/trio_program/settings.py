@@ -15,13 +15,14 @@ from algorithms.machine import Microseconds, Record
 from playground.errors import BadInput, nearest
 from playground.outside.escaping import brief
 from playground.outside.tables import Table
+from playground.own_code import RUN_PROGRAMS
 from playground.systems.trio_program.program import compiled
 
 if TYPE_CHECKING:
     from playground.spec import ServiceSpec
 
-CONSENT = "PLAYGROUND_RUN_PROGRAMS"
-"""The environment variable that lets a recording run programs. A shared line does not show what it would run."""
+CONSENT = RUN_PROGRAMS
+"""A recording or a shared line does not show what it would run, so it needs this."""
 APPROVED = "PLAYGROUND_APPROVED_PROGRAMS"
 """The command lines that were read in scenarios, where a person can see them. In the environment they reach workers."""
 MOST_APPROVED = 200
@@ -90,11 +91,16 @@ def _script(name: str, folder: Path) -> str:
     raise BadInput(f'there is no script "{brief(name)}"{hint}')
 
 
-def files(service: ServiceSpec) -> Iterator[Path]:
-    """The service's scripts, and the modules and packages beside them."""
+def programs(service: ServiceSpec) -> list[str]:
+    """The command lines of the service's servers and clients."""
     records = (service.settings, service.client, *(each.settings for each in service.special))
     exceptions = (each.partition(":")[2] for each in getattr(service.settings, "on", ()))
-    for line in filter(str.strip, (*(getattr(each, "program", "") for each in records), *exceptions)):
+    return [line.strip() for line in (*(getattr(each, "program", "") for each in records), *exceptions) if line.strip()]
+
+
+def files(service: ServiceSpec) -> Iterator[Path]:
+    """The service's scripts, and the modules and packages beside them."""
+    for line in programs(service):
         script = Path(shlex.split(line)[0])
         packages = (path for each in script.parent.glob("*/__init__.py") for path in each.parent.rglob("*.py"))
         yield from filter(Path.is_file, sorted((script, *script.parent.glob("*.py"), *packages)))

@@ -21,7 +21,7 @@ from playground.systems.system import AllUp, Judge, Section, System
 from playground.systems.trio_program.machine import Launch, ProgramMachine, ProgramView
 from playground.systems.trio_program.packets import PACKETS
 from playground.systems.trio_program.program import FUNCTIONS
-from playground.systems.trio_program.settings import ProgramClientSettings, ProgramSettings, files, locate
+from playground.systems.trio_program.settings import ProgramClientSettings, ProgramSettings, files, locate, programs
 from playground.systems.trio_program.sockets import addresses
 from playground.systems.trio_program.tasks import sockets_for_tasks
 
@@ -148,6 +148,7 @@ SYSTEM = System(
     client_settings=ProgramClientSettings,
     locate=locate,
     files=files,
+    programs=programs,
     sockets=sockets_for_tasks,
     usual_workload=WorkloadSpec(kind="closed", cas=0, append=0),
     check_workload=partial(check_workload, "program's"),

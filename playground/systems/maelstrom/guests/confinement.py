@@ -53,12 +53,15 @@ NEWEST = 424
 """Calls from this number on are refused too. Python needs none of them, and `clone3` and io_uring are among them."""
 
 
-def confine(folder: str) -> None:
-    """There is no way back. Python's libraries and the files in `folder` stay readable."""
+def confine(folder: str) -> bool:
+    """Confine this process for good; Python's libraries and the files in `folder` stay readable.
+
+    Returns whether the kernel has taken the filter of system calls.
+    """
     for kind, limit in LIMITS.items():
         with suppress(ValueError):  # It is lower already, or macOS does not have it.
             resource.setrlimit(kind, (limit, limit))
-    refuse_system_calls()
+    is_filtered = refuse_system_calls()
     readable = [os.path.realpath(each) for each in (folder, *LIBRARIES)]
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
@@ -71,6 +74,7 @@ def confine(folder: str) -> None:
             raise PermissionError(f"a submission may not use {event}")
 
     sys.addaudithook(audit)
+    return is_filtered
 
 
 def refuse_system_calls() -> bool:

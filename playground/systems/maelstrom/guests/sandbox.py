@@ -21,6 +21,7 @@ import msgspec
 from algorithms.maelstrom.protocol import MALFORMED
 from playground.errors import BadInput
 from playground.outside.input_file import MB, read_text
+from playground.outside.notices import warn
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import TURN, ClassGuest, Code
 
@@ -30,6 +31,12 @@ ALLOWANCE = 300.0
 """Real seconds of all turns together."""
 LONGEST = 16 * MB
 """Bytes of one turn's output."""
+FILTERED, UNFILTERED = b"+", b"-"
+"""The first byte from a confined process. It is sent before any of the stranger's code runs."""
+NO_FILTER = (
+    "the sandbox could not install its filter of system calls, which needs Linux on x86-64 or ARM64 with seccomp; "
+    "only Python's audit hooks confine the code, so run strangers' code in a container"
+)
 
 
 class Sandbox:
@@ -74,6 +81,7 @@ class _Confined(Guest):
 
     def __init__(self, sandbox: Sandbox, connection: socket.socket) -> None:
         self._sandbox, self._connection = sandbox, connection
+        self._has_reported = False
         connection.settimeout(sandbox.patience)
         weakref.finalize(self, connection.close)
 
@@ -83,6 +91,7 @@ class _Confined(Guest):
             return Output(end="was not run, because the submission has used up its time")
         try:
             self._connection.sendall(msgspec.json.encode(given) + b"\n")
+            self._hear_report()
             while not reply.endswith(b"\n") and len(reply) < LONGEST and (data := self._connection.recv(1 << 16)):
                 reply += data
                 if time.monotonic() - began > sandbox.patience:
@@ -96,6 +105,11 @@ class _Confined(Guest):
         # Each server of each test would hang just as long again.
         sandbox.seconds_left -= ALLOWANCE / 3 if output.end and took >= min(sandbox.patience, 0.9 * TURN) else took
         return output
+
+    def _hear_report(self) -> None:
+        if not self._has_reported and self._connection.recv(1) == UNFILTERED:
+            warn(NO_FILTER)
+        self._has_reported = True
 
 
 # ---------------------------------------------------------------- in the child
@@ -111,7 +125,8 @@ def _serve(path: str) -> None:
             try:
                 requests.close()
                 with open(connections[0], "rb") as inputs, open(connections[0], "wb", closefd=False) as outputs:
-                    confine(code.folder)
+                    outputs.write(FILTERED if confine(code.folder) else UNFILTERED)
+                    outputs.flush()
                     guest = ClassGuest(code)
                     for line in inputs:
                         outputs.write(msgspec.json.encode(guest.react(msgspec.json.decode(line, type=Input))) + b"\n")
