@@ -5,12 +5,12 @@ One system hosts such code. This module is how the command line, lessons, labs a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from playground.outside.escaping import as_argument, visible
 from playground.systems.registry import OWN_CODE, system_of
@@ -39,8 +39,14 @@ class Hosting(Protocol):
     def declared(self, path: str) -> tuple[str, str]:
         """The built-in scenario that the class in this file asks for, and its changes to it."""
 
+    def cluster_for(self, node: str, stated: Mapping[str, Any]) -> dict[str, Any]:
+        """The table [cluster] for this command or Python file, with whatever `stated` leaves open."""
+
     def varied(self, scenario: Scenario, changes: str) -> Scenario:
         """The scenario with changes like `nodes=25,faults=partition`."""
+
+    def with_defaults(self, spec: Spec) -> Spec:
+        """The cluster of a scenario, whose clients act as Maelstrom's do unless it says otherwise."""
 
     def class_file(self, spec: Spec) -> str:
         """The file of the class that runs in this cluster; empty if none does."""
@@ -53,6 +59,9 @@ class Hosting(Protocol):
 
     def forget(self) -> None:
         """Let the next run ask its programs again, even if one with the same seed has been made."""
+
+    def dismiss(self) -> None:
+        """The same, and read their files again: they may have been edited since this process admitted them."""
 
 
 def hosting() -> Hosting:

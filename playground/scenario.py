@@ -27,7 +27,7 @@ from playground.outside.input_file import read_text
 from playground.outside.notices import inform
 from playground.outside.ranges import PERIOD, STEPS
 from playground.outside.tables import Table, read_toml
-from playground.own_code import LABS, OPTIONS, hosting, listed, programs_of
+from playground.own_code import LABS, OPTIONS, hosting, is_hosted, listed, programs_of
 from playground.runs.script import Line
 from playground.spec import Spec, read_spec, with_workloads
 from playground.titles import SUFFIX, built_in, source_of
@@ -142,6 +142,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
     root = read_toml(source, where)
     title, story, seed = root.line("title"), visible_lines(root.text("story", "")), root.whole("seed", 1)
     spec = read_spec(root.table("cluster"))
+    spec = hosting().with_defaults(spec) if is_hosted(spec) else spec
     if root.has("workload"):
         spec = with_workloads(spec, root.table("workload"))
     lines = tuple(_lines(root, spec))

@@ -56,6 +56,12 @@ class Message(Record, frozen=True):
         return found
 
 
+class Numbered(Message, frozen=True):
+    """A request that must not be delivered twice. A link's copy has the same `number`, and a retry another."""
+
+    number: int = 0
+
+
 class ErrorCode(IntEnum):
     """The `code` of a body of type `error`. Codes from 1000 on are a node's own."""
 

@@ -15,14 +15,18 @@ to make progress only after the storm.
 
 from __future__ import annotations
 
+import heapq
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Protocol, TypeVar
+
+from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.dice import Dice
 from nodes.faults import Exponential, Uniform
 from playground.chaos.misfortunes import OF_ALL, Misfortune
+from playground.chaos.nemesis import PARTITIONS, Nemesis
 from playground.language import values
 from playground.language.steps import At, Deed, Deeds
 from playground.language.values import Ask, Choice, Group, Named, Some
@@ -58,6 +62,8 @@ class Chaos(Record, frozen=True):
     """Whether any number of servers may be out at once. Liveness is not judged then."""
     like: tuple[int, ...] = ()
     """Seeds whose draws are kept for the most part. Each is a variation of the one before."""
+    nemesis: Nemesis | None = None
+    """If there is one, it makes the partitions of the profile `uniform`."""
 
 
 class ServiceStorm(Protocol):
@@ -87,6 +93,20 @@ def storm(chaos: Chaos, seed: int | str, spec: Spec, requests: Sequence[Ask] = (
     They are generated lazily, so a storm can be of any length. `requests` are the client requests of the scenario's
     steps.
     """
+    if chaos.nemesis is None:
+        return _misfortunes(chaos, seed, spec, requests)
+    partitions = chaos.nemesis.lines(seed, spec.nodes, chaos.start, chaos.start + chaos.duration)
+    kinds = tuple(each for each in chaos.kinds if each not in PARTITIONS)
+    others = _misfortunes(replace(chaos, kinds=kinds), seed, spec, requests) if kinds else ()
+    return heapq.merge(partitions, others, key=_time_of)
+
+
+def _time_of(line: Line) -> int:
+    assert isinstance(line.step, At), "Every line of a storm has its time."
+    return line.step.at
+
+
+def _misfortunes(chaos: Chaos, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> Iterator[Line]:
     storms = storms_of(spec, requests)
     weather = Weather(chaos, Dice(seed, "chaos"), spec.nodes, spec.clients, _with_leader(spec), storms)
     at = chaos.start + weather.gap()

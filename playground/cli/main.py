@@ -1,6 +1,6 @@
 """The command line. Bad input ends in one sentence and exit code 2. Modules are imported only when they are needed.
 
-Exit codes: 0 success, 1 a check failed, 2 bad input, 3 undecided (`check`), 70 a bug in the playground, 130 Ctrl-C. The
+Exit codes: 0 success, 1 a check failed, 2 bad input, 3 undecided, 70 a bug in the playground, 130 Ctrl-C. The
 screen also exits with 143 after SIGTERM and 129 after SIGHUP.
 """
 
@@ -36,6 +36,7 @@ from playground.cli.commands import (
 from playground.cli.completion import VARIABLE, completion, offer_names
 from playground.cli.explore import explore
 from playground.cli.grade import grade
+from playground.cli.harness import harness
 from playground.cli.lab import lab
 from playground.cli.learn import learn
 from playground.cli.museum import coverage, museum
@@ -151,8 +152,8 @@ def run(
 ) -> int:
     """Run scenarios at full speed and report their checks.
 
-    A scenario is the name of a built-in one or a file. Exit code 0 if all checks hold, 1 if one fails, 130 after
-    Ctrl-C, which reports the run up to that moment.
+    A scenario is the name of a built-in one or a file. Exit code 0 if all checks hold, 1 if one fails, 3 if
+    one is undecided, 130 after Ctrl-C, which reports the run up to that moment.
     """
     with without_collector():
         from playground.cli.runs import EventOptions, Options, run_all
@@ -250,6 +251,7 @@ app.add_command(why)
 app.add_command(blame)
 app.add_command(trace)
 app.add_command(lab)
+app.add_command(harness)
 app.add_command(export)
 app.add_command(web)
 app.add_command(museum)

@@ -21,7 +21,7 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
         "varied",
         multiple=True,
         metavar="KEY=VALUE,...",
-        help="For Maelstrom's workloads: nodes, rate, time, latency, faults.",
+        help="For Maelstrom's workloads: nodes, rate, time, latency, faults, cas and more.",
     )
     @wraps(command)
     def with_options(*arguments: Any, node: str | None, lockstep: bool, varied: tuple[str, ...], **others: Any) -> Any:

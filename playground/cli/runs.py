@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from rich.console import Console
 
+from nodes.observation import Observer
 from playground.checks.verdict import CheckResult
 from playground.cli.commands import planting
 from playground.cli.console import Report
@@ -98,6 +99,7 @@ class Options(msgspec.Struct, frozen=True):
     events: EventOptions = EventOptions()
     junit: str | None = None
     html: str | None = None
+    observers: tuple[Observer, ...] = ()
 
 
 class JointReports:
@@ -123,7 +125,7 @@ class JointReports:
 
 
 def run_all(names: list[str], options: Options, profile: str | None = None) -> int:
-    """Run every scenario. Returns the highest exit code."""
+    """Run every scenario. Returns the gravest exit code."""
     options.events.check()
     scenarios = [load(name).with_profile(profile) for name in names]
     outputs = _outputs(options, names)
@@ -138,7 +140,7 @@ def run_all(names: list[str], options: Options, profile: str | None = None) -> i
         )
         if codes[-1] == 130:
             break
-    return max(codes)
+    return max(codes, key=(0, 3, 1, 130).index)
 
 
 def _outputs(options: Options, names: list[str]) -> dict[str, Output]:
@@ -153,7 +155,8 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     began = time.perf_counter()
     recorder = _recorder(scenario.spec, options.json is not None) if options.events.wanted or options.json else None
     with one_door(scenario.spec, scenario.seed if options.seed is None else options.seed) as door:
-        running = Run(scenario, options.seed, options.given, recorder.observers if recorder is not None else ())
+        observers = (*(recorder.observers if recorder is not None else ()), *options.observers)
+        running = Run(scenario, options.seed, options.given, observers)
         door.recording = lambda: running.recording
         if recorder is not None:
             recorder.follow(running.session)
@@ -173,7 +176,7 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
         differs = CheckResult("determinism", "fail", "a second run gave a different digest")
         result = msgspec.structs.replace(result, verdict="fail", checks=(*result.checks, differs))
     joint.add(running, result, took)
-    return 130 if interrupted else int(result.verdict != "pass")
+    return 130 if interrupted else 3 if result.is_undecided else int(result.verdict != "pass")
 
 
 def _play(running: Run, name: str) -> bool:

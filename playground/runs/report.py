@@ -31,7 +31,7 @@ def print_report(
 
     `story` is what led to a failure: a heading, and a line for each event.
     """
-    mark, colour = MARKS[result.verdict]
+    mark, colour = MARKS["unknown" if result.is_undecided and not result.interrupted else result.verdict]
     ended = " (interrupted; judged up to that moment)" if result.interrupted else ""
     console.print(Text.assemble((f"{mark} {result.scenario}", colour), f": {result.title}{ended}"))
     _print_checks(_rows(result.checks, verbose), console)

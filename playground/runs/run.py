@@ -92,6 +92,11 @@ class RunResult(Record, frozen=True):
         return False if False in found else None if None in found else True
 
     @property
+    def is_undecided(self) -> bool:
+        """Whether the run has not passed although no check has failed."""
+        return self.verdict != "pass" and all(each.verdict != "fail" for each in self.checks)
+
+    @property
     def repeat(self) -> str:
         """The command that repeats the run."""
         given = f" --input {as_argument(self.given)}" if self.given else ""
@@ -252,6 +257,9 @@ class Run:
         late = {name: waiting[name].why_not() for name in waiting if name not in found}
         sentence = f"{within} after everything healed {self._joined(late)}"
         self._liveness = CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, self._now),), rule=LIVENESS)
+        excuses = [each.kind.excuse(self.session.world, each.name) for each in self._services if each.name in late]
+        if excuses and all(excuses):
+            self._liveness = CheckResult(LIVENESS, "unknown", f"{excuses[0]}; {sentence}", rule=LIVENESS)
 
     def _with_core(self, healed: str) -> CheckResult:
         """The cluster has recovered. If the storm left only a core healthy for a while, that had to work as well."""

@@ -72,6 +72,11 @@ def _unpacked(packed: bytes) -> tuple[Scenario, dict[str, str]]:
     return scenario, variables
 
 
+def forget_scenarios() -> None:
+    """Compare the files of each scenario with those of its sweep again."""
+    _unpacked.cache_clear()
+
+
 def run_seed(scenario: Scenario, seed: int) -> SeedResult:
     """Run and judge one seed."""
     began = process_time()

@@ -6,10 +6,12 @@ import logging
 import os
 import signal
 import time
+import uuid
 import warnings
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import ExitStack, contextmanager, suppress
+from functools import lru_cache
 from importlib import metadata
 from typing import Any, TypeVar
 
@@ -20,7 +22,8 @@ from distributed.versions import VersionMismatchWarning
 from algorithms.machine import counted
 from playground.errors import DEBUG, BadInput
 from playground.outside.escaping import brief
-from playground.sweeps.batch import version
+from playground.own_code import hosting
+from playground.sweeps.batch import forget_scenarios, version
 from playground.sweeps.workers import Workers
 
 T = TypeVar("T")
@@ -58,6 +61,19 @@ def refuse_unfit(threads: dict[str, int], installed: dict[str, dict[str, str]]) 
             raise BadInput(f'{sentence}; start it with "--nthreads 1 --nworkers {count}"')
 
 
+def afresh(sweep: str, work: Callable[..., T], /, *arguments: Any, **options: Any) -> T:
+    """Do the work on a worker. It outlives sweeps, and people edit their nodes between two of them."""
+    _turn_to(sweep)
+    return work(*arguments, **options)
+
+
+@lru_cache(maxsize=1)
+def _turn_to(sweep: str) -> None:
+    """Runs whenever the sweep is another than that of the last batch."""
+    forget_scenarios()
+    hosting().dismiss()
+
+
 class DaskWorkers(Workers):
     """Those of the scheduler at `address`; for `local`, `jobs` new ones on the loopback interface. Raises BadInput."""
 
@@ -65,7 +81,7 @@ class DaskWorkers(Workers):
     """Dask itself moves a batch from a dead worker to another one, and raises this after the third."""
 
     def __init__(self, address: str, jobs: int) -> None:
-        self._address = address
+        self._address, self._sweep = address, uuid.uuid4().hex
         with ExitStack() as stack:
             stack.enter_context(_silence())
             with self._asking("cannot be reached"):
@@ -113,7 +129,7 @@ class DaskWorkers(Workers):
 
     def submit(self, work: Callable[..., T], /, *arguments: Any, **options: Any) -> Future[T]:
         with self._asking("is gone"):
-            future: Future[T] = self._executor.submit(work, *arguments, **options)
+            future: Future[T] = self._executor.submit(afresh, self._sweep, work, *arguments, **options)
         return future
 
     def losses(self, is_last: bool = False) -> list[str]:

@@ -376,6 +376,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     """Waits until the service is calm again, once everything has healed."""
     repair_time: Callable[[World, str], int] = lambda world, service: 0
     """How much longer than the scenario's `settle` that may take (us), if it depends on the damage."""
+    excuse: Callable[[World, str], str] = lambda world, service: ""
+    """A clause if it is not the service's fault that it has not settled. Liveness is then unknown."""
     mutations: str = ""
     """The module whose `COLLECTION` has the system's planted bugs. Only the museum imports it."""
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -31,7 +32,7 @@ def read_markers(
     """The scenario of the test `name` in `file`, and its limit of virtual time (us). Raises BadInput."""
     given = dict(cluster)
     where, base = _base(file, given.pop("scenario", None))
-    node = _beside(file, given.pop("node", ""))
+    node = _node(file, given.pop("node", ""))
     own_seed, limit = given.pop("seed", base.get("seed", 1)), read_duration(str(given.pop("limit", LIMIT)))
     expect = {key: value for key, value in base.get("expect", {}).items() if key == "settle"}
     tables = {"title": file.name, "seed": own_seed if seed is None else seed}
@@ -44,6 +45,8 @@ def read_markers(
         usual = STORM | {"fixed": [*FIXED, *own]} | base.get("chaos", {})
         tables["chaos"] = usual | {key: each for key, each in chaos.items() if key != "seeds"}
     try:
+        if node and not base:
+            tables["cluster"] = hosting().cluster_for(node, given)
         found = read_scenario(tomli_w.dumps(tables), name, where)
         return replace(found, spec=hosting().with_node(found.spec, node, lockstep=True)) if node else found, limit
     except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
@@ -64,6 +67,18 @@ def _beside(file: Path, name: object) -> str:
     """The path of a file next to the test, or else the name as it is."""
     path = file.parent / str(name)
     return str(path if path.is_file() else name)
+
+
+def _node(file: Path, node: object) -> str:
+    """The class's file, or the command, with the paths of those files that are next to the test."""
+    if (path := _beside(file, node)) != str(node):
+        return path
+    try:
+        words = shlex.split(path)
+    except ValueError:  # It is refused when it is started.
+        return path
+    found = [_beside(file, each) for each in words]
+    return path if found == words else shlex.join(found)
 
 
 def _merged(usual: Any, own: Any) -> Any:

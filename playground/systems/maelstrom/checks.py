@@ -8,6 +8,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from algorithms.machine import counted
 from algorithms.maelstrom.protocol import encode
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -16,9 +17,9 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.histories.history import Operation
 from playground.outside.escaping import brief
 from playground.systems.maelstrom.consistency import CONSISTENCY, consistency
-from playground.systems.maelstrom.ledger import Ledger, rounded
+from playground.systems.maelstrom.ledger import Ledger, overload, repeated_requests, rounded
 from playground.systems.maelstrom.local_services import Status
-from playground.systems.maelstrom.server import NO_CRASH, PROTOCOL, Server
+from playground.systems.maelstrom.server import FLOODED, NO_CRASH, PROTOCOL, Server
 
 ONE_LEADER, SAME_STORE, AVAILABILITY, TARGETS = "one-leader", "same-store", "availability", "targets"
 
@@ -34,7 +35,9 @@ PROMISES = {
 """What each check promises, in the order of a report."""
 
 FAIR_TRIAL = 5
-"""How many requests of a type must have been made before it counts that none succeeded."""
+"""How many requests of a type must have been made before it is a failure that none succeeded."""
+NAMED = 3
+"""How many of the requests that were delivered twice a report names."""
 
 
 class Conduct:
@@ -92,7 +95,8 @@ class Conduct:
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         found = (self._findings.result(name, PROMISES[name].replace("`", "")) for name in self.names)
-        return tuple(replace(each, detail=each.detail + self._last_words.get(each.name, "")) for each in found)
+        fair = (_excused(each, overload(world, self._service)) if FLOODED in each.detail else each for each in found)
+        return tuple(replace(each, detail=each.detail + self._last_words.get(each.name, "")) for each in fair)
 
 
 class Answers:
@@ -107,24 +111,29 @@ class Answers:
         """Nothing to do until then."""
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
+        """A slow computer can cost requests and messages, but it cannot make a right answer wrong."""
+        service = self._ledger.history.service
+        answers = consistency(self._settings, self._ledger.history.operations, expired)
         return (
-            consistency(self._settings, self._ledger.history.operations, expired),
-            self._availability(),
-            self._targets(),
+            _with_duplicates(answers, repeated_requests(world, service)),
+            *(_excused(each, overload(world, service)) for each in (self._availability(), self._targets())),
         )
 
     def _availability(self) -> CheckResult:
         operations, least = self._ledger.operations, self._settings.availability
-        missed = [each for each in operations if each.outcome not in ("ok", "refused")]
-        for kind, count in Counter(each.f for each in operations).items():
-            own = [each for each in missed if each.f == kind]
-            if len(own) == count >= FAIR_TRIAL:
-                name = {"get": "read", "put": "write"}.get(kind, kind)
-                return _unavailable(f'none of {count} requests "{name}" succeeded', own[0])
+        missed = [each for each in operations if not _has_succeeded(each)]
+        kinds = ([each for each in operations if each.f == kind] for kind in dict.fromkeys(each.f for each in missed))
+        in_vain = max((each for each in kinds if not any(map(_has_succeeded, each))), key=len, default=[])
+        if len(in_vain) >= FAIR_TRIAL:
+            return _unavailable(f'none of {len(in_vain)} requests "{_type(in_vain[0])}" succeeded', in_vain[0])
         good = len(operations) - len(missed)
         sentence = f"{good} of {len(operations)} requests succeeded"
         if 100 * good < least * len(operations):
-            return _unavailable(f"{sentence}, and {least}% must", missed[0])
+            return _unavailable(f"{sentence}, and {least:g}% must", missed[0])
+        everything = self._ledger.history.operations
+        if in_vain and not any(_has_succeeded(each) for each in everything if each.f == in_vain[0].f):
+            few = f"{counted(len(in_vain), 'attempt')} cannot tell why; make the run longer"
+            return CheckResult(AVAILABILITY, "unknown", f'no request "{_type(in_vain[0])}" succeeded, and {few}')
         return CheckResult(AVAILABILITY, "pass", sentence)
 
     def _targets(self) -> CheckResult:
@@ -138,6 +147,39 @@ class Answers:
         return CheckResult(TARGETS, "fail" if missed else "pass", "; ".join(missed or met) or "there are none")
 
 
+def _has_succeeded(operation: Operation) -> bool:
+    return operation.outcome in ("ok", "refused")
+
+
+def _type(operation: Operation) -> str:
+    return {"get": "read", "put": "write"}.get(operation.f, operation.f)
+
+
+def _excused(check: CheckResult, reason: str) -> CheckResult:
+    """No verdict in place of a failure, if there is a reason that is not the servers' fault."""
+    if check.verdict != "fail" or not reason:
+        return check
+    return CheckResult(check.name, "unknown", f"{reason}; in this run, {check.detail}")
+
+
+def _with_duplicates(check: CheckResult, repeated: list[str]) -> CheckResult:
+    """A history shows a request once, so it cannot explain why it took effect twice.
+
+    Requests that write a value of the proof are named first.
+    """
+    if check.verdict != "fail" or not repeated:
+        return check
+    proof = [each for finding in check.findings for each in finding.evidence if isinstance(each, Operation)]
+    values = [f":{value}," for each in proof for value in (each.argument, each.result) if isinstance(value, int)]
+    named = sorted(repeated, key=lambda clause: not any(each in clause for each in values))[:NAMED]
+    more = [f"and {len(repeated) - NAMED:,} more"] if len(repeated) > NAMED else []
+    lines = ("The history does not show these duplicates, which may be the cause:", *named, *more)
+    return replace(check, detail=f"{check.detail}\n" + "\n  ".join(lines))
+
+
 def _unavailable(sentence: str, first: Operation) -> CheckResult:
-    sentence += f"; the first: {dict(first.details).get('error', 'no reply')}"
+    error = str(dict(first.details).get("error", "no reply"))
+    sentence += f"; the first: {error}"
+    if first.f == "cas":
+        sentence += "; for a register without cas, add --with cas=0"
     return CheckResult(AVAILABILITY, "fail", sentence, (Finding(sentence, first.invoked_at, lasting=True),))

@@ -16,6 +16,7 @@ from nodes.dice import Dice
 from playground.errors import BadInput, nearest
 from playground.histories.history import Compound
 from playground.outside.escaping import brief
+from playground.systems.maelstrom.delivery import Delivery
 from playground.systems.maelstrom.server import PROTOCOL, Offence
 from playground.systems.maelstrom.settings import Setup
 from playground.systems.maelstrom.shared_services import Services
@@ -98,6 +99,7 @@ class ClientLives:
         self.name, self.nodes, self.setup = name, nodes, setup
         self.boots = 0
         self.services = Services(setup.seed)
+        self.delivery = Delivery(name, setup.settings)
         self.offences: list[Offence] = []
         """The replies that broke the protocol."""
 
@@ -127,8 +129,9 @@ class MaelstromClient(Client):
         self._workload, self._settings = setup.settings.workload, setup.client
         self._dice = Dice(setup.seed, "requests", lives.name, lives.boots)
         self._turn, self._last_id = setup.clients.index(lives.name), (lives.boots - 1) * PER_LIFE
+        self._place = self._turn
         first = FIRST_VALUE + self._last_id * len(setup.clients) + self._turn
-        self._generator = Generator(self._workload, self._dice, first, len(setup.clients))
+        self._generator = Generator(setup.settings, self._dice, first, len(setup.clients))
         self._generator.may_hold_lock = lives.boots > 1
         self._open: dict[int, _Open] = {}
         self._is_over = False
@@ -169,11 +172,12 @@ class MaelstromClient(Client):
 
     def _try(self, opened: _Open) -> None:
         if not self._settings.find_leader:
-            self._turn = self._dice.below(len(self._servers))
+            self._turn = self._place if self._settings.server == "own" else self._dice.below(len(self._servers))
         self._last_id += 1
         opened.message_id, opened.refusal = self._last_id, None
         opened.asked = opened.server or self._servers[self._turn % len(self._servers)]
-        self._effects.append(Send(opened.asked, Message.of({**opened.body, "msg_id": self._last_id})))
+        message = self.lives.delivery.outgoing(Message.of({**opened.body, "msg_id": self._last_id}))
+        self._effects.append(Send(opened.asked, message))
 
     def _on_timer(self, timer: str) -> None:
         purpose, _, number = timer.partition(" ")
@@ -188,13 +192,17 @@ class MaelstromClient(Client):
         assert isinstance(message, Message), "Servers send nothing else."
         body = message.body
         if message.dest:
-            self._served += 1
-            reply = self.lives.services.serve(message.dest, message.src or source, body)
-            self._effects.append(Send(message.src or source, Message.of(reply, src=message.dest)))
+            self._serve(source, message)
         elif type(body.get("in_reply_to")) is not int:
             self._complain(source, f'sent {self._name} {brief(message.text)} without a number in "in_reply_to"')
         elif opened := next((each for each in self._open.values() if each.message_id == body["in_reply_to"]), None):
             self._take_reply(source, opened, body)
+
+    def _serve(self, source: str, message: Message) -> None:
+        if self.lives.delivery.accepts(source, message):
+            self._served += 1
+            reply = self.lives.services.serve(message.dest, message.src or source, message.body)
+            self._effects.append(Send(message.src or source, Message.of(reply, src=message.dest)))
 
     def _take_reply(self, source: str, opened: _Open, reply: Body) -> None:
         try:

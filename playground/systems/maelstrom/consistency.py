@@ -48,11 +48,12 @@ def consistency(
             each["final"] = True
     for each in events:
         del each["key"]
-    level = settings.consistency if workload.startswith("txn") else None
+    levels = settings.consistency.split("+") if workload.startswith("txn") else [None]
     try:
-        ruling = check(events, workload, expired=expired, consistency=level)
+        rulings = [check(events, workload, expired=expired, consistency=each) for each in levels]
     except BadInput as error:  # Requests from the console can break a model's rules, such as that values are unique.
         return CheckResult(CONSISTENCY, "unknown", str(error))
+    ruling = min(rulings, key=lambda each: (False, None, True).index(each.holds))
     if ruling.holds is False:
         return CheckResult(CONSISTENCY, "fail", ruling.text(), tuple(map(_finding, ruling.proofs[:MOST])))
     return CheckResult(CONSISTENCY, "pass" if ruling.holds else "unknown", ruling.headline)

@@ -13,7 +13,7 @@ from playground.histories.history import HistoryRecorder, Operation
 from playground.language import write_duration
 from playground.outside.escaping import visible
 from playground.runs.statistics import latencies, percentile
-from playground.systems.maelstrom.client import WindDown
+from playground.systems.maelstrom.client import ClientLives, WindDown
 from playground.systems.maelstrom.local_services import contents
 from playground.systems.maelstrom.server import Lives, Server
 from playground.systems.maelstrom.settings import MaelstromSettings
@@ -21,6 +21,8 @@ from playground.systems.maelstrom.workloads import MaelstromReading, json_of
 from playground.systems.system import Section
 
 SETS = ("broadcast", "g-set")
+TOO_SLOW = 2
+"""With so many real seconds to a virtual one, the programs' own timers no longer mean what they should."""
 
 
 def servers(world: World, service: str) -> dict[str, Server]:
@@ -33,6 +35,23 @@ def lives(world: World, service: str) -> list[Lives]:
     """Those of all servers."""
     factories = (node.factories.get(service) for node in world.nodes.values())
     return [each for each in factories if isinstance(each, Lives)]
+
+
+def overload(world: World, service: str, lately: bool = False) -> str:
+    """A clause if the computer has been too slow for programs in real time: at any moment, or `lately`. Else empty."""
+    guests = [each.guest.slowdown for each in servers(world, service).values() if each.guest is not None]
+    slowdown = max(guests if lately else [each.slowdown for each in lives(world, service)], default=1.0)
+    if slowdown < TOO_SLOW:
+        return ""
+    return f"this computer did not keep up, so the programs' own timers ran up to {slowdown:.0f} times too fast"
+
+
+def repeated_requests(world: World, service: str) -> list[str]:
+    """A clause for each request that was delivered twice, in the order of the nodes."""
+    machines = (world.machine(name, service) for name in world.names)
+    clients = (getattr(getattr(each, "client", each), "lives", None) for each in machines)
+    everyone: list[Lives | ClientLives] = [*lives(world, service), *(e for e in clients if isinstance(e, ClientLives))]
+    return [clause for each in everyone for clause in each.delivery.repeated]
 
 
 class Figures(Record, frozen=True):
@@ -83,6 +102,8 @@ class Ledger:
     def figures(self) -> Figures:
         """The figures so far."""
         operations, messages = self.operations, self.end[1] if self.end else self._messages()
+        if self.settings.recovery:  # Maelstrom counts to the very end, and so includes the gossip of idle servers.
+            operations, messages = self.history.operations, self._messages()
         times = (staleness(operations) if self.settings.workload in SETS else latencies(operations)) or [0]
         saved = (self._world.node(each.name).disk.saved(self._service) for each in lives(self._world, self._service))
         disk = max((len(encode(each)) for each in map(contents, saved) if each), default=0)
@@ -117,11 +138,8 @@ def section(world: World, service: str, ledger: Ledger) -> Section:
         f"{what}: median {rounded(figures.median_latency)}, longest {rounded(figures.max_latency)}",
     )
     lines = [timing, *(cost if latencies(ledger.operations) else ())]
-    if (slowdown := max(each.slowdown for each in lives(world, service))) >= 2:
-        lines.append(
-            f"this computer did not keep up: the programs' own timers ran up to {slowdown:.0f} times too fast, which "
-            "can cause retries and failures; use fewer nodes, a lower rate, or the service timer"
-        )
+    if too_slow := overload(world, service):
+        lines.append(f"{too_slow}; use fewer nodes, a lower rate, or the service timer")
     return Section(service, tuple(lines), replace(figures, reproducible=reproducible))
 
 
@@ -139,7 +157,7 @@ def _timing(world: World, service: str, settings: MaelstromSettings) -> tuple[bo
             False,
             f"{node} has timers of its own, so it ran in real time: not reproducible without the service timer",
         )
-    guest = next((each.guest for each in servers(world, service).values() if each.guest is not None), None)
-    if guest is not None and guest.has_own_timers():
-        return False, f"{node} has timers of its own: not reproducible; use the service timer, or leave out --lockstep"
+    if any(each.has_own_timers for each in lives(world, service)):
+        paced = f"{node} ran in lockstep, but no faster than real time, because it may have timers of its own"
+        return False, f"{paced}: not reproducible if they change its state"
     return True, f"{node} ran in lockstep: the seed repeats this run, if the program only reacts to its input"

@@ -42,6 +42,7 @@ from algorithms.maelstrom.protocol import (
 from playground.errors import BadInput, nearest
 from playground.outside.escaping import brief, visible, visible_lines
 from playground.outside.ranges import MS
+from playground.systems.maelstrom.delivery import Delivery
 from playground.systems.maelstrom.guests.guest import ADMITTED, MOST_LOG_LINES, Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.guests.transcript import Transcript, known, next_key
@@ -56,6 +57,9 @@ POLL_PER_SERVER = 200
 """Microseconds. The programs of a large cluster are asked less often, or asking would take all the real time."""
 LONGEST_POLL = 20 * MS
 """A program in real time is asked for its output after a millisecond, and then ever more rarely, down to this."""
+LOCKSTEP_POLL = 100 * MS
+"""A program in lockstep is asked after this much silence, in case a timer of its own has made it write."""
+FLOODED = "do they go round in circles?"
 FLOOD = 10_000
 """The most lines of one guest in a virtual second. Messages that multiply would otherwise never let a run end."""
 DIES, LEADS, RESIGNS = (Rule(f"maelstrom.{word}", "") for word in ("dies", "leads", "resigns"))
@@ -95,9 +99,13 @@ class Lives:
         self.boots = 0
         self.messages = 0
         """Those to servers and shared services, and the replies of the services."""
+        self.sends = 0
+        """The requests of clients to append to a log."""
         self.slowdown = 1.0
-        """The worst of its guests. It is only reported."""
+        """The worst of its guests."""
+        self.has_own_timers = False
         self.offences: list[Offence] = []
+        self.delivery = Delivery(name, setup.settings)
         self.transcript: Transcript = {}
 
     def __call__(self) -> Server:
@@ -117,7 +125,7 @@ class Server:
         self._inputs: list[Input] = []
         self._taken = 0
         """How many of the inputs the guest has had."""
-        self._is_real_time = False
+        self._is_polled = False
         self._timers, self._disk = Timers(), Disk(Saved())
         self._greetings: list[Body] = []
         """The operator's requests that are not answered yet. Those of clients wait for them."""
@@ -156,15 +164,18 @@ class Server:
             self._take(event, now)
         while self._inbox and not self.end:
             self._deliver(*self._inbox.pop(0), now)
-        if self._is_real_time and not self.end:
+        if self._is_polled and not self.end:
             self._effects.append(SetTimer(POLL, self._poll, self._poll))
         return self._effects
 
     def _take(self, event: Event, now: int) -> None:
         match event:
-            case Received(source, Message(_, text, alias)):
-                self._received += 1
+            case Received(source, Message(_, text, alias) as message):
                 is_request = (alias or source) in self.lives.setup.clients
+                if is_request and not self.lives.delivery.accepts(source, message):
+                    return
+                self._received += 1
+                self.lives.sends += is_request and not alias and message.type_name == "send"
                 self._lines_in_second -= is_request and not alias  # Its reply is no part of a flood.
                 (self._waiting if is_request and self._greetings else self._inbox).append((alias or source, text))
             case TimerFired(name) if name == POLL:
@@ -209,9 +220,10 @@ class Server:
     def _deliver(self, source: str, body: str, now: int) -> None:
         line = body and f'{{"id":{self._received},"src":"{source}","dest":"{self.lives.name}","body":{body}}}'
         output = self._output(line, now)
-        self._is_real_time = output.real_time
+        self._is_polled = output.real_time or output.may_wake
         soon = max(MS, POLL_PER_SERVER * len(self.lives.nodes))
         self._poll = soon if line or output.lines else min(3 * self._poll, LONGEST_POLL)
+        self._poll = self._poll if output.real_time or not output.may_wake else LOCKSTEP_POLL
         if output.log:
             self._log = (*self._log, *output.log)[-MOST_LOG_LINES:]
             self._effects += [Note(visible(each.expandtabs(2))) for each in output.log]
@@ -254,12 +266,13 @@ class Server:
         self._taken = len(self._inputs)
         output = self.guest.react(self._inputs[-1])
         self.lives.slowdown = max(self.lives.slowdown, self.guest.slowdown)
+        self.lives.has_own_timers |= self.guest.has_own_timers
         return output
 
     def _obey(self, text: str) -> None:
         """Carry out one line. Raises ValueError."""
         if self._lines_in_second > FLOOD:
-            raise ValueError(f"more than {FLOOD:,} messages in a second; do they go round in circles?")
+            raise ValueError(f"more than {FLOOD:,} messages in a second; {FLOODED}")
         if not text.lstrip().startswith("{"):
             raise ValueError("standard output is for JSON messages only; log to standard error")
         line = _LINE.decode(text)
@@ -292,6 +305,8 @@ class Server:
         message = Message(
             brief(str(body.get("type", ""))), encode(body), "" if source == lives.name else source, service
         )
+        if service or (source in clients and target in lives.nodes):
+            message = lives.delivery.outgoing(message)
         self._effects.append(Send(lives.setup.services_node if service else target, message))
         self._sent += 1
         lives.messages += 2 if service else target not in clients

@@ -8,16 +8,18 @@ import msgspec
 
 from algorithms.machine import Microseconds, Record
 from algorithms.maelstrom.protocol import MALFORMED
-from playground.outside.ranges import PERCENT, TIME_OR_NONE, Ranges
+from playground.checks.transactions.levels import level_named
+from playground.errors import BadInput
+from playground.outside.ranges import PERCENT, TIME_OR_NONE, Range, Ranges
 from playground.outside.tables import Table
 
 NAME = "maelstrom"
+SERVICES_NODE = "services"
 
 Workload = Literal[
     "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "kafka", "lin-kv", "txn-list-append",
     "txn-rw-register", "lock", "election",
 ]  # fmt: skip
-Consistency = Literal["strict-serializable", "serializable", "snapshot-isolation", "read-committed", "read-uncommitted"]
 Mode = Literal["class", "real-time", "lockstep"]
 
 
@@ -26,15 +28,15 @@ class MaelstromSettings(Record, frozen=True):
 
     workload: Workload = "echo"
     """What the clients ask for."""
-    consistency: Consistency = "strict-serializable"
-    """What transactions are judged by."""
+    consistency: str = "strict-serializable"
+    """The consistency model of transactions, such as `read-committed`. Several are joined by `+`."""
     topology: Literal["grid", "line", "total", "tree2", "tree3", "tree4"] = "grid"
     """The neighbours that `broadcast` suggests to each server."""
     shared_services: bool = True
     """Whether servers may use `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`."""
     init: str = "{}"
     """A JSON object with further fields for the message `init`."""
-    availability: int = 0
+    availability: float = 0.0
     """The percentage of requests that must succeed."""
     messages_per_operation: float = 0.0
     """A target: the most messages between servers and services for each request of a client."""
@@ -44,6 +46,16 @@ class MaelstromSettings(Record, frozen=True):
     """A target: the longest such time."""
     disk_bytes: int = 0
     """A target: the most bytes of JSON on a server's disk at the end."""
+    duplicates: Literal["", "never", "possible"] = ""
+    """Whether a link that duplicates packets delivers a client's request twice, or a request to a shared service. Empty
+    means `never` in a scenario, and `possible` in a lesson or a recording."""
+    recovery: Microseconds = 0
+    """How long the healed cluster is left alone before its final reads. With 0, they are repeated until right."""
+    max_txn_length: int = 4
+    """The most reads and writes of a transaction."""
+    key_life: Microseconds = 0
+    """After this time, transactions and logs leave one key for a new one. With 0, that is 2 s for transactions, and
+    never for logs."""
     node: str = ""
     """Set by `--node`: the file or command of the servers. No scenario or recording can start it by itself."""
     mode: Mode = "class"
@@ -58,19 +70,31 @@ class MaelstromClientSettings(Record, frozen=True):
     timeout: Microseconds = 5_000_000
     """How long a client waits for a reply."""
     find_leader: bool = False
-    """Stay with a server that answers, and after the error 11 try the next one. Otherwise any server is asked."""
+    """Stay with a server that answers, and after the error 11 try the next one. It overrides `server`."""
+    server: Literal["", "own", "any"] = ""
+    """With `own`, the first client always asks the first server, the second the second, and so on. With `any`, each
+    request goes to a random server. Empty means `own` in a scenario, and `any` in a lesson or a recording."""
 
 
-RANGES: Ranges = {"availability": PERCENT, "median_latency": TIME_OR_NONE, "max_latency": TIME_OR_NONE}
+RANGES: Ranges = {
+    "availability": PERCENT,
+    "max_txn_length": Range(1, 1_000),
+    **dict.fromkeys(("median_latency", "max_latency", "recovery", "key_life"), TIME_OR_NONE),
+}
 
 
 def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
-    """Raise BadInput if `init` is not a JSON object."""
+    """Raise BadInput if `init` is not a JSON object, or a consistency model does not exist."""
     if isinstance(settings, MaelstromSettings):
         try:
             msgspec.json.decode(settings.init, type=dict)
         except MALFORMED:
             raise table.wrong("init", '"init" must be a JSON object, like \'{"max_log": 20}\'') from None
+        try:
+            for each in settings.consistency.split("+"):
+                level_named(each)
+        except BadInput as error:
+            raise table.wrong("consistency", str(error)) from None
 
 
 class Setup(Record, frozen=True):
@@ -84,4 +108,4 @@ class Setup(Record, frozen=True):
     @property
     def services_node(self) -> str:
         """Where the shared services live: on the client node `services`, or else on the first one."""
-        return "services" if "services" in self.clients else self.clients[0]
+        return SERVICES_NODE if SERVICES_NODE in self.clients else self.clients[0]

@@ -1,34 +1,61 @@
 """The end of a run: the workload stops, and the servers are asked for everything that they have.
 
 Maelstrom sleeps for ten seconds before its final reads. Here the reads are repeated until they are right, so a good
-node is done at once, and a slow one has all the time that the scenario allows.
+node is done at once, and a slow one has all the time that the scenario allows. The setting `recovery` gives Maelstrom's
+way, in which a wrong read gets no second chance.
 """
 
 from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Iterator
+from itertools import islice
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Failed, Record, Unknown
 from algorithms.maelstrom.protocol import CONVERGENT, encode
 from playground.language.values import Ask, Said
 from playground.systems.maelstrom.consistency import consistency
-from playground.systems.maelstrom.ledger import Ledger, servers
+from playground.systems.maelstrom.ledger import Ledger, lives, servers
+from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.workloads import json_of, positions_after
 
 if TYPE_CHECKING:
+    from nodes.world import World
     from playground.session import Session
+    from playground.spec import Spec
 
 ROUND = 250_000
 """Between two rounds of requests, microseconds."""
 GRACE = 2_000_000
-"""How long the workload's last requests are waited for, microseconds."""
+"""How long the workload's last requests are waited for (us), unless a share of all requests must succeed."""
 MOST_KEYS = 10
-"""How many keys of a store are read."""
+"""How many keys of a store are read, and how many logs are polled at once."""
+PER_RECORD = 5_000
+"""How long a server may take for each record of the final polls (us), since it may fetch each from a service."""
 
 PROBES = {"echo": ("echo", "still there?"), "unique-ids": ("generate",), "lock": ("release",)}
 
 Words = tuple[str | int | float, ...]
+
+
+def repair_time(world: World, service: str) -> int:
+    """The time for recovery, and for reading long logs after it (us)."""
+    first, *_ = everyone = lives(world, service)
+    settings = first.setup.settings
+    if settings.workload != "kafka" or not settings.recovery:
+        return settings.recovery
+    return settings.recovery + PER_RECORD * len(everyone) * sum(each.sends for each in everyone)
+
+
+def _own_clients(spec: Spec, service: str) -> dict[str, str]:
+    """By server: the first client that stays with it."""
+    nodes, settings = spec.members(service), next(each for each in spec.services if each.name == service)
+    pairs = zip(nodes, spec.clients, strict=False)
+    return {
+        node: client
+        for node, client in pairs
+        if client != SERVICES_NODE and getattr(settings.client_settings(client), "server", "") == "own"
+    }
 
 
 class Settling:
@@ -39,6 +66,7 @@ class Settling:
         assert isinstance(ledger, Ledger), "The system keeps one."
         self._session, self._service, self._ledger = session, service, ledger
         self._nodes = session.spec.members(service)
+        self._own_clients = _own_clients(session.spec, service)
         self._steps, self._missing = self._settle(), "no server had been asked"
 
     def look(self) -> str | None:
@@ -48,7 +76,7 @@ class Settling:
             return None
         workload = self._ledger.settings.workload
         if workload in CONVERGENT:
-            return "every server had everything"
+            return "every server answered" if self._ledger.settings.recovery else "every server had everything"
         return "there was one leader" if workload == "election" else "the servers answered"
 
     def why_not(self) -> str:
@@ -58,12 +86,16 @@ class Settling:
         world, workload, clients = self._session.world, self._ledger.settings.workload, self._session.spec.clients
         for client in clients:
             self._session.do(Ask(Said("wind-down", ()), client, self._service), "the settle phase")
-        for missing in self._wait(GRACE, "requests were still in progress"):
+        began, settings = world.now, self._ledger.settings
+        timeout = lives(world, self._service)[0].setup.client.timeout
+        for missing in self._wait(timeout if settings.availability else GRACE, "requests were still in progress"):
             if not any(getattr(world.view(each, self._service), "outstanding", 0) for each in clients):
                 break
             yield missing
+        if workload in (*CONVERGENT, "kafka"):
+            yield from self._wait(began + settings.recovery - world.now, "the time for recovery was not over")
         if workload in CONVERGENT:
-            yield from self._converge()
+            yield from self._read_once() if settings.recovery else self._converge()
         elif workload == "kafka":
             yield from self._read_logs()
         elif workload == "lin-kv":
@@ -82,7 +114,8 @@ class Settling:
     def _ask(self, verb: str, nodes: Iterable[str], words: Words, missing: str) -> Generator[str, None, list[Record]]:
         """Ask these servers at once. Returns the outcomes that are successes."""
         session, outcomes = self._session, []
-        asked = [session.do(Ask(Said(verb, (node, *words)), None, self._service), "the settle phase") for node in nodes]
+        requests = (Ask(Said(verb, (node, *words)), self._own_clients.get(node), self._service) for node in nodes)
+        asked = [session.do(each, "the settle phase") for each in requests]
         for each in asked:
             while (outcome := session.outcome(each.request_id or 0)) is None:
                 yield missing
@@ -104,6 +137,12 @@ class Settling:
             yield from self._wait(ROUND, missing)
         yield from self._ask("final-read", self._nodes, (), missing)
 
+    def _read_once(self) -> Iterator[str]:
+        for node in self._nodes:
+            missing = f"{node} had not answered a read"
+            while not (yield from self._ask("final-read", (node,), (), missing)):
+                yield from self._wait(ROUND, missing)
+
     def _read_logs(self) -> Iterator[str]:
         """Poll every server from the beginning, up to the last message that was acknowledged."""
         ends: dict[str, int] = {}
@@ -114,7 +153,7 @@ class Settling:
         for node in self._nodes:
             positions = dict.fromkeys(ends, 0)
             while left := {key: at for key, at in positions.items() if at <= ends.get(key, -1)}:
-                key = next(iter(left))
+                key, left = next(iter(left)), dict(islice(left.items(), MOST_KEYS))
                 missing = f"no poll of {node} had reached offset {ends[key]} of the log {encode(key)}"
                 polled = yield from self._ask("rpc", (node,), ("poll", encode(left)), missing)
                 before, positions = positions, positions | positions_after(json_of(polled[0]) if polled else {})

@@ -25,11 +25,12 @@ from playground.own_code import OPTIONS, with_node
 from playground.systems.maelstrom.checks import PROMISES, Answers, Conduct
 from playground.systems.maelstrom.client import Call, ClientLives, FinalRead, WindDown
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED
+from playground.systems.maelstrom.guests.neighbours import neighbours
 from playground.systems.maelstrom.guests.transcript import known, packed
-from playground.systems.maelstrom.ledger import Ledger, lives, section, servers
+from playground.systems.maelstrom.ledger import Ledger, lives, overload, section, servers
 from playground.systems.maelstrom.server import DIES, LEADS, RESIGNS, Lives
 from playground.systems.maelstrom.settings import NAME, RANGES, MaelstromClientSettings, MaelstromSettings, Setup, check
-from playground.systems.maelstrom.settling import Settling
+from playground.systems.maelstrom.settling import Settling, repair_time
 from playground.systems.maelstrom.workloads import Draws, MaelstromReading
 from playground.systems.replicated.system import check_workload
 from playground.systems.system import Judge, System
@@ -60,9 +61,10 @@ def situate(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Fa
 
 
 def files(service: ServiceSpec) -> list[Path]:
-    """Those among the words of the command."""
+    """Those among the words of the command, and what they import from their folders."""
     node = getattr(service.settings, "node", "")
-    return [Path(each) for each in dict.fromkeys((node, *node.split())) if os.path.isfile(each)]
+    named = [Path(each) for each in dict.fromkeys((node, *node.split())) if os.path.isfile(each)]
+    return [*named, *(file for each in named for file in neighbours(each))]
 
 
 def recorded(world: World, service: ServiceSpec) -> ServiceSpec:
@@ -176,4 +178,6 @@ SYSTEM = System(
     checks=tuple(PROMISES),
     judges=judges,
     settling=Settling,
+    repair_time=repair_time,
+    excuse=partial(overload, lately=True),
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from algorithms.maelstrom.protocol import WORKLOADS, Message
+from algorithms.maelstrom.protocol import WORKLOADS, Message, Numbered
 from playground.histories.history import Compound
 from playground.outside.escaping import brief
 from playground.spec import ServiceSpec
@@ -51,7 +51,9 @@ PANE = Pane(
     help="The attributes of each server's class, its messages in and out, and the last line that it logged.",
     frame=frame,
     inspect=lambda view: Inspection(rows=_facts(view)),
-    messages={Message: Label(kind, lambda message: brief(f"{message.dest} {message.type_name}".strip(), 24))},
+    messages=dict.fromkeys(
+        (Message, Numbered), Label(kind, lambda message: brief(f"{message.dest} {message.type_name}".strip(), 24))
+    ),
     legend=(Kind.CLIENT, Kind.ANSWER, Kind.OTHER, Kind.ACK, Kind.REFUSAL),
     outcome=outcome,
 )

@@ -30,6 +30,8 @@ class Output(NamedTuple):
     end: str = ""
     real_time: bool = False
     """Whether the guest may write at any moment, so that it must be asked again soon."""
+    may_wake: bool = False
+    """Whether the guest could have timers that nobody knows of, so that it must be asked now and then."""
 
 
 def log_lines(text: str) -> tuple[str, ...]:
@@ -42,6 +44,8 @@ class Guest:
 
     slowdown = 1.0
     """For a program in real time: the real seconds that a virtual second has taken lately."""
+    has_own_timers = False
+    """For a program in lockstep: whether it has been given real time because a timer might wake it."""
 
     def react(self, given: Input) -> Output:
         """Take one turn. Nothing that the code does makes this raise."""
@@ -53,10 +57,6 @@ class Guest:
 
     def pause(self) -> None:
         """Do nothing until the next turn."""
-
-    def has_own_timers(self) -> bool:
-        """Whether it can be seen to wait for real time. Finding out may take a second."""
-        return False
 
     def facts(self) -> tuple[tuple[str, str], ...]:
         """What the screen can show of its state, by name."""

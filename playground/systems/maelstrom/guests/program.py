@@ -1,8 +1,9 @@
 """A program that reads Maelstrom's messages from standard input and writes its own to standard output.
 
 In real time, virtual time is held back to the wall clock, so that the program's own timers mean what they should. In
-lockstep, virtual time stands still after each line until the program is idle. A program that writes while it
-should be idle has timers of its own, so from then on all programs of that command run in real time.
+lockstep, virtual time stands still after each line until the program is idle, and does not run ahead of the wall clock
+while the program may be waiting for a timer. A program that writes while it should be idle, or never becomes idle, acts
+by itself, so from then on all programs of that command run in real time.
 """
 
 from __future__ import annotations
@@ -17,16 +18,19 @@ import sys
 import time
 import weakref
 from contextlib import suppress
-from pathlib import Path
-from typing import NamedTuple
 
 from playground.errors import BadInput
 from playground.outside.escaping import brief
 from playground.outside.input_file import MB, written
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
+from playground.systems.maelstrom.guests.threads import Thread, may_have_timer, threads_of
 
 PATIENCE = 30.0
-"""Real seconds in which a program must start, or become idle."""
+"""Real seconds in which a program must start."""
+RESTLESS = 5.0
+"""Real seconds after which a program that has not become idle leaves lockstep."""
+PROMPT = 0.001
+"""Real seconds for which an answer is waited for while virtual time is on schedule."""
 QUIET = 0.03
 """Real seconds of silence that count as idle, where the threads of a process cannot be seen."""
 NAP = 0.002
@@ -37,8 +41,6 @@ SLACK = 0.05
 """Real seconds by which virtual time may be early or late before it stops trying to make up for it."""
 LAP = 0.5
 """Virtual seconds over which the pace is measured."""
-LISTEN_AT = 1_000_000
-"""The local time (us) at which a program in lockstep is left alone for a moment, to see whether it has timers."""
 MOST_BYTES = 16 * MB
 """Of one turn's output, and of input that the program has not read."""
 LOG_BYTES = 16_384
@@ -49,8 +51,6 @@ class Command:
 
     def __init__(self, text: str, lockstep: bool, patience: float = PATIENCE) -> None:
         self.arguments, self.lockstep, self.patience = _arguments(text), lockstep, patience
-        self.has_own_timers: bool | None = None
-        """None until one program has been listened to."""
 
 
 def _arguments(command: str) -> list[str]:
@@ -93,17 +93,21 @@ class Program(Guest):
         """Local and real time of the last measurement of the pace, seconds. The first lap has the start-up in it."""
         self._origin = 0.0
         """The real time at which the node's clock would have shown 0, seconds."""
+        self._last_turn = (0.0, 0.0)
+        """Local and real time of the end of the last turn, seconds."""
 
     def react(self, given: Input) -> Output:
-        command = self._command
+        command, now = self._command, given.now / 1e6
         if command.lockstep and self._has_spoken:
-            if given.now >= LISTEN_AT:
-                self.has_own_timers()
             self._exchange()
-            command.lockstep = b"\n" not in self._written
-        if not command.lockstep:
-            self._keep_pace(given.now / 1e6)
-        return self._turn(given.line, command.lockstep)
+            self._wait_for_timers(now)
+            command.lockstep = not self._has_line()
+        is_on_time = not command.lockstep and self._keep_pace(now)
+        output = self._turn(given.line, command.lockstep and bool(given.line), PROMPT if is_on_time else 0.0)
+        self._last_turn = now, time.monotonic()
+        if output.lines and not given.line:
+            command.lockstep = False
+        return output._replace(real_time=not command.lockstep, may_wake=True)
 
     def recall(self, given: Input) -> None:
         if given.line:
@@ -113,17 +117,22 @@ class Program(Guest):
         self._is_paused = True
         _signal(self._process, signal.SIGSTOP)
 
-    def has_own_timers(self) -> bool:
-        """Listen for a little over a second, once for all runs of the command."""
-        if self._command.has_own_timers is None:
-            deadline = time.monotonic() + 1.1
-            while not self._written and time.monotonic() < deadline:
-                self._exchange(QUIET)
-            naps = any(each.naps for each in threads_of(self._process.pid))
-            self._command.has_own_timers = naps or bool(self._written)
-        return self._command.has_own_timers
+    def _wait_for_timers(self, now: float) -> None:
+        """While a timer may wake the program, give it as much real time since its last turn as has passed virtually."""
+        then, real = self._last_turn
+        due, began = real + now - then, time.monotonic()
+        while not self._has_line() and (left := due - time.monotonic()) > 0 and not self._is_paused:
+            if self._process.poll() is not None or not may_have_timer(self._process.pid):
+                break
+            self._exchange(min(left, NAP + (time.monotonic() - began) / 2))
+        else:
+            self.has_own_timers |= now - then > SLACK and due > began and not self._is_paused
 
-    def _keep_pace(self, now: float) -> None:
+    def _has_line(self) -> bool:
+        return b"\n" in self._written
+
+    def _keep_pace(self, now: float) -> bool:
+        """Hold virtual time back to the wall clock. Returns whether it is on schedule."""
         since, real = self._lap
         if now - since >= LAP:
             self.slowdown, self._lap = (
@@ -135,20 +144,27 @@ class Program(Guest):
             self._origin -= early
         elif early > 0:
             time.sleep(early)
+        return early > -PROMPT
 
-    def _turn(self, line: str, until_idle: bool) -> Output:
+    def _turn(self, line: str, until_idle: bool, wait: float = 0.0) -> Output:
+        """Give the program a line, and take what it writes until it is idle, or else within `wait` seconds."""
         if self._is_paused:
             self._is_paused = False
             _signal(self._process, signal.SIGCONT)
         if line:
             self._unsent += f"{line}\n".encode()
         self._exchange()
-        end = self._await_first_line() or (self._await_idle() if until_idle else "")
+        deadline = time.monotonic() + (wait if line else 0.0)
+        while not self._has_line() and (left := deadline - time.monotonic()) > 0:
+            self._exchange(left)
+        end = self._await_first_line()
+        if until_idle and not end and not self._await_idle():
+            self._command.lockstep = False
         if end:  # The other servers will hang too, and need not be waited for as long.
             self._command.patience = min(self._patience, 2.0)
         end = end or self._end()
         lines = [each for each in _whole_lines(self._written, bool(end)).split("\n") if each.strip()]
-        return Output(tuple(lines), log_lines(_whole_lines(self._logged, bool(end))), end, not until_idle)
+        return Output(tuple(lines), log_lines(_whole_lines(self._logged, bool(end))), end)
 
     def _exchange(self, seconds: float = 0.0) -> bool:
         """Write and read what the pipes allow, waiting this long at most. Returns whether anything moved."""
@@ -181,15 +197,18 @@ class Program(Guest):
     def _await_first_line(self) -> str:
         """Starting takes no virtual time. The line need not be `init_ok`, since a node may ask a service first."""
         deadline = time.monotonic() + self._patience
-        while not (self._has_spoken or b"\n" in self._written or self._end()):
+        while not (self._has_spoken or self._has_line() or self._end()):
             if time.monotonic() > deadline:
                 return f"did not answer init within {self._patience:g} s; end each line and flush standard output"
             self._exchange(QUIET)
         self._has_spoken = True
         return ""
 
-    def _await_idle(self) -> str:
-        """Wait until all input is read, and two looks find every thread asleep and none has run in between."""
+    def _await_idle(self) -> bool:
+        """Wait until all input is read, and two looks find every thread asleep and none has run in between.
+
+        Returns False if that does not happen.
+        """
         began = moved_at = time.monotonic()
         before: list[Thread] = []
         while not self._end():
@@ -200,10 +219,10 @@ class Program(Guest):
                 moved_at = now
             elif threads == before and now - moved_at >= quiet and not self._has_unread_input():
                 break
-            if now - began > self._patience:
-                return f"did not become idle within {self._patience:g} s, as --lockstep needs"
+            if now - began > min(self._patience, RESTLESS):
+                return False
             before = threads
-        return ""
+        return True
 
     def _has_unread_input(self) -> bool:
         import fcntl  # These two do not exist on Windows.
@@ -242,34 +261,3 @@ def _stop(parent: int, *processes: subprocess.Popen[bytes]) -> None:
     for process in processes if os.getpid() == parent else ():
         with process:
             _signal(process, signal.SIGKILL)
-
-
-class Thread(NamedTuple):
-    """A thread as Linux shows it. `work` changes whenever it has run. It `naps` if it sleeps for a fixed time."""
-
-    asleep: bool
-    naps: bool = False
-    work: bytes = b""
-
-
-def threads_of(pid: int) -> list[Thread]:
-    """The threads of a process and of its descendants; none where the system has no /proc."""
-    found = []
-    try:
-        for number in os.listdir(f"/proc/{pid}/task"):
-            state, waits_in, work, children = (
-                _read(f"/proc/{pid}/task/{number}/{name}") for name in ("stat", "wchan", "schedstat", "children")
-            )
-            found.append(Thread(state.rpartition(b") ")[2].startswith(b"S"), b"nanosleep" in waits_in, work))
-            for child in map(int, children.split()):
-                found += [] if b") Z" in _read(f"/proc/{child}/stat") else threads_of(child)
-    except OSError:
-        return [Thread(asleep=False)] if Path("/proc/self/task").exists() else []
-    return found
-
-
-def _read(path: str) -> bytes:
-    """Empty if the thread has just ended, or the kernel has no such file."""
-    with suppress(OSError), open(path, "rb", buffering=0) as file:
-        return file.read(4_096)
-    return b""

@@ -109,11 +109,11 @@ def test_a_missed_target_fails(target: str) -> None:
 
 
 def test_faults_and_questions_know_a_message_by_its_json_type() -> None:
-    steps = """cut all -- all of gossip; maelstrom: wind-down on c1; maelstrom: wind-down on c2;
+    steps = """cut all -- all of gossip;
         maelstrom: rpc n0 broadcast 5; wait 1s; maelstrom: rpc n1 read; wait until answer() == "[]" within 1s;
         heal; wait 1s; maelstrom: rpc n1 read; wait until answer() == "[5]" within 1s;
         expect messages(maelstrom, broadcast) == 1"""
-    assert failures(run(scenario("broadcast", steps=steps.replace("\n", "")))) == {}
+    assert failures(run(scenario("broadcast", changes="rate=0", steps=steps.replace("\n", "")))) == {}
 
 
 RANDOM = """

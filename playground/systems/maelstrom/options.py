@@ -1,0 +1,197 @@
+"""`--with`: changes to a scenario of Maelstrom's workloads, such as `nodes=25,faults=partition`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from math import nan
+
+from msgspec.structs import replace
+
+from playground.chaos.nemesis import PARTITIONS, Nemesis
+from playground.chaos.storm import UNIFORM, Chaos, kinds_for
+from playground.errors import BadInput, nearest
+from playground.language import read_duration, write_duration
+from playground.language.amounts import read_latency
+from playground.language.steps import Deed, Deeds, Now, Wait
+from playground.language.values import Named, OnLinks
+from playground.outside.escaping import brief
+from playground.outside.ranges import CLIENTS, MS, NODES, TIME, Range
+from playground.recording import changed
+from playground.runs.script import Line
+from playground.scenario import Scenario
+from playground.spec import Spec
+from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, MaelstromSettings
+from playground.systems.maelstrom.specs import hosted, with_settings
+
+SECOND = 1_000 * MS
+FAULTS = {"partition": PARTITIONS, "none": ()}
+"""Words for several kinds of faults."""
+NEMESIS_INTERVAL = 10 * SECOND
+"""Maelstrom's. A run of less than three times that has a third of its length, so that it sees the network heal."""
+RATE = Range(0, 10_000)
+ROUND_TRIP = MS
+"""What a client allows for a reply when it aims at a rate, microseconds."""
+
+SHORTHANDS = ("nodes", "concurrency", "rate", "time", "latency", "server_latency", "faults", "nemesis_interval")
+OF_THE_WORKLOAD = {"read": "get", "write": "put", "cas": "cas", "keys": "keys"}
+"""The keys of the table [workload], by their names here."""
+OF_CLIENTS = MaelstromClientSettings.__struct_fields__
+OF_SERVERS = tuple(each for each in MaelstromSettings.__struct_fields__ if each not in ("node", "mode", "transcript"))
+KEYS = (*SHORTHANDS, *OF_THE_WORKLOAD, *OF_CLIENTS, *OF_SERVERS)
+
+
+def varied(scenario: Scenario, changes: str) -> Scenario:
+    """The scenario with these changes. Of several for one key, the last counts. Raises BadInput."""
+    asked = _read(changes)
+    if "time" in asked:
+        scenario = _lasting(scenario, _time("time", asked["time"]))
+    try:
+        scenario = replace(scenario, spec=changed(scenario.spec, list(_settings(scenario.spec, asked)), "--with"))
+    except BadInput as error:
+        raise BadInput(str(error).replace("--set", "--with", 1)) from None
+    if "faults" in asked:
+        scenario = _under(scenario, asked["faults"].split("+"))
+    if "nemesis_interval" in asked:
+        scenario = _with_interval(scenario, _time("nemesis_interval", asked["nemesis_interval"]))
+    if "recovery" in asked and scenario.spec.work(service := hosted(scenario.spec).name):
+        until = f"workload.{service}.until={write_duration(_duration(scenario))}"
+        scenario = replace(scenario, spec=changed(scenario.spec, [until]))
+    return _with_server_latency(scenario, asked["server_latency"]) if "server_latency" in asked else scenario
+
+
+def _read(changes: str) -> dict[str, str]:
+    pairs = (each.partition("=") for each in changes.split(",") if each)
+    asked = {key.strip(): value.strip() for key, _, value in pairs}
+    for key, value in asked.items():
+        if key not in KEYS or not value:
+            hint = (nearest(key, KEYS) if value else "") or f"; it takes KEY=VALUE for {', '.join(KEYS)}"
+            raise BadInput(f'--with cannot take "{brief(key)}"{hint}')
+    return asked
+
+
+def _number(key: str, value: str, allowed: Range) -> int:
+    if not (value.isdecimal() and len(value) < 10 and int(value) in allowed):
+        raise BadInput(f'--with {key} takes a number from {allowed.least} to {allowed.most}, not "{brief(value)}"')
+    return int(value)
+
+
+def _time(key: str, value: str) -> int:
+    if (time := read_duration(value)) not in TIME:
+        raise BadInput(f"--with {key} takes a time of 1ms or more, like {key}=20s")
+    return time
+
+
+# ---------------------------------------------------------------- the cluster and its clients
+
+
+def _settings(spec: Spec, asked: dict[str, str]) -> Iterator[str]:
+    """The changes in the words of a scenario's tables."""
+    service, nodes = hosted(spec).name, _nodes(asked["nodes"]) if "nodes" in asked else list(spec.nodes)
+    if "nodes" in asked:
+        yield f"nodes={nodes}"
+    yield from _load(spec, len(nodes), asked)
+    for key, value in asked.items():
+        if key == "latency":
+            yield f"network.latency={value}"
+        elif key in OF_THE_WORKLOAD:
+            yield f"workload.{service}.{OF_THE_WORKLOAD[key]}={value}"
+        elif key not in SHORTHANDS:
+            yield f"{service}.{'client.' if key in OF_CLIENTS else ''}{key}={value}"
+    if "write" in asked:  # Clients write when they are told to append.
+        yield f"workload.{service}.append=0"
+
+
+def _nodes(value: str) -> list[str]:
+    """A number of servers, or their names."""
+    if re.fullmatch(r"[A-Za-z_]\w*(\+\w+)*", value):
+        return value.split("+")
+    return [f"n{number}" for number in range(_number("nodes", value, NODES))]
+
+
+def _load(spec: Spec, nodes: int, asked: dict[str, str]) -> Iterator[str]:
+    """The clients and their pace. Where each server has a client of its own, more servers get more clients."""
+    service = hosted(spec).name
+    work, table = spec.work(service), f"workload.{service}"
+    before = clients = len(work.clients or spec.clients) if work else len(spec.clients)
+    is_closed = work is not None and work.kind == "closed"
+    if "concurrency" in asked or ("nodes" in asked and is_closed and before == max(2, len(spec.nodes))):
+        most = Range(1, CLIENTS.most - 1)
+        clients = _number("concurrency", asked["concurrency"], most) if "concurrency" in asked else max(2, nodes)
+        names = [f"c{number + 1}" for number in range(clients)]
+        yield from (f"clients={[*names, SERVICES_NODE]}", f"{table}.clients={names}")
+    if "rate" in asked:
+        rate = _rate(asked["rate"])
+    elif work is not None and clients != before:
+        rate = before * (work.concurrency * SECOND / (work.think + ROUND_TRIP) if is_closed else work.rate)
+    else:
+        return
+    if not rate:
+        yield f"{table}.start={write_duration(int(TIME.most))}"
+    elif work is not None and is_closed:
+        think = max(ROUND_TRIP // 2, round(clients * work.concurrency * SECOND / rate) - ROUND_TRIP)
+        yield f"{table}.think={write_duration(think)}"
+    else:
+        yield f"{table}.rate={max(1, round(rate / clients))}"
+
+
+def _rate(value: str) -> float:
+    rate = float(value) if re.fullmatch(r"[0-9]{1,9}(\.[0-9]{1,6})?", value) else nan
+    if rate not in RATE:
+        raise BadInput(f'--with rate takes a number from {RATE.least} to {RATE.most}, not "{brief(value)}"')
+    return rate
+
+
+def _with_server_latency(scenario: Scenario, text: str) -> Scenario:
+    """As in Maelstrom, the links of clients stay fast, and messages overtake each other if latencies differ."""
+    latency, spec = read_latency(text), scenario.spec
+    ends = tuple(Named(each) for each in (*spec.nodes, *spec.clients) if each in (*spec.nodes, SERVICES_NODE))
+    deeds: Deeds = (
+        Deed(OnLinks("delay", ends, ends, False, (latency,))),
+        Deed(OnLinks("reorder", ends, ends, False, (1.0, 1))),
+    )
+    chaos = scenario.chaos
+    if chaos is not None and chaos.nemesis is not None:
+        chaos = replace(chaos, nemesis=replace(chaos.nemesis, after_healing=deeds))
+    return replace(scenario, lines=(Line(0, Now(deeds)), *scenario.lines), chaos=chaos) if ends[1:] else scenario
+
+
+# ---------------------------------------------------------------- time and faults
+
+
+def _duration(scenario: Scenario) -> int:
+    """Raises BadInput if the scenario's steps do more than wait."""
+    steps = [each.step for each in scenario.lines]
+    if len(steps) != 1 or not isinstance(steps[0], Wait):
+        raise BadInput(f"--with time and faults need a scenario whose only step is to wait, unlike {scenario.name}")
+    return steps[0].duration
+
+
+def _lasting(scenario: Scenario, duration: int) -> Scenario:
+    chaos, more = scenario.chaos, duration - _duration(scenario)
+    chaos = chaos and replace(chaos, duration=max(0, chaos.duration + more))
+    return replace(scenario, lines=(Line(0, Wait(duration)),), chaos=chaos)
+
+
+def _under(scenario: Scenario, faults: list[str]) -> Scenario:
+    """Only partitions leave every server within reach, so other faults lift the demand for availability."""
+    possible = kinds_for(scenario.spec)
+    kinds = tuple(kind for each in faults for kind in FAULTS.get(each, (each,)))
+    for kind in kinds:
+        if kind not in possible:
+            hint = nearest(kind, (*FAULTS, *possible)) or f"; there are {', '.join((*FAULTS, *possible))}"
+            raise BadInput(f'there is no fault "{brief(kind)}"{hint}')
+    duration = _duration(scenario)
+    nemesis = Nemesis(min(NEMESIS_INTERVAL, 1 + duration // 3)) if "partition" in faults else None
+    gap = min(max(1, duration // 8), 2 * SECOND)
+    chaos = Chaos(duration // 10, duration * 8 // 10, gap, 3 * SECOND, kinds, UNIFORM, nemesis=nemesis)
+    spec = scenario.spec if all(each in FAULTS for each in faults) else with_settings(scenario.spec, availability=0.0)
+    return replace(scenario, spec=spec, chaos=chaos if kinds else None)
+
+
+def _with_interval(scenario: Scenario, interval: int) -> Scenario:
+    """Maelstrom's nemesis is at work from the first moment to the last."""
+    if scenario.chaos is None or scenario.chaos.nemesis is None:
+        raise BadInput("--with nemesis_interval needs faults=partition")
+    chaos = replace(scenario.chaos, start=0, duration=_duration(scenario), nemesis=Nemesis(interval))
+    return replace(scenario, chaos=chaos)
