@@ -11,7 +11,7 @@ from algorithms.broker.topics import INTERNAL, is_topic_name
 from algorithms.broker.transactions.transaction import LAST_EPOCH
 from algorithms.machine import Record
 from playground.histories.workload import WorkloadSpec, strange_to
-from playground.outside.escaping import written
+from playground.outside.escaping import brief
 from playground.outside.ranges import COUNT, NODES, SOME, TIME_OR_NONE, Range, Ranges
 
 if TYPE_CHECKING:
@@ -69,7 +69,7 @@ def _check_topics(table: Table, key: str, topics: tuple[str, ...]) -> None:
     for topic in topics:
         if not is_topic_name(topic) or topic in INTERNAL:
             rule = "use letters, digits, dots, hyphens and underscores, and no name of an internal topic"
-            raise table.wrong(key, f'"{key}": {written(topic)} cannot be the name of a topic; {rule}')
+            raise table.wrong(key, f'"{key}": "{brief(topic)}" cannot be the name of a topic; {rule}')
 
 
 def _check_brokers(table: Table, settings: BrokerSettings, nodes: tuple[str, ...]) -> None:

@@ -48,7 +48,7 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
         f"{_count(len(places))}, {write_bytes(total)} with all copies; the fullest has {fullest:.2f} times the mean",
     )
     if isinstance(before, RingHoldings):
-        now.lines += _moved(before, now)
+        now.lines += _moved(before, now, compare=state.settings.placement == "ring")
     return now
 
 
@@ -79,7 +79,7 @@ def share(part: int, whole: int) -> str:
     return f"{part / whole * 100:.1f} %" if whole else "0 %"
 
 
-def _moved(before: RingHoldings, now: RingHoldings) -> tuple[str, ...]:
+def _moved(before: RingHoldings, now: RingHoldings, compare: bool) -> tuple[str, ...]:
     """How much data nodes have received, compared with what hash mod N would have moved for the same change."""
     old, new = _by_modulo(before, before.members), _by_modulo(before, numbered(before.members, now.members))
     moved = rival = whole = 0
@@ -90,10 +90,8 @@ def _moved(before: RingHoldings, now: RingHoldings) -> tuple[str, ...]:
             moved += size * len(set(now.places[key][1]) - set(names))
     if not moved and not rival:
         return ("nothing has moved since then",)
-    return (
-        f"since then {write_bytes(moved)} have come to nodes that did not hold them, {share(moved, whole)}; "
-        f"by hash mod N it would be {write_bytes(rival)}, {share(rival, whole)}",
-    )
+    line = f"since then {write_bytes(moved)} have come to nodes that did not hold them, {share(moved, whole)}"
+    return (f"{line}; by hash mod N it would be {write_bytes(rival)}, {share(rival, whole)}" if compare else line,)
 
 
 def _by_modulo(places: RingHoldings, members: tuple[str, ...]) -> dict[str, tuple[str, ...]]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from algorithms.ring.preload import VALUE_SIZE
 from playground.histories.workload import WorkloadSpec
 from playground.systems.showing import Showing
 
@@ -10,7 +11,7 @@ KEYS = 240
 SHOWING = Showing(
     place=1,
     # Only writes: with sloppy quorums a read during a fault can be stale, and the check `fresh-reads` would say so.
-    workload=WorkloadSpec(keys=KEYS, get=0, put=1, cas=0, append=0, start=250_000),
+    workload=WorkloadSpec(keys=KEYS, value_size=VALUE_SIZE, get=0, put=1, cas=0, append=0, start=250_000),
     settings={
         "virtual_nodes": 6,  # Few enough that each arc can be seen.
         "preloaded_keys": KEYS,
