@@ -52,6 +52,8 @@ class Environment:
         """Packets that a fault holds back, in the order in which they were sent."""
         self.outcomes: dict[int, Record] = {}
         """By request from outside: its result, until the caller takes it."""
+        self.answered_at: dict[int, int] = {}
+        """By request from outside: when it ended. The host drops the entry with the result."""
         self.woken: list[int] = []
         """Keys of wakes that are due and ids of requests that were answered, until the host takes them."""
         self.draws: Draws | None = None
@@ -161,7 +163,7 @@ class Environment:
                 self.agenda.push(self.now, Exit(node.name, service, node.life))
 
     def _answer(self, request_id: int, result: Record) -> None:
-        self.outcomes[request_id] = result
+        self.outcomes[request_id], self.answered_at[request_id] = result, self.now
         self.woken.append(request_id)
 
     # ------------------------------------------------------------ timers

@@ -29,7 +29,7 @@ from playground.outside.escaping import as_argument
 from playground.recording import Intervention, Recording
 from playground.runs.scenario_requests import NotDone
 from playground.runs.scoreboard import Tally, scoreboard
-from playground.runs.script import Line, Script
+from playground.runs.script import Line, Script, failed_steps
 from playground.runs.shown import Shown
 from playground.runs.statistics import Led, Statistics, Stats
 from playground.scenario import Expectations, Scenario
@@ -362,11 +362,8 @@ class Run:
         claims = self._script.judged()
         wrong = [each for each in claims if not each.held]
         if wrong:
-            first = wrong[0]
-            where = f"{self.scenario.where}, line {first.line}"
-            sentence = f"{where}: {first.text} ({first.detail})"
-            finding = Finding(sentence, first.at, lasting=first.lasting)
-            return CheckResult(STEPS, "fail", f"{sentence}, at {write_duration(first.at)}", (finding,), rule=STEPS)
+            detail, findings = failed_steps(wrong, self.scenario.where)
+            return CheckResult(STEPS, "fail", detail, findings, rule=STEPS)
         return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
 
 

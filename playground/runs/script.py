@@ -19,6 +19,7 @@ import msgspec
 
 from algorithms.machine import Record
 from nodes.faults import When
+from playground.checks.verdict import MOST, Finding
 from playground.errors import BadInput
 from playground.language import bind, faults_of, parse, write_duration, write_step
 from playground.language.conditions import Condition, asks
@@ -54,6 +55,9 @@ GRID = 1_000
 LONGEST_LOOK = 100_000
 """How long a step that waits for a change waits at most before it looks again, microseconds."""
 
+MOST_NAMED = 10
+"""How many failed steps a report names."""
+
 OF_THE_NEWEST = ("answer", "reason")
 """Questions about the outcome of the newest request."""
 
@@ -74,8 +78,6 @@ class Claim(Record, frozen=True):
     at: int
     held: bool
     detail: str = ""
-    lasting: bool = False
-    """Whether it is about a request that ended later."""
 
 
 Thread = Generator[int, None, None]
@@ -347,7 +349,10 @@ class Script:
                 self._claim(line, False, "that has never happened")
 
     def judged(self) -> list[Claim]:
-        """All claims so far, and one for each request whose outcome its step either forbids or requires."""
+        """All claims so far, and one for each request whose outcome its step either forbids or requires.
+
+        They are sorted by time. A request counts from when it ended, or from now if it has not.
+        """
         answers = self.session.answers
         answers.look(self.session.world)
         claims = list(self.claims)
@@ -355,7 +360,8 @@ class Script:
             wrong = complaint(each, answers)
             if wrong or each.refused:
                 text = f"{each.text}{' refused' if each.refused else ''}"
-                claims.append(Claim(each.line, text, each.at - self.start, not wrong, wrong or "refused", True))
+                at = self.session.world.answered_at.get(each.request_id, self.now)
+                claims.append(Claim(each.line, text, at - self.start, not wrong, wrong or "refused"))
         return sorted(claims, key=_instant)
 
     def not_done(self) -> tuple[NotDone, ...]:
@@ -379,6 +385,15 @@ class Script:
         if held and self.asked and condition is not None and asks(condition, OF_THE_NEWEST):
             self.asked[-1] = msgspec.structs.replace(self.asked[-1], is_expected=True)
         self.claims.append(Claim(line.number, write_step(line.step), self.now - self.start, held, detail))
+
+
+def failed_steps(wrong: list[Claim], where: str) -> tuple[str, tuple[Finding, ...]]:
+    """A sentence that names the failed steps of the file `where` with their times, and the first ones as findings."""
+    texts = [f"line {each.line}: {each.text} ({each.detail})" for each in wrong[:MOST_NAMED]]
+    timed = [f"{text}, at {write_duration(each.at)}" for text, each in zip(texts, wrong, strict=False)]
+    more = f"; and {len(wrong) - MOST_NAMED} more" if len(wrong) > MOST_NAMED else ""
+    findings = tuple(Finding(f"{where}, {text}", each.at) for text, each in zip(texts[:MOST], wrong, strict=False))
+    return f"{where}, {'; '.join(timed)}{more}", findings
 
 
 def _instant(claim: Claim) -> int:
