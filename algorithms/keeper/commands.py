@@ -206,7 +206,7 @@ class Lock(Record, frozen=True):
     herd: bool = False
     guid: bool = True
     permits: int = 1
-    """How many clients may hold it at once; above 1 it is a semaphore. All contenders must name the same number."""
+    """How many clients may hold it at once; above 1 it is a semaphore. If contenders differ, the least counts."""
     timeout: int = 0
     """How long to wait (us); 0 for the client's `lock_wait`."""
 

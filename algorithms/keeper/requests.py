@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import get_args
 
+from algorithms.corrections import corrected
 from algorithms.keeper.commands import (
     AddAuth,
     AddWatch,
@@ -125,12 +126,15 @@ def _answer_here(state: State, connection: Connection, request: ClientRequest) -
             answer = Reply(xid, zxid, Error.OK if found else Error.NOWATCHER)
         case Create() | Delete() | SetData() | SetAcl() | Multi() | Sync():
             answer = Reply(xid, zxid, Error.NOTREADONLY)
+        case CloseSession() if connection.session_id > 0:  # Only the leader can end a session that it has opened.
+            corrected("0.2.0", "a read-only server refuses to close a session that only the leader can end")
+            answer = Reply(xid, zxid, Error.NOTREADONLY)
         case CloseSession():
             answer = Reply(xid, zxid)
         case _:
             answer = _read(state, connection, xid, operation)
     state.send(connection, answer)
-    if isinstance(operation, CloseSession):
+    if isinstance(operation, CloseSession) and answer.error is Error.OK:
         state.forget(connection)
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import cast, get_args
 
+from algorithms.corrections import corrected
 from algorithms.keeper.client.replies import outcome_of
 from algorithms.keeper.client.session import CHANGES, close, connect, leave
 from algorithms.keeper.client.state import Asker, Client, Pending, Recipe, Sendable
@@ -55,7 +56,7 @@ class Operation(Asker):
 
     def replied(self, operation: Sendable, reply: Reply) -> None:
         self.client.end(self.request_id, outcome_of(operation, reply))
-        if isinstance(operation, CloseSession):
+        if isinstance(operation, CloseSession) and reply.error is not Error.NOTREADONLY:
             close(self.client)
 
     def unsure(self, operation: Sendable, why: str) -> None:
@@ -136,11 +137,11 @@ def _recipe_for(client: Client, request_id: int, command: Record) -> Recipe | st
     held = client.recipes
     match command:
         case Lock(path):
-            return held.get(("lock", path)) or LockRecipe(client, path, request_id, command)
+            return _unless_leaving(held.get(("lock", path))) or LockRecipe(client, path, request_id, command)
         case Unlock(path):
             return held.get(("lock", path)) or f"does not hold {path}"
         case Elect(path):
-            return held.get(("election", path)) or ElectionRecipe(client, path, request_id, command)
+            return _unless_leaving(held.get(("election", path))) or ElectionRecipe(client, path, request_id, command)
         case Resign(path):
             return held.get(("election", path)) or f"is not a candidate at {path}"
         case EnterBarrier(path):
@@ -152,13 +153,21 @@ def _recipe_for(client: Client, request_id: int, command: Record) -> Recipe | st
         case Dequeue(path):
             return held.get(("dequeue", path)) or DequeueRecipe(client, path)
         case Join(path):
-            return held.get(("group", path)) or GroupRecipe(client, path)
+            return _unless_leaving(held.get(("group", path))) or GroupRecipe(client, path)
         case Leave(path):
             return held.get(("group", path)) or f"is not a member of {path}"
         case Members(path):
             return MembersRecipe(client, path)
         case _:
             raise AssertionError(f"{command} is no recipe")
+
+
+def _unless_leaving(recipe: Recipe | None) -> Recipe | None:
+    """A recipe that is leaving finishes by itself. The operations of a new one follow its own, in order."""
+    if recipe is not None and recipe.state == "leaving":
+        corrected("0.2.0", "a client that leaves a lock, an election or a group may ask for it again at once")
+        return None
+    return recipe
 
 
 # ---------------------------------------------------------------- the resource outside of the keeper
@@ -169,7 +178,9 @@ def _write_guarded(client: Client, request_id: int, command: Guarded) -> None:
     lock = client.recipes.get(("lock", command.path)) or client.recipes.get(("election", command.path))
     if lock is None or lock.state not in HOLDING:
         client.end(request_id, Failed(f"{client.name} does not hold {command.path}"))
-    elif client.settings.checks_before_guarded_write and not client.is_up:
+    elif client.settings.checks_before_guarded_write and client.status != "connected":
+        if client.is_up:
+            corrected("0.2.0", "a client at a read-only server does not write under its lock")
         client.end(request_id, Failed(f"{client.name} does not know whether it still holds {command.path}"))
     else:
         message = WriteResource(*_resource_header(client), command.name, command.value, lock.token)

@@ -62,8 +62,11 @@ class KeeperClient:
             session.connect(client)
 
     def _happened(self, what: Happened) -> None:
-        """Something has arrived on a channel, or it has ended; only the present connection matters."""
+        """Something has arrived on a channel, or it has ended; former connections do not matter."""
         client = self.state
+        if type(what) is not Broken and client.probes.get(what.peer) == what.connection:
+            session.probe_answered(client, what.peer, what.payload)
+            return
         if what.peer != client.server or what.connection != client.connection:
             return
         if type(what) is Broken:

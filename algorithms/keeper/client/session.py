@@ -3,15 +3,21 @@
 The leader ends a session that it has not heard for its timeout. A client without a connection cannot know whether that
 has happened yet, and whether another client already holds its locks. So its session is suspended until a server says
 that it continues or has expired. A process that dies loses its session, which the leader then lets expire.
+
+A read-only server cannot keep a session alive. So its client knows no more than a suspended one, and keeps asking the
+other servers whether they have a quorum.
 """
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.keeper import rules
 from algorithms.keeper.client.state import Asker, Client, Pending
 from algorithms.keeper.commands import CloseSession, Create, Delete, Multi, SetAcl, SetData
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import ClientRequest, ConnectRequest, ConnectResponse, Ping, SetWatches, WatchEvent
+from algorithms.keeper.status import MODES, Status, StatusRequest
+from algorithms.machine import Record
 
 CHANGES = Create | Delete | SetData | SetAcl | Multi | CloseSession
 
@@ -73,6 +79,7 @@ def leave(client: Client, why: str) -> None:
     if client.connection:
         client.channels.close(client.server, client.connection)
     client.connection = 0
+    _end_probes(client)
     client.status = "suspended" if client.session_id else "connecting"
     client.cancel("connect")
     client.cancel("ping")
@@ -112,9 +119,11 @@ def flush(client: Client) -> None:
 
 def _send_next(client: Client) -> bool:
     """Send one operation; False if none waits."""
-    pending = client.requests.next(client.xid + 1)
+    pending = client.requests.next(client.xid + 1, read_only=client.status == "read_only")
     if pending is None:
         return False
+    if client.status == "connected":
+        pending.asker.sending(pending.operation)
     client.xid += 1
     client.send(ClientRequest(pending.xid, pending.operation))
     return True
@@ -135,6 +144,8 @@ def ping(client: Client) -> None:
     if client.now - client.sent_at >= client.timeout // 3:
         client.sent_at = client.now
         client.channels.beat(client.server, client.connection, Ping())
+    if client.status == "read_only":
+        _look_for_quorum(client)
     _schedule_ping(client)
 
 
@@ -153,6 +164,32 @@ def watch_fired(client: Client, event: WatchEvent) -> None:
         client.note(f"is notified: {event.path} {event.event.value}", rules.WATCH_EVENT)
         for recipe in tuple(client.recipes.values()):
             recipe.notified(event)
+
+
+# ---------------------------------------------------------------- at a read-only server
+
+
+def _look_for_quorum(client: Client) -> None:
+    """Ask the other servers how they are doing, each on a connection of its own."""
+    for server in client.servers:
+        if server != client.server:
+            corrected("0.2.0", "a client at a read-only server looks for a server with a quorum")
+            client.probes[server] = client.channels.connect(server)
+            client.channels.send(server, client.probes[server], StatusRequest())
+
+
+def probe_answered(client: Client, server: str, status: Record) -> None:
+    """Move to the server if it has a quorum."""
+    client.channels.close(server, client.probes.pop(server))
+    if isinstance(status, Status) and status.mode in MODES.values():
+        leave(client, f"it is read-only, and {server} has a quorum")
+        connect(client, server)
+
+
+def _end_probes(client: Client) -> None:
+    for server, connection in client.probes.items():
+        client.channels.close(server, connection)
+    client.probes.clear()
 
 
 # ---------------------------------------------------------------- the end

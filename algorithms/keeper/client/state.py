@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import deque
 
 from algorithms.channels.channels import Channels
+from algorithms.corrections import corrected
 from algorithms.keeper import rules
 from algorithms.keeper.client.watches import ClientWatches
 from algorithms.keeper.client_settings import KeeperClientSettings
@@ -18,6 +19,7 @@ from algorithms.keeper.commands import (
     CloseSession,
     Create,
     Delete,
+    Multi,
     Read,
     RemoveWatches,
     Write,
@@ -36,6 +38,15 @@ Sendable = Write | Read | AddWatch | RemoveWatches | AddAuth | CloseSession
 
 class Asker:
     """Whatever waits for the replies to its operations. This one ignores them."""
+
+    @property
+    def needs_quorum(self) -> bool:
+        """Whether its operations wait while the client is at a read-only server, which has old data and refuses
+        writes."""
+        return False
+
+    def sending(self, operation: Sendable) -> None:
+        """The operation is being sent to a server with a quorum."""
 
     def replied(self, operation: Sendable, reply: Reply) -> None:
         """The server has replied."""
@@ -74,10 +85,19 @@ class Requests:
         self.waiting.append(pending)
         return pending
 
-    def next(self, xid: int) -> Pending | None:
-        """Take the next operation to send, which gets the number `xid`."""
-        while self.waiting:
-            pending = self.waiting.popleft()
+    def next(self, xid: int, read_only: bool = False) -> Pending | None:
+        """Take the next operation to send, which gets the number `xid`.
+
+        For a `read_only` server, those that need a quorum are passed over and keep their places.
+        """
+        place = 0
+        while place < len(self.waiting):
+            pending = self.waiting[place]
+            if read_only and not pending.over and pending.asker.needs_quorum:
+                corrected("0.2.0", "a recipe that has a znode waits for a quorum instead of asking a read-only server")
+                place += 1
+                continue
+            del self.waiting[place]
             if not pending.over:
                 pending.xid = xid
                 self.sent.append(pending)
@@ -180,6 +200,56 @@ class Recipe(Asker):
                 pending.over = True
 
 
+class Tenancy(Recipe):
+    """A recipe that keeps an ephemeral znode until the client leaves: a lock, an election, a barrier or a group."""
+
+    def __init__(self, client: Client, path: str) -> None:
+        super().__init__(client, path)
+        self._has_written = False
+        self.left_state = ""
+        """The state from which it has begun to leave."""
+        self.may_have_left = False
+        """Whether the command under way gives the znode up, and may have done so."""
+
+    @property
+    def needs_quorum(self) -> bool:
+        """Once its znode may exist, only a server with a quorum can tell whether it does, or remove it.
+
+        A client that is inside may be refused its first attempt to leave, as it then simply stays.
+        """
+        may_stay = self.state == "leaving" and self.left_state != "waiting" and not self.may_have_left
+        return self._has_written and not may_stay
+
+    def begin_leaving(self) -> None:
+        """Enter the state `leaving`."""
+        self.state, self.left_state = "leaving", self.state
+
+    def sending(self, operation: Sendable) -> None:
+        if isinstance(operation, Create | Delete | Multi):
+            self._has_written = True
+            self.may_have_left |= self.state == "leaving"
+
+    def fail(self, error: Error) -> None:
+        """`Failed` promises that nothing has changed, so a command that may have left ends as `Unknown`."""
+        if self.state == "leaving" and self.may_have_left:
+            corrected("0.2.0", "a command that may have given up a lock, a barrier or a group does not end as failed")
+            self.end(Unknown(error.reason))
+        else:
+            super().fail(error)
+
+    def stay(self, state: str, error: Error) -> None:
+        """The server has refused to delete the znode, so the client remains in `state`.
+
+        A command that was to begin anew after this one cannot.
+        """
+        self.state, self.may_have_left = state, False
+        self.answer(Failed(error.reason))
+        successor = self.client.recipes.get((self.name, self.path))
+        if successor is not None and successor is not self:
+            successor.fail(error)
+        self.keep()
+
+
 # ---------------------------------------------------------------- the whole
 
 
@@ -200,6 +270,8 @@ class Client:
         self.status = "connecting"
         self.server = ""
         self.connection = 0
+        self.probes: dict[str, int] = {}
+        """By server: the connection on which a read-only client has asked whether it has a quorum."""
         self.heard_at = 0
         self.sent_at = 0
         # The session.

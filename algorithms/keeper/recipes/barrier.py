@@ -12,7 +12,8 @@ changed in the meantime, and the client looks again. A `ready` whose clients hav
 
 from __future__ import annotations
 
-from algorithms.keeper.client.state import Client, Recipe, Sendable
+from algorithms.corrections import corrected
+from algorithms.keeper.client.state import Client, Sendable, Tenancy
 from algorithms.keeper.commands import (
     Check,
     Create,
@@ -35,7 +36,7 @@ RETRIABLE = (Error.BADVERSION, Error.NODEEXISTS, Error.NONODE, Error.NOTEMPTY)
 """The errors of a multi when another client was quicker."""
 
 
-class BarrierRecipe(Recipe):
+class BarrierRecipe(Tenancy):
     """One client at a barrier."""
 
     name = "barrier"
@@ -66,8 +67,11 @@ class BarrierRecipe(Recipe):
         self.request_id = request_id
         self.keep()
         if not isinstance(command, EnterBarrier):
-            self.state = "leaving"
+            self.begin_leaving()
             self.ask(Multi((SetData(self._ready, ""), Delete(self._mine))))
+        elif self.state == "inside" and command.size > self.size:
+            corrected("0.2.0", "a client inside a barrier is not told that a larger number of clients has entered")
+            self.answer(Failed(f"{self.client.name} has entered {self.path} as a barrier for {self.size}"))
         elif self.state == "inside":
             self.answer(Ok(None))
         else:
@@ -99,8 +103,8 @@ class BarrierRecipe(Recipe):
             case GetChildren():
                 self.fail(reply.error)
             case Delete() if reply.error not in (Error.OK, Error.NONODE):
-                self.state, self.znode = "inside", self._mine
-                self.answer(Failed(reply.error.reason))
+                self.znode = self._mine
+                self.stay("inside", reply.error)
             case _:
                 pass  # Our own znode is deleted, or was already.
 
@@ -214,5 +218,6 @@ class BarrierRecipe(Recipe):
 
     def give_up(self) -> None:
         """Take our znode back, so that others do not count on this client."""
+        self.may_have_left = True
         self.fail(Error.OPERATIONTIMEOUT)
-        Reclaim(self.client, self._mine)
+        Reclaim(self, self._mine)

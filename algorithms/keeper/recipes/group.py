@@ -6,8 +6,9 @@ it belongs to the present session: one of an earlier session is about to disappe
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.keeper import rules
-from algorithms.keeper.client.state import Client, Recipe, Sendable
+from algorithms.keeper.client.state import Client, Recipe, Sendable, Tenancy
 from algorithms.keeper.commands import Create, Delete, GetChildren, GetData, GetStat, Join, Members, Mode, Multi
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import ChildrenAre, DataIs, Reply, StatIs
@@ -17,7 +18,7 @@ from algorithms.keeper.tree.paths import child_of, name_of
 from algorithms.machine import Failed, Ok, Record
 
 
-class GroupRecipe(Recipe):
+class GroupRecipe(Tenancy):
     """One client's membership."""
 
     name = "group"
@@ -34,6 +35,7 @@ class GroupRecipe(Recipe):
             self.keep()
             self._join()
         else:
+            self.begin_leaving()
             self.ask(Delete(self.znode))
 
     def _join(self) -> None:
@@ -64,7 +66,7 @@ class GroupRecipe(Recipe):
             case Delete() if reply.error in (Error.OK, Error.NONODE):
                 self.end(Ok(None))
             case Delete():
-                self.answer(Failed(reply.error.reason))  # It is still a member.
+                self.stay("member", reply.error)
 
     def _joined(self) -> None:
         self.state, self.waits_for = "member", ""
@@ -96,9 +98,16 @@ class GroupRecipe(Recipe):
         self.ask(operation)
 
     def give_up(self) -> None:
-        """The client is not a member then, whatever was under way."""
+        """A member that has asked to join again stays one. Otherwise the znode is removed, whatever was under way."""
+        if self.state == "member":
+            corrected("0.2.0", "a member whose second join times out stays in its group")
+            self.forget()
+            self.keep()
+            self.answer(Failed(Error.OPERATIONTIMEOUT.reason))
+            return
+        self.may_have_left = True
         self.fail(Error.OPERATIONTIMEOUT)
-        Reclaim(self.client, self.znode)
+        Reclaim(self, self.znode)
 
 
 class MembersRecipe(Recipe):

@@ -2,7 +2,8 @@
 
 Every contender watches only the one before it. If all of them watched the lock, a release would wake them all, and all
 but one would find that they have to wait again: the herd effect (ZooKeeper recipes, "Locks"). `Lock.herd` shows it.
-A semaphore lets the lowest few in. Any of them may leave first, so its contenders have to watch the directory.
+A semaphore lets the lowest few in. Any of them may leave first, so its contenders have to watch the directory. Their
+names state the number of permits, and the smallest number among a contender and those before it counts.
 
 If the reply to the creation is lost, the client does not know the name of its znode. It would create a second one and
 then wait for the first, which is its own. So the name begins with a unique prefix by which the client finds it again.
@@ -18,8 +19,9 @@ from collections.abc import Iterable
 from itertools import takewhile
 from typing import NamedTuple
 
+from algorithms.corrections import corrected
 from algorithms.keeper import rules
-from algorithms.keeper.client.state import Client, Recipe, Sendable
+from algorithms.keeper.client.state import Client, Sendable, Tenancy
 from algorithms.keeper.commands import (
     Create,
     Delete,
@@ -39,8 +41,8 @@ from algorithms.keeper.recipes.znodes import Deletion, Directory, Sweep, is_own
 from algorithms.keeper.tree.paths import child_of, name_of, number_of
 from algorithms.machine import Failed, Ok, Record
 
-NAME = re.compile(r"(?:.+\.\d+\.-?\d+-)?(lock|read|n)-\d{10,}")
-"""A contender's name: perhaps its client, life and request, then what it wants, then its number."""
+NAME = re.compile(r"(?:.+\.\d+\.-?\d+-)?(?:([1-9]\d{0,17})-permits-)?(lock|read|n)-\d{10,}")
+"""A contender's name: perhaps its client, life and request, perhaps its permits, what it wants, and its number."""
 
 
 class Contender(NamedTuple):
@@ -49,15 +51,16 @@ class Contender(NamedTuple):
     number: int
     name: str
     wants: str
+    permits: int
 
 
 def contenders(children: Iterable[str], *wants: str) -> list[Contender]:
     """The children that want one of these, the lowest number first. Other znodes do not block anybody (kazoo #309)."""
-    found = (NAME.fullmatch(each) for each in children)
-    return sorted(Contender(number_of(each[0]), each[0], each[1]) for each in found if each and each[1] in wants)
+    found = (each for each in map(NAME.fullmatch, children) if each and each[2] in wants)
+    return sorted(Contender(number_of(each[0]), each[0], each[2], int(each[1] or 1)) for each in found)
 
 
-class LockRecipe(Recipe):
+class LockRecipe(Tenancy):
     """One client's place in the queue for a lock."""
 
     name = "lock"
@@ -81,24 +84,37 @@ class LockRecipe(Recipe):
     @property
     def prefix(self) -> str:
         """The name of the znode without its number."""
-        return f"{self.guid}{'read' if self.shared else self.word}-"
+        permits = f"{self.permits}-permits-" if self.permits > 1 else ""
+        return f"{self.guid}{permits}{'read' if self.shared else self.word}-"
 
     def begin(self, request_id: int, command: Record) -> None:
         """Lock or unlock."""
         if isinstance(command, Unlock | Resign):
             self._unlock(request_id)
-        elif self.request_id or self.state == self.inside:
-            busy = Failed(f"{self.client.name} is already waiting for {self.path}")
-            self.client.end(request_id, Ok(self.token) if self.state == self.inside else busy)
+        elif self.request_id:
+            self.client.end(request_id, Failed(f"{self.client.name} is already waiting for {self.path}"))
+        elif isinstance(command, Lock) and not self._satisfies(command):
+            corrected("0.2.0", "a client that shares a lock is not told that it has it in another mode")
+            mode = "shared" if self.shared else f"as one of {self.permits} permits"
+            self.client.end(request_id, Failed(f"{self.client.name} has {self.path} {mode}, and must unlock it first"))
+        elif self.state == self.inside:
+            self.client.end(request_id, Ok(self.token))
         else:
             self.request_id = request_id
             self.keep()
             if not self.znode:
                 self._create()
 
+    def _satisfies(self, command: Lock) -> bool:
+        """Whether this place in the queue keeps out everybody whom the command wants to keep out."""
+        is_exclusive = not self.shared and self.permits == 1
+        return is_exclusive or (self.shared == command.shared and self.permits <= command.permits)
+
     # ------------------------------------------------------------ the znode
 
     def _create(self) -> None:
+        if self.permits > 1:
+            corrected("0.2.0", "the znodes of a semaphore state its permits, so that others can respect them")
         self.ask(Create(child_of(self.path, self.prefix), self.client.name, Mode.EPHEMERAL_SEQUENTIAL))
 
     def replied(self, operation: Sendable, reply: Reply) -> None:
@@ -183,13 +199,14 @@ class LockRecipe(Recipe):
         """Take the lock if no contender before this one blocks it; else watch the nearest one that does."""
         mine, queue = name_of(self.znode), contenders(children, *self.rivals)
         before = [each for each in takewhile(lambda each: each.name != mine, queue) if self._blocks(each)]
+        permits = min((self.permits, *(each.permits for each in before)))
         if mine not in children:
             gone, self.znode = self.znode, ""
             self.end(Failed(f"the znode {gone}, its place in the queue, was deleted"))
-        elif len(before) < self.permits:
+        elif len(before) < permits:
             self._enter()
         else:
-            predecessors = [child_of(self.path, each.name) for each in before[-self.permits :]]
+            predecessors = [child_of(self.path, each.name) for each in before[-permits:]]
             self.waits_for = self.path if self.herd else predecessors[-1]
             for each in predecessors:
                 self.ask(GetData(each, watch=not self.herd))
@@ -223,11 +240,15 @@ class LockRecipe(Recipe):
     # ------------------------------------------------------------ leaving
 
     def _unlock(self, request_id: int) -> None:
+        if self.state == "leaving":
+            corrected("0.2.0", "a second unlock does not make the first one fail")
+            self.client.end(request_id, Failed(f"{self.client.name} is already leaving {self.path}"))
+            return
         if self.request_id:
             waiting, self.request_id = self.request_id, request_id
             self.client.end(waiting, Failed(f"{self.client.name} stopped waiting for {self.path}"))
         self.request_id = request_id
-        self.state = "leaving"
+        self.begin_leaving()
         if self.znode:
             self.ask(Delete(self.znode))
         else:
@@ -235,12 +256,16 @@ class LockRecipe(Recipe):
 
     def _not_deleted(self, error: Error) -> None:
         """The server refuses to delete the znode, so this client keeps its place, and blocks those after it."""
-        self.state = "waiting"
-        self.answer(Failed(error.reason))
-        self._look()
+        if error is Error.NOTREADONLY:
+            corrected("0.2.0", "a holder whose unlock a read-only server refuses does not read its outdated listing")
+            self.stay(self.left_state, error)
+        else:
+            self.stay("waiting", error)
+            self._look()
 
     def give_up(self) -> None:
-        """`forget` undoes whatever is under way, so the command has surely failed."""
+        """`forget` deletes the znode in any case. That undoes a lock, and may yet carry out an unlock."""
+        self.may_have_left = True
         self.fail(Error.OPERATIONTIMEOUT)
 
     def session_lost(self) -> None:

@@ -7,6 +7,7 @@ for the outcome and deletes the znode.
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.keeper.client.state import Asker, Client, Recipe, Sendable
 from algorithms.keeper.commands import Create, Delete, GetChildren, GetData, Mode, Sync
 from algorithms.keeper.errors import Error
@@ -34,7 +35,15 @@ def is_of_former_session(client: Client, found: DataIs) -> bool:
 # ---------------------------------------------------------------- deleting
 
 
-class Deletion(Asker):
+class CleanUp(Asker):
+    """Removes what a recipe has left behind. Nobody else will while the session lives, so it must not be refused."""
+
+    @property
+    def needs_quorum(self) -> bool:
+        return True
+
+
+class Deletion(CleanUp):
     """Deletes a znode, whatever becomes of the connection. To delete twice does no harm."""
 
     __slots__ = ("client",)
@@ -47,24 +56,29 @@ class Deletion(Asker):
         self.client.requests.add(operation, self)
 
 
-class Reclaim(Asker):
+class Reclaim(CleanUp):
     """Deletes a znode with a known name if a creation that was given up has made it after all."""
 
-    __slots__ = ("client",)
+    __slots__ = ("client", "recipe")
 
-    def __init__(self, client: Client, znode: str) -> None:
-        self.client = client
+    def __init__(self, recipe: Recipe, znode: str) -> None:
+        self.client = client = recipe.client
+        self.recipe = recipe.name, recipe.path
         # The leader may have the creation and this server not yet, so wait for everything under way first.
         client.requests.add(Sync(znode), self)
         client.requests.add(GetData(znode), self)
 
     def replied(self, operation: Sendable, reply: Reply) -> None:
-        if isinstance(reply.result, DataIs) and is_own(self.client, reply.result.stat):
-            assert isinstance(operation, GetData), f"{operation} reads no znode"
+        if not (isinstance(reply.result, DataIs) and is_own(self.client, reply.result.stat)):
+            return
+        assert isinstance(operation, GetData), f"{operation} reads no znode"
+        if self.recipe in self.client.recipes:
+            corrected("0.2.0", "the clean-up after a timeout spares a znode that a later command uses")
+        else:
             Deletion(self.client, operation.path)
 
 
-class Sweep(Asker):
+class Sweep(CleanUp):
     """Deletes a sequential znode of a creation that was given up.
 
     Its number is unknown until the reply arrives. If the reply is lost, the directory is searched for a name that

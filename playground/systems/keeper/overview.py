@@ -52,9 +52,7 @@ def keeper_services(world: World) -> tuple[str, ...]:
 
 def role_of(state: State) -> str:
     """The server's role, as in its view."""
-    role: str = state.zab.state.role
-    serves_reads = role == "looking" and any(each.read_only for each in state.connections.values())
-    return "read_only" if serves_reads else role
+    return "read_only" if state.serves_reads else state.zab.state.role
 
 
 def role(world: World, service: str, node: str) -> str | None:
@@ -112,6 +110,7 @@ def unrest(world: World, service: str) -> str:
 
 
 def _waiting(world: World, service: str) -> str:
-    """The first client without a server. A client that waits for a lock counts as settled."""
+    """The first client without a server that has a quorum. A client that waits for a lock counts as settled."""
     views = clients(world, service).items()
-    return next((f"{name} is {view.state}" for name, view in views if view.state in ("connecting", "suspended")), "")
+    unsettled = ("connecting", "suspended", "read_only")
+    return next((f"{name} is {view.state}" for name, view in views if view.state in unsettled), "")

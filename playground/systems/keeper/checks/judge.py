@@ -17,9 +17,11 @@ from playground.checks.verdict import CheckResult
 from playground.systems.keeper.checks import names
 from playground.systems.keeper.checks.access import AccessRules
 from playground.systems.keeper.checks.client_logs import Tapes
+from playground.systems.keeper.checks.failures import FailureRules
 from playground.systems.keeper.checks.locks import LockRules
 from playground.systems.keeper.checks.names import NAMES, PROMISES
 from playground.systems.keeper.checks.outcomes import Endings
+from playground.systems.keeper.checks.read_only import ReadOnlyRules
 from playground.systems.keeper.checks.recipes import RecipeRules
 from playground.systems.keeper.checks.servers import ServerRules
 from playground.systems.keeper.checks.sessions import SessionRules
@@ -44,7 +46,9 @@ class KeeperJudge:
         self.watches = WatchRules(self.servers.sequence, self.findings, self.access)
         self.locks = LockRules(world, service, clients, self.servers.sequence, self.findings)
         self.recipes = RecipeRules(world, service, clients, self.servers.sequence, self.findings)
-        self._endings = Endings(service, clients, self.recipes.begun, self._ended)
+        self.failures = FailureRules(self.servers.sequence, self.findings)
+        self.read_only = ReadOnlyRules(world, service, self.sessions, self.findings)
+        self._endings = Endings(service, clients, self._asked, self._ended)
         self._tapes = Tapes(world, service, clients, self._heard, self._sent, self._begun)
         self._clients = frozenset(clients)
         self._looked_at = -LOOK
@@ -55,6 +59,8 @@ class KeeperJudge:
             self._tapes.observe(observation)
             self._endings.observe(observation)
             self.locks.client_turn(observation)
+            self.failures.end_turn()
+            self.read_only.client_turn(observation)
             return
         self.servers.observe(observation)
         self.locks.observe(observation)
@@ -64,10 +70,17 @@ class KeeperJudge:
         self._endings.observe(observation)
         if isinstance(observation, Booted):
             self.recipes.forget(observation.node)
+            self.failures.forget(observation.node)
+
+    def _asked(self, client: str, command: Record) -> None:
+        self.recipes.begun(client, command)
+        self.failures.begun(client, command)
 
     def _ended(self, client: str, command: Record, outcome: Record) -> None:
         self.locks.ended(client, command, outcome)
         self.recipes.ended(client, command, outcome)
+        self.failures.ended(client, command, outcome)
+        self.read_only.ended(client, command, outcome)
 
     def _sent(self, client: str, session_id: int, payload: Record) -> None:
         if isinstance(payload, ClientRequest):
@@ -114,6 +127,7 @@ class KeeperJudge:
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
         self.servers.look()
         self.recipes.judge()
+        self.failures.judge()
         return tuple(self.findings.result(name, f"{PROMISES[name]}{self._size(name)}") for name in NAMES)
 
     def _size(self, name: str) -> str:

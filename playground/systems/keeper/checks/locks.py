@@ -3,6 +3,8 @@
 A client may believe that it holds a lock after its session has expired, so two clients may believe so at once. It is a
 violation only if both sessions are alive, or if a client knows that its own is not. The resource alone can stop the
 outdated client, by comparing tokens.
+
+Whom a holder excludes follows from the command that was granted, not from what its recipe has made of it.
 """
 
 from __future__ import annotations
@@ -39,6 +41,14 @@ class Holder(NamedTuple):
     shared: bool
 
 
+class Grant(NamedTuple):
+    """What a client was told that it holds, with this token."""
+
+    token: object
+    shared: bool
+    permits: int
+
+
 class LockRules:
     """Checks the locks of one service's clients.
 
@@ -60,6 +70,8 @@ class LockRules:
         """By lock: the real clients that hold it."""
         self._sessions: dict[str, tuple[int, KeeperClient]] = {}
         """By client: the session in which it got its locks and won its elections."""
+        self._grants: dict[tuple[str, str, str], list[Grant]] = {}
+        """By client, recipe and path: the different grants under the newest token."""
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
@@ -88,11 +100,11 @@ class LockRules:
     def ended(self, client: str, command: Record, outcome: Record) -> None:
         """Take the outcome of a client's command."""
         if isinstance(command, Lock | Elect) and isinstance(outcome, Ok):
-            self._granted(client, command)
+            self._granted(client, command, outcome.value)
 
     # ------------------------------------------------------------ holders and leaders
 
-    def _granted(self, client: str, command: Lock | Elect) -> None:
+    def _granted(self, client: str, command: Lock | Elect, token: object) -> None:
         """No other client that believes it holds the lock may have a live session, beyond a semaphore's permits.
 
         The client's own session may have expired, too: after a pause it gets the outcome late.
@@ -105,19 +117,29 @@ class LockRules:
             self._sessions[client] = mine[0].state.session_id, mine[0]
         if check is ELECTIONS and mine is not None and self._is_valid(*mine):
             self._leads(client, command.path, mine[1].token)
-        holders = 1
+        grant = Grant(token, command.shared, command.permits) if isinstance(command, Lock) else Grant(token, False, 1)
+        earlier = self._granted_with(client, recipe, command.path, token)
+        self._grants[client, recipe, command.path] = earlier if grant in earlier else [*earlier, grant]
+        holders, permits = 1, grant.permits
         for other in self._clients:
             theirs = self._believer(other, recipe, command.path) if other != client else None
-            if mine is None or theirs is None or (mine[1].shared and theirs[1].shared):
+            if mine is None or theirs is None:
+                continue
+            grants = self._granted_with(other, recipe, command.path, theirs[1].token)
+            limits = [each.permits for each in grants if not (each.shared and grant.shared)]
+            if not limits:
                 continue
             if not (self._is_valid(*mine) and self._is_valid(*theirs)):
                 self.two_believers += check is LOCKS
-            elif (holders := holders + 1) > mine[1].permits:
+            elif (holders := holders + 1) > (permits := min(permits, *limits)):
                 what = (
                     f"{client} holds {command.path} with {mine[1].znode} while {other} holds it with {theirs[1].znode}"
                 )
                 alive = "both sessions are alive" if holders == 2 else f"{holders} holders' sessions are alive"
                 self._findings.add(check, f"{what}, and {alive}", (client, other))
+
+    def _granted_with(self, client: str, recipe: str, path: str, token: object) -> list[Grant]:
+        return [each for each in self._grants.get((client, recipe, path), ()) if each.token == token]
 
     def _leads(self, client: str, path: str, token: int) -> None:
         """Check that the leader's token is larger than those of all earlier leaders."""

@@ -3,6 +3,9 @@
 It follows each log by what its server writes to disk. A server may truncate transactions that were never committed, and
 trim those that its snapshot contains. After a restart it must have every committed transaction that it had
 acknowledged, unless its disk was wiped or lied.
+
+A commit binds only the servers that have accepted its epoch or a later one. Any other server was not part of its
+quorum, may still obey an older leader that lacks the transaction, and gets it back from the next one.
 """
 
 from __future__ import annotations
@@ -41,6 +44,14 @@ class LogRules:
         self._acknowledged: dict[str, int] = {}
         """By node: the last zxid that it has acknowledged to a leader as durable."""
         self._lying: dict[str, None] = {}
+        self._first_commits: dict[int, int] = {}
+        """By epoch, in order: the first zxid that was committed in it. It may have been proposed in an older one."""
+        self._excused: dict[str, int] = {}
+        """By node: the oldest zxid that it has truncated since its last acknowledgement."""
+
+    def committed(self, zxid: int, epoch: int) -> None:
+        """Take a transaction that a server of this epoch is the first to deliver."""
+        self._first_commits.setdefault(epoch, zxid)
 
     def observe(self, observation: Observation) -> None:
         """Take an observation other than a turn."""
@@ -59,7 +70,7 @@ class LogRules:
             return
         for effect in turn.effects:
             if type(effect) is Append and effect.journal == LOG:
-                self._append(turn, effect)
+                self._append(turn, effect, state.zab.state.accepted_epoch)
             elif type(effect) is Save and effect.cell == SNAPSHOT:
                 assert isinstance(effect.value, Snapshot), f"a keeper's snapshot is {effect.value}"
                 self._snapshots[node] = effect.value.zxid.number
@@ -69,7 +80,9 @@ class LogRules:
             carried = event.message.segment.carried
             if carried.__class__ is Ack:
                 known = self._acknowledged.get(event.source, 0)
-                self._acknowledged[event.source] = max(known, carried.zxid.number)
+                if carried.zxid.number > known:
+                    self._acknowledged[event.source] = carried.zxid.number
+                    self._excused.pop(event.source, None)
 
     def _booted(self, node: str, state: State) -> None:
         zab = state.zab.state
@@ -82,11 +95,13 @@ class LogRules:
         place = bisect_right(order, self._acknowledged.get(node, 0))
         if not place or node in self._lying or order[place - 1] <= self._snapshots[node]:
             return
+        if node in self._excused and order[place - 1] >= self._excused[node]:
+            return  # `_append` has checked the truncation.
         if not zab.log.knows(zxid_of(order[place - 1])):
             what = f"{node} restarted without {zxid_of(order[place - 1])}, which is committed"
             self._findings.add(KEPT, what, (node,), "it had acknowledged the transaction as durable")
 
-    def _append(self, turn: Turn, append: Append) -> None:
+    def _append(self, turn: Turn, append: Append, accepted_epoch: int) -> None:
         """An append replaces the entries from its index on. Writing the same transactions again loses nothing."""
         log = self._logs[turn.node]
         again = dict(enumerate(append.records, append.index))
@@ -94,10 +109,15 @@ class LogRules:
             gone = log.pop()
             new = again.get(gone.number)
             if not isinstance(new, Transaction) or (new.zxid.number, new.txn) != (gone.zxid, gone.txn):
-                self._gone(turn, gone, "dropped" if new is None else "overwrote")
+                self._excused[turn.node] = min(gone.zxid, self._excused.get(turn.node, gone.zxid))
+                if accepted_epoch >= self._epoch_of_commit(gone.zxid):
+                    self._gone(turn, gone, "dropped" if new is None else "overwrote")
         for index, each in again.items():
             assert isinstance(each, Transaction), f"a keeper's log holds {each}"
             log.append(Held(index, each.zxid.number, each.txn))
+
+    def _epoch_of_commit(self, zxid: int) -> int:
+        return max((epoch for epoch, first in self._first_commits.items() if first <= zxid), default=0)
 
     def _trim(self, turn: Turn, trim: Trim) -> None:
         log = self._logs[turn.node]

@@ -23,6 +23,8 @@ MOVES_ON = "locks-move-on"
 BARRIERS = "barriers"
 QUEUES = "queues"
 FENCING = "fencing-order"
+FAILURES = "failures-are-true"
+READ_ONLY = "read-only-clients"
 
 PROMISES = {
     TOTAL_ORDER: "all servers delivered the same transactions in the same order, without gaps",
@@ -46,6 +48,8 @@ PROMISES = {
     BARRIERS: "no client entered or left a barrier too early, or was stuck at it",
     QUEUES: "every item was taken once or is still in its queue",
     FENCING: "no resource accepted an older token after a newer one",
+    FAILURES: "no recipe that failed gave up its znode, and none was refused for a request that did not exist",
+    READ_ONLY: "no client relied on a lock at a read-only server, or stayed there without asking the other servers",
 }
 
 NAMES = tuple(PROMISES)

@@ -164,12 +164,12 @@ class ServerRules:
             what = f"{node} delivered {zxid_of(zxid)} right after {zxid_of(before)}"
             self._findings.add(TOTAL_ORDER, f"{what}, but others had delivered {zxid_of(sequence.last)}", (node,))
         sequence.append(zxid, txn)
-        self._on_a_quorum(node, zxid)
-
-    def _on_a_quorum(self, node: str, zxid: int) -> None:
         machine = self._world.machine(node, self._service)
         assert isinstance(machine, KeeperMachine), f"{node} has just delivered something"
-        voters, wanted = machine.state.zab.state.voters, zxid_of(zxid)
+        self.logs.committed(zxid, machine.state.zab.state.current_epoch)
+        self._on_a_quorum(machine.state.zab.state.voters, zxid_of(zxid))
+
+    def _on_a_quorum(self, voters: tuple[str, ...], wanted: Zxid) -> None:
         lacking = [name for name in voters if not _durable_on(self._world.node(name).disk, self._service, wanted)]
         if 2 * (len(voters) - len(lacking)) <= len(voters):
             sentence = f"{wanted} was committed, but is not on the disks of {', '.join(lacking)}"

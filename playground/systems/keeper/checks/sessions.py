@@ -78,6 +78,7 @@ class SessionRules:
     def begun(self, client: str) -> None:
         """Take a new connection, or the end of one. Requests on the old one will not be answered."""
         self.of(client).open.clear()
+        self.of(client).read_only = False
 
     def resumed(self, client: str, request: ConnectRequest) -> None:
         """Take a real client's word for what its session has seen on earlier connections."""
