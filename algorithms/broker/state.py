@@ -38,7 +38,7 @@ class Parked(Record, frozen=True):
 class Controller:
     """What only the active controller has; it ends with the Raft term."""
 
-    __slots__ = ("answers", "contact", "deciding", "epoch", "queue", "rebalance_at")
+    __slots__ = ("answers", "carried_out", "contact", "deciding", "epoch", "queue", "rebalance_at")
 
     def __init__(self) -> None:
         self.epoch = 0
@@ -50,6 +50,8 @@ class Controller:
         """The metadata offset of the draft that is not committed yet; 0: none."""
         self.answers: list[tuple[str, Response]] = []
         """The draft's responses and their targets, sent when it is committed."""
+        self.carried_out: dict[ControllerRequest, Response] = {}
+        """The latest requests of administrators that have succeeded, with their responses."""
         self.rebalance_at = 0
 
 

@@ -15,6 +15,7 @@ from algorithms.broker.errors import Error
 from algorithms.broker.messages import OffsetCommitRequest, OffsetCommitResponse
 from algorithms.broker.messages.group import CommittedOffset
 from algorithms.broker.topics import TopicPartition
+from algorithms.corrections import corrected
 from algorithms.machine import Failed, Ok, Record, Unknown
 
 
@@ -80,6 +81,13 @@ class Commits:
             return False
         self._rebalance_is_announced = self.now(tuple(self._fetcher.positions))
         return self._rebalance_is_announced and self.is_under_way
+
+    def give_up(self, partitions: tuple[TopicPartition, ...]) -> None:
+        """Commit in the partitions that a cooperative rebalance takes away, if `enable_auto_commit` is set."""
+        if self._session.settings.enable_auto_commit:
+            self.now(partitions)
+        elif self._due(partitions):
+            corrected("0.2.0", "a consumer without auto commit does not commit the partitions that it gives up")
 
     def last_one(self) -> None:
         """Commit before leaving the group."""

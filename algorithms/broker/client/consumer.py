@@ -100,14 +100,16 @@ class Consumer:
     def transaction_committed(self, offsets: tuple[CommittedOffset, ...]) -> None:
         """A transaction has committed these offsets."""
         self._delivery.committed(offsets)
+        self._delivery.transaction_ended()
 
     def transaction_aborted(self) -> None:
         """Go back to the committed offsets, so that the records are delivered again."""
         self._needs_offsets |= self._delivery.rewind()
+        self._delivery.transaction_ended()
 
     def poll_now(self) -> tuple[Consumed, ...]:
         """Take the buffered records for a transaction."""
-        return self._delivery.poll_now()
+        return self._delivery.poll_for_transaction()
 
     def hold(self, on: bool) -> None:
         """Suspend the consumer's own polls and commits while transactions poll."""
@@ -123,6 +125,11 @@ class Consumer:
     def is_busy(self) -> bool:
         """Whether the application is still processing its last poll."""
         return self._delivery.is_busy
+
+    @property
+    def is_held(self) -> bool:
+        """Whether transactions poll in the consumer's place."""
+        return self._delivery.is_held
 
     @property
     def partition_count(self) -> int:
@@ -249,14 +256,14 @@ class Consumer:
         self._membership.join(tuple(self._fetcher.positions))
 
     def _assigned(self, partitions: tuple[TopicPartition, ...]) -> None:
-        """Take over a new assignment. A cooperative member commits and gives up what is missing from it, and joins
-        again (KIP-429)."""
+        """Take over a new assignment. A cooperative member gives up what is missing from it, and joins again
+        (KIP-429)."""
         membership, before = self._membership, self._fetcher.positions
         membership.state = "stable"
         membership.remember(partitions)
         revoked = [each for each in before if each not in partitions]
         if revoked:
-            self._commits.now(tuple(revoked))
+            self._commits.give_up(tuple(revoked))
             names = " ".join(str(each) for each in revoked)
             self._session.note(f"gives up {names}", rules.REVOKE)
             membership.must_join = membership.is_cooperative

@@ -13,6 +13,7 @@ from algorithms.broker.client.session import Session
 from algorithms.broker.commands import Consumed, Poll, Polled
 from algorithms.broker.messages.group import CommittedOffset
 from algorithms.broker.view import ConsumedPartition
+from algorithms.corrections import corrected
 
 
 class Delivery:
@@ -67,11 +68,27 @@ class Delivery:
             session.timer("consumer poll-limit", settings.max_poll_interval)
 
     def finished(self) -> None:
-        """The application has processed everything delivered to it."""
+        """The application has processed its last poll. What a transaction has polled since is finished by its commit
+        alone, or an automatic commit would skip the input of one that aborts."""
         for each in self._fetcher.positions.values():
-            each.processed = each.consumed
+            if each.is_in_transaction:
+                corrected("0.2.0", "records that an open transaction has polled do not count as processed")
+            else:
+                each.processed = each.consumed
 
     # ------------------------------------------------------------ transactions
+
+    def poll_for_transaction(self) -> tuple[Consumed, ...]:
+        """Take buffered records, which stay unfinished until the transaction commits."""
+        records = self.poll_now()
+        for each in records:
+            self._fetcher.positions[each.partition].is_in_transaction = True
+        return records
+
+    def transaction_ended(self) -> None:
+        """No record belongs to an open transaction any more."""
+        for each in self._fetcher.positions.values():
+            each.is_in_transaction = False
 
     def to_commit(self) -> tuple[CommittedOffset, ...]:
         """What has been delivered and is not committed."""

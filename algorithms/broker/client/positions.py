@@ -26,6 +26,7 @@ class Position:
         "epochs",
         "high_watermark",
         "is_fresh",
+        "is_in_transaction",
         "is_resetting",
         "partition",
         "position",
@@ -46,6 +47,8 @@ class Position:
         self.high_watermark = UNKNOWN
         self.is_fresh = True
         """Whether nothing has been delivered since the partition was assigned or its position was reset."""
+        self.is_in_transaction = False
+        """Whether an open transaction has polled records here."""
         self.is_resetting = False
         """Whether the first position is being looked up."""
         self.buffer: list[tuple[Consumed, int]] = []

@@ -19,6 +19,7 @@ from algorithms.broker.controller.elections import give_back_to_preferred
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
+    AdminRequest,
     AllocateProducerIdsRequest,
     AllocateProducerIdsResponse,
     AlterPartitionReassignmentsRequest,
@@ -38,8 +39,12 @@ from algorithms.broker.messages import (
 from algorithms.broker.metadata import MetadataRecords
 from algorithms.broker.quorum import admit, hand_over
 from algorithms.broker.state import Controller, State
+from algorithms.corrections import corrected
 from algorithms.machine import Ok
 from algorithms.replicated.messages import Carried
+
+REMEMBERED = 1_000
+"""How many requests of administrators the active controller recognises if they arrive again."""
 
 
 def controller_request(state: State, source: str, request: ControllerRequest) -> None:
@@ -171,7 +176,7 @@ def decide(state: State) -> None:
     queue, active.queue = active.queue, []
     if _lacks_topics(state):
         topics.create_initial(draft, [request for _, request in queue], _has_waited(state))
-    answers = [(source, carry_out(draft, request)) for source, request in queue]
+    answers = [(source, _carry_out_once(active, draft, request)) for source, request in queue]
     if draft.records:
         _propose(state, draft, answers)
     else:
@@ -212,6 +217,22 @@ def _has_waited(state: State) -> bool:
 
 def _is_time_to_rebalance(state: State) -> bool:
     return state.settings.auto_leader_rebalance_enable and state.now >= state.active.rebalance_at
+
+
+def _carry_out_once(active: Controller, draft: Draft, request: ControllerRequest) -> Response:
+    """A copy of an administrator's request gets the first one's answer. Carried out again, it would be refused for what
+    it has done itself, or undo a later request."""
+    if not isinstance(request, AdminRequest):
+        return carry_out(draft, request)
+    if request in active.carried_out:
+        corrected("0.2.0", "the controller answers a copy of an administrator's request without carrying it out again")
+        return active.carried_out[request]
+    response = carry_out(draft, request)
+    if response.error is Error.NONE:
+        active.carried_out[request] = response
+        if len(active.carried_out) > REMEMBERED:
+            del active.carried_out[next(iter(active.carried_out))]
+    return response
 
 
 def carry_out(draft: Draft, request: ControllerRequest) -> Response:

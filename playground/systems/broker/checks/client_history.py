@@ -10,6 +10,7 @@ from algorithms.broker.commands import (
     AbortTransaction,
     BeginTransaction,
     CommitTransaction,
+    Consumed,
     ExternalEnd,
     ExternalPoll,
     ExternalProduce,
@@ -23,8 +24,9 @@ from algorithms.broker.commands import (
     Transact,
     Transacted,
 )
+from algorithms.broker.messages import FetchResponse, ListOffsetsResponse, OffsetFetchResponse
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
-from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Record, Unknown
+from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Received, Record, Unknown
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.log_anomalies import Operation, Poll, Send
@@ -58,6 +60,15 @@ def _conclude(sends: list[_Sending], outcome: str) -> None:
         send.outcome = outcome
 
 
+def _new_positions(message: Record) -> list[TopicPartition]:
+    """The partitions in which a broker's answer tells a consumer where to continue."""
+    if type(message) is FetchResponse:
+        return [each.partition for each in message.partitions if each.diverging is not None]
+    if type(message) is OffsetFetchResponse:
+        return [each.partition for each in message.offsets]
+    return [each.partition for each in message.partitions] if type(message) is ListOffsetsResponse else []
+
+
 class Collector:
     """Collects the history of one service's clients."""
 
@@ -82,6 +93,10 @@ class Collector:
         """The partitions in which a consumer was told where to continue, so that it may have skipped records."""
         self._first: dict[str, int] = {}
         """The id of the first topic with each name."""
+        self._repositioned: dict[tuple[str, TopicPartition], int] = {}
+        """By client and partition: when the client was last told where to continue, unless it has read there since."""
+        self._began_at: dict[tuple[str, int], int] = {}
+        """When each open transaction was asked for."""
 
     @property
     def history(self) -> list[Operation]:
@@ -106,6 +121,9 @@ class Collector:
     def _turn(self, turn: Turn) -> None:
         if type(turn.event) is Asked:
             self._begin(turn.node, turn.event.request_id, turn.event.command)
+        elif type(turn.event) is Received:
+            for partition in _new_positions(turn.event.message):
+                self._repositioned[turn.node, partition] = turn.at
         for effect in turn.effects:
             if type(effect) is Invoke:
                 self._begin(turn.node, effect.request_id, effect.command)
@@ -147,6 +165,7 @@ class Collector:
                     self._by_hand[client] += sends
             case Transact(records):
                 self._transactions += 1
+                self._began_at[client, request_id] = self._world.now
                 sends = [self._sending(client, each, self._transactions) for each in records]
             case BeginTransaction():
                 self._by_hand[client] = []
@@ -164,6 +183,7 @@ class Collector:
 
     def _end(self, client: str, request_id: int, result: Record) -> None:
         command, sends = self._open.pop((client, request_id), (None, []))
+        began_at = self._began_at.pop((client, request_id), 0)
         for send in sends:
             send.at = self._world.now
         match command, result:
@@ -175,9 +195,12 @@ class Collector:
                 self._add_polls(process, committed, result)
             case Transact(), Transacted(produced):
                 self._transacted(sends, produced)
-                self._polled(client, Polled(result.polled))
+                self._polled(
+                    client, Polled(result.polled, fresh=self._may_begin_anywhere(client, result.polled, began_at))
+                )
             case Seek(partition), Ok():
                 self.sought[partition] = None
+                self._repositioned[client, partition] = self._world.now
             case Transact(), Failed():
                 _conclude(sends, "fail")
             case CommitTransaction() | AbortTransaction(), _:
@@ -225,6 +248,21 @@ class Collector:
                 send.outcome = "ok"
             elif aborted:
                 send.outcome = "fail"
+
+    def _may_begin_anywhere(
+        self, client: str, polled: tuple[Consumed, ...], began_at: int
+    ) -> tuple[TopicPartition, ...]:
+        """The partitions in which a transaction's poll may begin anywhere, as `Polled.fresh` says for other polls.
+
+        A position that arrived after the transaction was asked for may only concern the next one, so it is kept.
+        """
+        fresh = tuple(
+            dict.fromkeys(each.partition for each in polled if (client, each.partition) in self._repositioned)
+        )
+        for partition in fresh:
+            if self._repositioned[client, partition] < began_at:
+                del self._repositioned[client, partition]
+        return fresh
 
     def _polled(self, client: str, polled: Polled) -> None:
         machine = client_of(self._world, client, self._service)

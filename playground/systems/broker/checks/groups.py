@@ -1,14 +1,15 @@
 """The checks of consumers and their groups (KIP-62, KIP-98).
 
-Every partition has exactly one owner in a stable group, a group's committed offsets never go back, and no consumer
-reads a record that is not committed. Owners are checked ten times a second, polls and commits as they happen.
+Every partition has exactly one owner in a stable group, a group's committed offsets never go back and are committed
+only on request or by auto commit, and no consumer reads a record that is not committed. Owners are checked ten times a
+second, polls and commits as they happen.
 """
 
 from __future__ import annotations
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client_settings import BrokerClientSettings
-from algorithms.broker.commands import OffsetsCommitted, Polled, Seek, Transacted
+from algorithms.broker.commands import CommitOffsets, OffsetsCommitted, Polled, Seek, Transacted
 from algorithms.broker.groups.group import STABLE, Group, Member
 from algorithms.broker.image import Image
 from algorithms.broker.machine import BrokerMachine
@@ -16,7 +17,7 @@ from algorithms.broker.messages import OffsetCommitRequest, TxnOffsetCommitReque
 from algorithms.broker.messages.external import CONSUMER, ExternalOffset, ExternalSubscription
 from algorithms.broker.messages.group import NO_GENERATION
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer, Asked, Received
+from algorithms.machine import Answer, Asked, Invoke, Received
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -38,7 +39,7 @@ NAMES = (ONE_OWNER, NO_ORPHANS, COMMITTED_OFFSETS, COMMITTED_READS)
 PROMISES = {
     ONE_OWNER: "no partition had two owners in one generation of a group",
     NO_ORPHANS: "no stable group left a partition of its topics without an owner",
-    COMMITTED_OFFSETS: "no committed offset of a group went back",
+    COMMITTED_OFFSETS: "no committed offset of a group went back, and no consumer committed one without being asked",
     COMMITTED_READS: "no consumer read a record above the high watermark",
 }
 
@@ -93,6 +94,15 @@ class GroupRules:
         for effect in turn.effects:
             if type(effect) is Answer:
                 self._answered(turn.node, effect)
+            elif type(effect) is Invoke and type(effect.command) is CommitOffsets:
+                self._commits_by_itself(turn.node, effect.command.group)
+
+    def _commits_by_itself(self, client: str, group: str) -> None:
+        """The application may not be done with these records, as when its transaction aborts."""
+        machine = overview.client_of(self._world, client, self._service)
+        if machine is not None and not machine.session.settings.enable_auto_commit:
+            sentence = f"{client} committed offsets of {group}, though nobody asked it to and auto commit is off"
+            self._findings.add(COMMITTED_OFFSETS, sentence, (client,))
 
     def _hear(self, event: Received) -> None:
         """Remember which member is to blame if an offset goes back."""
