@@ -10,10 +10,23 @@ from collections import Counter, OrderedDict, deque
 from dataclasses import dataclass
 
 from algorithms.balancer import rules
-from algorithms.balancer.messages import Busy, Finished, Healthy, Job, Pool, Probe, Request, Response, Status
+from algorithms.balancer.messages import (
+    Busy,
+    Finished,
+    Healthy,
+    Job,
+    OvertakingPool,
+    Pool,
+    PoolVersion,
+    Probe,
+    Request,
+    Response,
+    Status,
+)
 from algorithms.balancer.policies import POLICIES, Choice
 from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BackendView, BalancerView
+from algorithms.corrections import corrected
 from algorithms.machine import (
     CancelTimer,
     Effect,
@@ -33,6 +46,8 @@ from algorithms.placement.hashing import blake2b_64
 
 TRY = "try "
 """With a request's id, the name of its timer."""
+VERSION = "pool version "
+"""With a client's name, the cell that has the version of its newest pool."""
 REMEMBERED = 10_000
 """How many of the latest requests a balancer recognises if the network delivers them again."""
 RECENT = 500
@@ -65,6 +80,8 @@ class Balancer:
         self.settings = settings
         self.pool = dict.fromkeys(workers, 0)
         """For each worker, the probes since its last answer."""
+        self.versions: dict[str, PoolVersion] = {}
+        """By client: the version of its newest pool."""
         self.outstanding: Counter[str] = Counter()
         """The awaited jobs of each worker, which may have left the pool meanwhile."""
         self.pending: dict[str, Pending] = {}
@@ -104,7 +121,7 @@ class Balancer:
         if len(self.seen) > REMEMBERED:
             self.seen.popitem(last=False)
         if isinstance(request.command, Pool):
-            self._change_pool(request.command)
+            self._change_pool(client, request.version, request.command)
             self.effects.append(Send(client, Response(request.id, "ok")))
             return
         self.pending[request.id] = Pending(request.id, client, request.command.key, self.requests, self.now)
@@ -113,12 +130,16 @@ class Balancer:
         self._try(self.pending[request.id])
 
     def _try(self, request: Pending) -> None:
-        """Send the request to a healthy worker, if possible to one that has not had it."""
+        """Send the request to a healthy worker that has had it least often, if possible not to the last one."""
         healthy = [name for name in self.pool if self._is_healthy(name)]
         if not healthy:
             self._give_up(request, "no healthy worker")
             return
-        worker = self._choose(request, [name for name in healthy if name not in request.tried] or healthy)
+        others = [name for name in healthy if (name,) != request.tried[-1:]] or healthy
+        fewest = min(map(request.tried.count, others))
+        worker = self._choose(request, [name for name in others if request.tried.count(name) == fewest])
+        if fewest and worker != self._choose(request, healthy):
+            corrected("0.2.0", "a balancer's retries go round its workers again when each has had the request")
         self._note(
             f"sends {request.key} to {worker}, which owes it {counted(self.outstanding[worker], 'answer')}", rules.ROUTE
         )
@@ -181,13 +202,26 @@ class Balancer:
     def _boot(self, saved: Saved) -> None:
         if isinstance(pool := saved.cell("pool"), Pool):
             self.pool = dict.fromkeys(pool.workers, 0)
+        for cell in saved.cells:
+            if isinstance(cell.value, PoolVersion):
+                self.versions[cell.name.removeprefix(VERSION)] = cell.value
         if self.settings.health_checks:
             self._probe()
 
-    def _change_pool(self, pool: Pool) -> None:
-        """A worker that leaves gets no new jobs, and its answers to earlier ones still count (draining)."""
+    def _change_pool(self, client: str, version: PoolVersion, pool: Pool) -> None:
+        """A worker that leaves gets no new jobs, and its answers to earlier ones still count (draining).
+
+        A pool that a later one of its client has overtaken counts as done, and replaced at once.
+        """
+        if version < self.versions.get(client, version):
+            corrected("0.2.0", "a balancer remembers which of a client's pools is the newest")
+            self._note(f"keeps its pool: {client} has sent a newer one than {', '.join(pool.workers)}", rules.POOL)
+            return
+        self.versions[client] = version
         self.pool = {name: self.pool.get(name, 0) for name in pool.workers}
         self.effects.append(Save("pool", pool))
+        if isinstance(pool, OvertakingPool):
+            self.effects.append(Save(VERSION + client, version))
         self._note(f"now sends jobs to {', '.join(pool.workers)}", rules.POOL)
 
     def _probe(self) -> None:

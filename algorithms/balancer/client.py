@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from algorithms import kv
 from algorithms.balancer import rules
-from algorithms.balancer.messages import Pool, Request, Response
+from algorithms.balancer.messages import OvertakingPool, Pool, Request, Response
 from algorithms.balancer.settings import BalancerClientSettings
 from algorithms.balancer.view import BalancerClientView
 from algorithms.client import Client
+from algorithms.corrections import corrected
 from algorithms.lives import Life, next_life
 from algorithms.machine import Answer, CancelTimer, Failed, Ok, Outcome, Record, Save, Saved, Send, SetTimer, Unknown
 
@@ -23,6 +24,8 @@ class BalancerClient(Client):
         self._life = self._sent = 0
         self._open: dict[str, tuple[int, list[str]]] = {}
         """By id: the number under which the request was asked, and the balancers that have not answered."""
+        self._unconfirmed_pools: dict[str, None] = {}
+        """The ids of its pools that some balancer has not confirmed, even if they have timed out."""
 
     def _start(self, saved: Saved) -> None:
         self._life = next_life(saved, self._now)
@@ -32,6 +35,11 @@ class BalancerClient(Client):
         assert isinstance(command, kv.Get | Pool), f"a balancer has no {command}"
         self._sent += 1
         request = Request(f"{self._name}.{self._life}.{self._sent}", command)
+        if isinstance(command, Pool):
+            if self._unconfirmed_pools:
+                corrected("0.2.0", "a balancer remembers which of a client's pools is the newest")
+                request = Request(request.id, OvertakingPool(command.workers))
+            self._unconfirmed_pools[request.id] = None
         targets = list(self._servers) if isinstance(command, Pool) else [self._balancer]
         self._open[request.id] = request_id, targets
         self._effects += [Send(target, request) for target in targets]
@@ -43,6 +51,7 @@ class BalancerClient(Client):
         if source in awaited:
             awaited.remove(source)
             if not awaited:
+                self._unconfirmed_pools.pop(message.id, None)
                 self._effects.append(CancelTimer(message.id))
                 self._end(message.id, _outcome(message))
 

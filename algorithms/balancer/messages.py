@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Literal
 
 from algorithms import kv
@@ -16,11 +17,28 @@ class Pool(Record, frozen=True):
     workers: tuple[str, ...]
 
 
+class OvertakingPool(Pool, frozen=True):
+    """A pool from a client whose earlier one may still be on its way. A balancer saves its version with it."""
+
+
+class PoolVersion(Record, frozen=True, order=True):
+    """The place of a pool among those of one client: the client's life, and the number of the request in it."""
+
+    life: int
+    number: int
+
+
 class Request(Record, frozen=True):
     """From a client to a balancer. `id` is unique among all clients and their lives."""
 
     id: str
     command: kv.Get | Pool
+
+    @property
+    def version(self) -> PoolVersion:
+        """The life and the number with which the id ends. Ids of another form all have the same version."""
+        found = re.search(r"\.(\d+)\.(\d+)$", self.id)
+        return PoolVersion(int(found[1]), int(found[2])) if found else PoolVersion(0, 0)
 
 
 class Response(Record, frozen=True):

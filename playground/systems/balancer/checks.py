@@ -11,9 +11,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from algorithms.balancer.balancer import REMEMBERED, TRY, Balancer
-from algorithms.balancer.messages import Busy, Finished, Job, Request, Response
+from algorithms.balancer.messages import Busy, Finished, Job, Pool, Request, Response
 from algorithms.balancer.worker import WORK
-from algorithms.machine import CancelTimer, Received, Send, SetTimer, Started, TimerFired, counted
+from algorithms.machine import CancelTimer, Received, Save, Send, SetTimer, Started, TimerFired, counted
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -21,11 +21,14 @@ from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 
 ANSWERED_ONCE, NO_SILENT_LOSS, QUEUES_DRAIN = "answered-once", "no-silent-loss", "queues-drain"
+NEWEST_POOL, RETRIES_ROTATE = "newest-pool", "retries-rotate"
 
 PROMISES = {
     ANSWERED_ONCE: "a balancer answers no request twice in one life",
     NO_SILENT_LOSS: "a balancer that stays up answers every request that it receives, if only with an error",
     QUEUES_DRAIN: "a worker with jobs is working, and a balancer counts only the jobs that it still waits for",
+    NEWEST_POOL: "a balancer does not replace a client's pool by one that the client had sent before it",
+    RETRIES_ROTATE: "a retry does not go to the worker that has just failed while another one is in rotation",
 }
 """What each check promises, in the order of a report."""
 
@@ -40,6 +43,10 @@ class Account:
     jobs: Counter[Job] = field(default_factory=Counter)
     """Received, and neither finished nor refused."""
     miscounts: bool = False
+    workers: dict[str, str] = field(default_factory=dict)
+    """For each request in progress, the worker of its last try."""
+    pools: dict[str, int] = field(default_factory=dict)
+    """By client: the place of its newest pool that was saved here, in the order in which the pools were sent."""
 
 
 class BalancerJudge:
@@ -55,6 +62,8 @@ class BalancerJudge:
         self.findings = Findings(world)
         self._world, self._service = world, service
         self._accounts: defaultdict[str, Account] = defaultdict(Account)
+        self._pools: dict[str, int] = {}
+        """By request id: the place of each pool in the order in which clients sent them."""
         for name in world.names:
             self._accounts[name].timers = {timer for owner, timer in world.node(name).timers if owner == service}
             if isinstance(machine := world.machine(name, service), Balancer):
@@ -70,6 +79,7 @@ class BalancerJudge:
         account = self._accounts[node]
         request = self._event(observation, account)
         self._effects(observation, account)
+        self._pool(observation, account)
         if account.answers.get(request) == 0 and TRY + request not in account.timers:
             self.findings.add(NO_SILENT_LOSS, f"{node} has dropped request {request} without an answer", (node,))
         if account.jobs and WORK not in account.timers:
@@ -107,7 +117,12 @@ class BalancerJudge:
                     account.jobs[job] -= 1
                     if account.jobs[job] <= 0:
                         del account.jobs[job]
+                case Send(_, Request(request, Pool())):
+                    self._pools.setdefault(request, len(self._pools))
+                case Send(worker, Job(request)):
+                    self._try(turn.node, account, request, worker)
                 case Send(client, Response(request)) if request in account.answers:
+                    account.workers.pop(request, None)
                     account.answers[request] += 1
                     if account.answers[request] == 2:
                         self.findings.add(
@@ -115,6 +130,25 @@ class BalancerJudge:
                         )
                 case _:
                     pass
+
+    def _pool(self, turn: Turn, account: Account) -> None:
+        match turn.event:
+            case Received(client, Request(request, Pool(workers))) if request in self._pools:
+                if not any(isinstance(each, Save) for each in turn.effects):
+                    return
+                if self._pools[request] < account.pools.get(client, 0):
+                    sentence = f"{turn.node} went back to the pool {', '.join(workers)}, which {client} had replaced"
+                    self.findings.add(NEWEST_POOL, sentence, (turn.node, client))
+                account.pools[client] = self._pools[request]
+
+    def _try(self, node: str, account: Account, request: str, worker: str) -> None:
+        machine = self._world.machine(node, self._service)
+        if account.workers.get(request) == worker and isinstance(machine, Balancer):
+            others = [each.name for each in machine.view().pool if each.healthy and each.name != worker]
+            if others:
+                sentence = f"{node} sent request {request} to {worker} again, though {others[0]} was in rotation"
+                self.findings.add(RETRIES_ROTATE, sentence, (node, worker))
+        account.workers[request] = worker
 
     def _count(self, node: str, account: Account) -> None:
         """A job that is counted for ever makes its worker look busy, and policies that go by load avoid it."""
