@@ -16,6 +16,7 @@ import msgspec
 from algorithms.machine import Record
 from nodes.dice import Dice
 from nodes.draws import Draw
+from nodes.faults import WipeDisk
 from nodes.observation import Observer, Watch
 from nodes.world import World
 from playground.histories.load import set_load
@@ -26,7 +27,7 @@ from playground.language.values import Group, Named, SetLoad
 from playground.outside.job import checkpoint
 from playground.recording import Intervention, Recording
 from playground.runs.requests import Answers
-from playground.spec import Spec, add_server, build_world
+from playground.spec import Spec, add_server, build_world, reinstall
 from playground.systems.registry import system_of
 from playground.systems.system import AtServer, Ledger, System, Unanswered
 
@@ -115,6 +116,8 @@ class Session:
             set_load(self.world, self.spec, resolved.factor)
         for fault in faults_of(resolved):
             self.world.inject(fault)
+            if isinstance(fault, WipeDisk):
+                reinstall(self.world, self.spec, fault.node)
         self.world.end_faults()
         return Done(text, nodes=concerned(resolved))
 

@@ -186,6 +186,13 @@ def add_server(world: World, spec: Spec, node: str) -> None:
     world.add_node(node, servers, spec.disk.sync, spec.service_time)
 
 
+def reinstall(world: World, spec: Spec, node: str) -> None:
+    """Prepare the next boots of a node whose disk was wiped, as its operator would."""
+    for service in () if node in spec.clients else spec.services:
+        if factory := system_of(service.kind).after_wipe(world, service.name, node):
+            world.node(node).factories[service.name] = factory
+
+
 def _server(spec: Spec, service: ServiceSpec, node: str, seed: int | str) -> Factory:
     kind = system_of(service.kind)
     return kind.situate(

@@ -6,6 +6,7 @@ A promise and an acceptance are on disk before they are reported.
 from __future__ import annotations
 
 from algorithms.ballots import NO_BALLOT, Ballot
+from algorithms.corrections import corrected
 from algorithms.machine import Send
 from algorithms.paxos import rules
 from algorithms.paxos.learner import ask, learn_accepted
@@ -54,6 +55,12 @@ def prepare(state: State, source: str, message: Prepare) -> None:
         state.send(source, Refused(ballot, promised))
         return
     if ballot > promised:
+        if max(state.commit_index, message.first_slot - 1) < state.joins_at:
+            corrected("0.2.0", "a wiped server promises nothing to a proposer with an outdated configuration")
+            state.note(
+                f"ignores {source}'s ballot {ballot}: it was wiped, and knows nothing of these slots", rules.WIPED
+            )
+            return
         if state.settings.leader_stickiness and _hears_leader(state) and not _is_handed_over(state, message):
             state.note(f"ignores {source}'s ballot {ballot}: it has just heard {state.leader}", rules.STICKINESS)
             return

@@ -21,7 +21,7 @@ def election_timeout(state: State) -> None:
     if state.role == "leader":
         return
     state.heard_at = NEVER
-    if not state.may_count():
+    if not state.may_lead():
         _ask_as_outsider(state)
     elif state.settings.pre_prepare:
         _probe(state)
@@ -82,7 +82,7 @@ def pre_promise(state: State, source: str, message: PrePromise) -> None:
         state.granted[source] = None
         if _has_quorums(state):
             make_ballot(state)
-    elif state.leader is None and not state.may_count():
+    elif state.leader is None and not state.may_lead():
         _hear_commit_index(state, source, message.commit_index)
 
 
@@ -98,6 +98,6 @@ def _hear_commit_index(state: State, source: str, commit_index: int) -> None:
 def take_over(state: State, source: str, message: TakeOver) -> None:
     """The leader hands over: make the next ballot at once, without asking (dissertation 3.10)."""
     see(state, message.ballot)
-    if state.role != "leader" and message.ballot >= state.promised and state.may_count():
+    if state.role != "leader" and message.ballot >= state.promised and state.may_lead():
         state.note(f"is to take over from {source}: does not wait for its timer", shared.TAKE_OVER)
         make_ballot(state, handover=message.ballot)

@@ -167,6 +167,8 @@ def heartbeat_timeout(state: State) -> None:
     if leading.transfer is not None:
         advance_transfer(state, leading)
     if leading.change is not None:
+        if not leading.change.proposed:
+            leading.change.reassure(state, (leading.progress[name].round for name in leading.change.learning))
         advance_change(state, leading)
     if state.settings.heartbeat_channel:
         state.send_keep_alives(dict(leading.peers), state.promised.round)

@@ -48,7 +48,7 @@ from algorithms.replicated.state_machine import StateMachine
 
 class PaxosMachine(LogMachine):
     """One server. `configuration` is the first one, before the log says otherwise. A server that is not in it waits
-    until it hears a leader."""
+    until it hears a leader. So does one that was wiped after the members had changed, by the slot `joins_at`."""
 
     on_message = handlers(
         heartbeat,
@@ -87,8 +87,10 @@ class PaxosMachine(LogMachine):
         configuration: Configuration,
         settings: PaxosSettings,
         state_machine: StateMachine | None = None,
+        joins_at: int = 0,
     ) -> None:
         self.state = PaxosServer(name, configuration, settings, state_machine)
+        self.state.joins_at = joins_at
         reason = why_broken(len(configuration.acceptors), self.state.quorums_among(configuration))
         assert settings.allow_broken_quorums or not reason, reason
 

@@ -15,6 +15,7 @@ from algorithms.paxos.log import describe, span
 from algorithms.paxos.messages import Configuration, TakeOver
 from algorithms.paxos.proposer import ask_one, assign, begin_round, has_promised, propose, send_open
 from algorithms.paxos.state import Change, Leading, Progress, State, become_follower
+from algorithms.replicated.changes import answer_done, answer_given_up, answer_if_late
 from algorithms.replicated.messages import ChangeConfiguration, NoOp
 from algorithms.replicated.server import Caller
 
@@ -22,11 +23,11 @@ from algorithms.replicated.server import Caller
 
 
 def change_configuration(state: State, leading: Leading, caller: Caller, request: ChangeConfiguration) -> None:
-    """An administrator's request. A retry of the change in progress only changes where the answer goes."""
+    """An administrator's request. A retry of the change in progress waits for the same answer."""
     acceptors = tuple(sorted(dict.fromkeys(request.voters)))
     change = leading.change
     if change is not None and caller.retries(change.caller) and change.acceptors == acceptors:
-        change.caller = caller
+        change.caller, change.tries = caller, change.tries + 1
     elif reason := _why_never(state, acceptors):
         state.note(f"refuses to make {' '.join(acceptors)} the acceptors: {reason}", rules.ONE_CHANGE)
         state.refuse(caller, reason)
@@ -34,8 +35,8 @@ def change_configuration(state: State, leading: Leading, caller: Caller, request
         state.note(f"does not make {' '.join(acceptors)} the acceptors yet: {reason}", rules.ONE_CHANGE)
         state.refuse(caller, reason, retriable=True)
     elif state.configurations.newest.configuration.acceptors == acceptors:
-        state.reply(caller, "ok")
-    else:
+        answer_done(state, caller)
+    elif not answer_if_late(state, caller):
         _begin(state, leading, caller, acceptors, request.force)
 
 
@@ -84,7 +85,7 @@ def update_peers(state: State, leading: Leading) -> None:
 def _begin(state: State, leading: Leading, caller: Caller, acceptors: tuple[str, ...], force: bool) -> None:
     newest = state.configurations.newest.configuration.acceptors
     learning = tuple(name for name in acceptors if name not in newest)
-    leading.change = Change(caller, acceptors, learning, force)
+    leading.change = Change(state, caller, acceptors, learning, force)
     if not learning:
         _probe_acceptors(state, leading, leading.change)
         return
@@ -172,7 +173,7 @@ def _give_up(state: State, leading: Leading, change: Change, reason: str) -> Non
     leading.change = None
     state.note(f"gives up making {' '.join(change.acceptors)} the acceptors: {reason}", rules.GIVE_UP_CHANGE)
     update_peers(state, leading)
-    state.refuse(change.caller, reason)
+    answer_given_up(state, change, reason)
 
 
 # ---------------------------------------------------------------- alpha
@@ -245,7 +246,7 @@ def _done(state: State, leading: Leading, know: list[str]) -> None:
     if change is not None and change.proposed and change.acceptors == newest.configuration.acceptors:
         leading.change = None
         state.note(f"the change is done: {describe(newest.configuration)}", rules.CHANGE_DONE)
-        state.reply(change.caller, "ok")
+        answer_done(state, change.caller)
     if state.name not in newest.configuration.acceptors:
         state.send(know[0], TakeOver(state.ballot))
         become_follower(state, "the configuration in force is without it", rules.REMOVED)

@@ -88,3 +88,5 @@ GIVE_UP_CHANGE = Rule("paxos.smr.give_up", "Lamport, Malkhi, Zhou 2010")
 """A change is given up if the new acceptors do not catch up."""
 FORCED = Rule("paxos.forced_recovery", "")
 """After the loss of a quorum, an operator names new acceptors. Chosen values may be lost."""
+WIPED = Rule("paxos.wiped", "")
+"""A server whose disk was wiped does not help to choose again under a configuration that has been replaced."""

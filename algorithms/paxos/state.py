@@ -9,10 +9,12 @@ from __future__ import annotations
 from typing import Literal
 
 from algorithms.ballots import NO_BALLOT, Ballot, Quorums, quorums_of
+from algorithms.corrections import corrected
 from algorithms.machine import Append, CancelTimer, Rule, Save
 from algorithms.paxos.log import Acceptor, Configurations
 from algorithms.paxos.messages import Accept, AcceptorState, Configuration, Proposal, Snapshot, Value
 from algorithms.paxos.settings import PaxosSettings
+from algorithms.replicated.changes import PendingChange
 from algorithms.replicated.server import NEVER, Caller, Leadership, Server
 from algorithms.replicated.state_machine import StateMachine
 from algorithms.replicated.window import Window
@@ -112,6 +114,13 @@ class State(Server):
         name = self.name
         return any(name in each.acceptors for each in self.configurations.since(self.commit_index + 1))
 
+    def may_lead(self) -> bool:
+        """Whether it may make ballots. A wiped server does not believe configurations that have been replaced."""
+        if self.commit_index < self.joins_at and self.may_count():
+            corrected("0.2.0", "a wiped server makes no ballot under a configuration that has been replaced")
+            return False
+        return self.may_count()
+
     def save_acceptor(self) -> None:
         """Write the promise to disk, with the commit index; later messages wait for it."""
         self.effects.append(Save("acceptor", AcceptorState(self.acceptor.promised, self.commit_index)))
@@ -201,13 +210,15 @@ class Progress:
         """Whether it was heard since the last quorum check."""
 
 
-class Change:
+class Change(PendingChange):
     """A configuration change that a client waits for."""
 
-    __slots__ = ("acceptors", "caller", "force", "learning", "proposed", "round", "seen")
+    __slots__ = ("acceptors", "force", "learning", "proposed", "round", "seen")
 
-    def __init__(self, caller: Caller, acceptors: tuple[str, ...], learning: tuple[str, ...], force: bool) -> None:
-        self.caller = caller
+    def __init__(
+        self, state: State, caller: Caller, acceptors: tuple[str, ...], learning: tuple[str, ...], force: bool
+    ) -> None:
+        super().__init__(state, caller)
         self.acceptors = acceptors
         self.force = force
         self.learning = learning

@@ -7,6 +7,7 @@ leads until it hears of a newer term or from no majority.
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.machine import Rule, SetTimer
 from algorithms.raft import rules
 from algorithms.raft.log import has_majority, is_voter, members, tally
@@ -36,8 +37,12 @@ def election_timeout(state: State) -> None:
 
 def may_campaign(state: State) -> bool:
     """Whether this server votes in a configuration that is committed, or that may yet turn out to be (dissertation
-    4.2.2)."""
-    return any(is_voter(each, state.name) for each in state.log.configurations_since(state.commit_index))
+    4.2.2). A wiped server does not believe the configurations that were replaced before it lost its log."""
+    votes = any(is_voter(each, state.name) for each in state.log.configurations_since(state.commit_index))
+    if votes and state.log.last_index < state.joins_at:
+        corrected("0.2.0", "a wiped server does not campaign under a configuration that has been replaced")
+        return False
+    return votes
 
 
 def ask_for_pre_votes(state: State) -> None:
@@ -168,10 +173,18 @@ def _why_not_its_log(state: State, message: RequestVote) -> tuple[str, Rule] | N
     """
     log = state.log
     if log.is_up_to_date(message.last_log_index, message.last_log_term):
-        return None
+        return _why_not_after_a_wipe(state, message)
     if message.last_log_term != log.last_term:
         return f"its log ends in term {message.last_log_term}, ours in {log.last_term}", rules.UP_TO_DATE
     return f"its log ends at index {message.last_log_index}, ours at {log.last_index}", rules.UP_TO_DATE
+
+
+def _why_not_after_a_wipe(state: State, message: RequestVote) -> tuple[str, Rule] | None:
+    """Every log is as up to date as an empty one, also that of a removed server which has not heard of its removal."""
+    if max(state.log.last_index, message.last_log_index) >= state.joins_at or message.leadership_transfer:
+        return None
+    corrected("0.2.0", "a wiped server does not vote for a candidate with an outdated configuration")
+    return f"its log ends at index {message.last_log_index}, before the members changed", rules.WIPED
 
 
 def _answer_pre_vote(state: State, source: str, message: RequestVote) -> None:
@@ -220,6 +233,8 @@ def heartbeat_timeout(state: State) -> None:
         confirm_reads(state, leading)
     if leading.transfer is not None:
         advance_transfer(state, leading)
+    if leading.change is not None:
+        leading.change.reassure(state, (leading.progress[name].round for name in leading.change.learning))
     if state.settings.heartbeat_channel:
         state.send_keep_alives(dict(leading.peers), state.current_term)
 

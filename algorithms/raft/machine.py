@@ -47,7 +47,7 @@ from algorithms.replicated.state_machine import StateMachine
 
 class RaftMachine(LogMachine):
     """One server. `configuration` is the first one, before the log says otherwise. A server that is not in it waits
-    until it hears a leader."""
+    until it hears a leader. So does one that was wiped after the members had changed, by the index `joins_at`."""
 
     on_message = handlers(
         append_entries,
@@ -75,9 +75,15 @@ class RaftMachine(LogMachine):
     state: RaftServer
 
     def __init__(
-        self, name: str, configuration: Configuration, settings: RaftSettings, state_machine: StateMachine | None = None
+        self,
+        name: str,
+        configuration: Configuration,
+        settings: RaftSettings,
+        state_machine: StateMachine | None = None,
+        joins_at: int = 0,
     ) -> None:
         self.state = RaftServer(name, configuration, settings, state_machine)
+        self.state.joins_at = joins_at
 
     def boot(self, saved: Saved) -> None:
         """Restore what the last life saved."""

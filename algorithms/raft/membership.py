@@ -17,25 +17,26 @@ from algorithms.raft.log import agreed, describe, is_voter
 from algorithms.raft.messages import Configuration
 from algorithms.raft.replication import append_entry, begin_round
 from algorithms.raft.state import CatchingUp, Change, Leading, Progress, State, become_follower
+from algorithms.replicated.changes import answer_done, answer_given_up, answer_if_late
 from algorithms.replicated.messages import ChangeConfiguration
 from algorithms.replicated.server import Caller
 
 
 def change_configuration(state: State, leading: Leading, caller: Caller, request: ChangeConfiguration) -> None:
-    """An administrator's request. A retry of the change in progress only changes where the answer goes."""
+    """An administrator's request. A retry of the change in progress waits for the same answer."""
     voters = tuple(sorted(dict.fromkeys(request.voters)))
     change = leading.change
     if change is not None and caller.retries(change.caller) and change.voters == voters:
-        change.caller = caller
+        change.caller, change.tries = caller, change.tries + 1
     elif not voters:
         state.refuse(caller, "at least one server must vote")
     elif reason := _why_not_yet(state, leading):
         state.note(f"does not make {' '.join(voters)} the voters yet: {reason}", rules.ONE_CHANGE)
         state.refuse(caller, reason, retriable=True)
     elif state.configuration.voters == voters:
-        state.reply(caller, "ok")
-    else:
-        _begin(state, leading, Change(caller, voters, request.force))
+        answer_done(state, caller)
+    elif not answer_if_late(state, caller):
+        _begin(state, leading, Change(state, caller, voters, request.force))
 
 
 def _why_not_yet(state: State, leading: Leading) -> str:
@@ -142,7 +143,7 @@ def _give_up(state: State, leading: Leading, change: Change, reason: str) -> Non
     state.note(f"gives up making {' '.join(change.voters)} the voters: {reason}", rules.GIVE_UP_CHANGE)
     if state.configuration.joining:
         _append(state, leading, _without_joining(state.configuration), rules.LEARNERS)
-    state.refuse(change.caller, reason)
+    answer_given_up(state, change, reason)
 
 
 # ---------------------------------------------------------------- a majority of the new voters answers
@@ -212,7 +213,7 @@ def after_commit(state: State, leading: Leading) -> None:
     if change is not None and change.joint:
         leading.change = None
         state.note(f"the change is done: the voters are {' '.join(configuration.voters)}", rules.CHANGE_DONE)
-        state.reply(change.caller, "ok")
+        answer_done(state, change.caller)
     if not is_voter(configuration, state.name):
         become_follower(state, state.current_term, "the new configuration is committed without it", rules.REMOVED)
 

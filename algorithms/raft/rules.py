@@ -93,3 +93,5 @@ CHANGE_DONE = Rule("raft.dissertation.4.3.done", "dissertation 4.3")
 """The new voters decide alone."""
 FORCED = Rule("raft.forced_recovery", "")
 """After the loss of a majority, an operator names new voters. Committed entries may be lost."""
+WIPED = Rule("raft.wiped", "")
+"""A server whose disk was wiped does not help to elect a leader under a configuration that has been replaced."""

@@ -13,6 +13,7 @@ from algorithms.raft import rules
 from algorithms.raft.log import Log, members
 from algorithms.raft.messages import AppendEntries, Configuration, HardState, Snapshot
 from algorithms.raft.settings import RaftSettings
+from algorithms.replicated.changes import PendingChange
 from algorithms.replicated.server import Caller, Leadership, Server
 from algorithms.replicated.state_machine import StateMachine
 from algorithms.replicated.window import Window
@@ -164,13 +165,13 @@ class CatchingUp:
         """Local time."""
 
 
-class Change:
+class Change(PendingChange):
     """A configuration change that a client waits for."""
 
-    __slots__ = ("caller", "force", "joint", "learning", "round", "seen", "voters")
+    __slots__ = ("force", "joint", "learning", "round", "seen", "voters")
 
-    def __init__(self, caller: Caller, voters: tuple[str, ...], force: bool) -> None:
-        self.caller = caller
+    def __init__(self, state: State, caller: Caller, voters: tuple[str, ...], force: bool) -> None:
+        super().__init__(state, caller)
         self.voters = voters
         self.force = force
         self.learning: dict[str, CatchingUp] = {}

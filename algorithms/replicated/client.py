@@ -11,7 +11,8 @@ from typing import cast, get_args
 
 from algorithms import kv
 from algorithms.client import Client
-from algorithms.lives import Life
+from algorithms.corrections import corrected
+from algorithms.lives import Life, next_life
 from algorithms.machine import (
     Answer,
     CancelTimer,
@@ -73,10 +74,13 @@ class LogClient(Client):
         """Take a client id that no earlier life had.
 
         Under an old one, the servers would take the first commands for retries of earlier ones and answer with their
-        results. Nothing is sent before the new id is on disk, so that a power loss cannot bring it back.
+        results. Nothing is sent before the new id is on disk, so that a power loss cannot bring it back. On an
+        empty disk, the clock tells a first life from one after a wipe.
         """
         last = saved.cell(LIFE)
-        self._life = last.number + 1 if isinstance(last, Life) else 1
+        self._life = last.number + 1 if isinstance(last, Life) else next_life(saved, self._now)
+        if last is None and self._life > 1:
+            corrected("0.2.0", "a client whose disk was wiped does not take the id of its first life again")
         self._effects.append(Save(LIFE, Life(self._life)))
         self._open_session()
         self._note(f"begins life {self._life} as client {self._session.client_id}", rules.NEW_SESSION)
@@ -157,9 +161,12 @@ class LogClient(Client):
         if request is None:
             return  # The request has ended, perhaps in an earlier life.
         awaited = request.awaits(source, identity)
-        if not request.answered_by(source, identity) and message.status != "ok":
-            return  # A second copy.
-        self._take_answer(request, source, message, awaited)
+        if message.status == "in_progress":
+            if awaited:
+                timeout = self._try_timeout(request)
+                self._effects.append(SetTimer(request.next_timer, timeout, timeout))
+        elif request.answered_by(source, identity) or message.status == "ok":  # Anything else is a second copy.
+            self._take_answer(request, source, message, awaited)
 
     def _take_answer(self, request: Request, source: str, message: ClientResponse, awaited: bool) -> None:
         match message.status:

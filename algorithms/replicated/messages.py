@@ -82,7 +82,8 @@ class TransferLeadership(Record, frozen=True):
 
 
 class ClientResponse(Record, frozen=True):
-    """The answer to a request. `status` is one of `ok`, `not_leader`, `session_expired`, `refused`.
+    """The answer to a request. `status` is one of `ok`, `not_leader`, `session_expired`, `refused`, or
+    `in_progress`, after which the real answer to a change of members is still to come.
 
     `value` is the result if it is `ok`. With `not_leader`, `leader_hint` is the server to ask instead. With `refused`
     the request was certainly not carried out, and `reason` is a sentence that says why. `client_id` is the request's: a

@@ -45,7 +45,7 @@ from algorithms.replicated.state_machine import StateMachine
 
 R = TypeVar("R", bound=Record)
 
-Status = Literal["ok", "not_leader", "session_expired"]
+Status = Literal["ok", "not_leader", "session_expired", "in_progress"]
 
 NEVER = -(1 << 62)
 """A local time before all others."""
@@ -160,8 +160,9 @@ class Server(ABC):
     """The state of one server, as far as it does not depend on the consensus."""
 
     __slots__ = (
-        "commit_index", "effects", "election_timer", "heard_at", "heartbeat_timer", "last_applied", "leader", "leading",
-        "name", "now", "settings", "state_machine", "terminating", "wall_offset",
+        "changes_done", "changes_given_up", "commit_index", "effects", "election_timer", "heard_at", "heartbeat_timer",
+        "joins_at", "last_applied", "leader", "leading", "name", "now", "settings", "state_machine", "terminating",
+        "wall_offset",
     )  # fmt: skip
 
     def __init__(self, name: str, settings: ServerSettings, state_machine: StateMachine | None) -> None:
@@ -179,6 +180,13 @@ class Server(ABC):
         """When the leader was last heard (local time); NEVER once the election timer has fired since."""
         self.terminating: tuple[int, ...] = ()
         """The requests to shut down, while they wait for another server to lead."""
+        self.changes_done: dict[str, int] = {}
+        """By client id: the sequence of its latest change of members that this server has answered as done."""
+        self.changes_given_up: dict[str, tuple[int, str]] = {}
+        """By client id: the sequence of the latest that this server has given up, and why."""
+        self.joins_at = 0
+        """For a server whose disk was wiped after the members had changed: an index by which they had. A shorter log
+        has an outdated configuration, under which a second cluster could be founded."""
         # The turn in progress. The timers' effects never change, so they are made once.
         self.now = 0
         self.wall_offset = 0

@@ -245,6 +245,9 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     """What is on the node's disk before its first boot. Raises BadInput if there can be no such thing."""
     preload: Callable[[tuple[str, ...], Any], Iterable[tuple[str, Save]]] = lambda members, settings: ()
     """(first members, settings): the data that the settings put on disks before the first boot, each with its node."""
+    after_wipe: Callable[[World, str, str], Factory | None] = _nothing
+    """How an operator starts this service on this node, whose disk was just wiped; None for as before. A server cannot
+    tell an empty disk from its first boot, and might found a second cluster."""
     recorded: Callable[[World, ServiceSpec], ServiceSpec | None] = _nothing
     """The service as a recording has it, if a replay needs more than its settings."""
 

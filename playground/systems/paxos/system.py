@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
 from algorithms.ballots import Ballot, quorums_of, why_broken
-from algorithms.machine import Append, Record, Save
+from algorithms.machine import Append, Record, Save, Saved
 from algorithms.paxos.machine import PaxosMachine
-from algorithms.paxos.messages import Accept, AcceptorState, Configuration, Heartbeat, Message, Proposal
+from algorithms.paxos.messages import Accept, AcceptorState, Configuration, Heartbeat, Message, Proposal, Snapshot
 from algorithms.paxos.settings import PaxosSettings
 from algorithms.paxos.view import PaxosView
 from nodes.node import Factory
@@ -57,6 +57,24 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
 def server(name: str, nodes: tuple[str, ...], settings: PaxosSettings) -> Factory:
     """A node that is not in `nodes` is outside the configuration until it is added."""
     return partial(PaxosMachine, name, Configuration(tuple(sorted(nodes))), settings)
+
+
+def after_wipe(world: World, service: str, node: str) -> Factory:
+    """Tell the server which slots it must learn to know the acceptors, by what the other disks hold."""
+    factory: Any = world.node(node).factories[service]
+    disks = (world.node(name).disk.saved(service) for name in world.names)
+    return partial(factory, joins_at=max(_last_change(saved, factory().state.settings.alpha) for saved in disks))
+
+
+def _last_change(saved: Saved, alpha: int) -> int:
+    """The last slot on a disk for which acceptors count that were replaced; 0 if there is none."""
+    snapshot, log = saved.cell("snapshot"), saved.journal("log")
+    proposals = [each for each in (log.records if log is not None else ()) if isinstance(each, Proposal)]
+    slots = [each.slot + alpha - 1 for each in proposals if isinstance(each.value, Configuration)]
+    if isinstance(snapshot, Snapshot):
+        slots += [each.slot - 1 for each in snapshot.configurations]
+    known = max((each.slot for each in proposals), default=0)
+    return min(max(slots, default=0), max(known, snapshot.last_included_slot if isinstance(snapshot, Snapshot) else 0))
 
 
 def preset(preset: PresetSpec) -> tuple[Save, Append]:
@@ -112,6 +130,7 @@ SYSTEM = store_on_a_log(
     },
     check=check,
     preset=preset,
+    after_wipe=after_wipe,
     term_of=term_of,
     log=PaxosLog,
     messages=get_args(Message),

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import partial
-from typing import TYPE_CHECKING, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
-from algorithms.machine import Append, Record, Save, Trim
+from algorithms.machine import Append, Record, Save, Saved, Trim
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import (
     AppendEntries,
@@ -16,6 +16,7 @@ from algorithms.raft.messages import (
     LogSaved,
     Message,
     RequestVoteResponse,
+    Snapshot,
 )
 from algorithms.raft.settings import RaftSettings
 from nodes.node import Factory
@@ -55,6 +56,28 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
 def server(name: str, nodes: tuple[str, ...], settings: RaftSettings) -> Factory:
     """A node that is not in `nodes` is outside the configuration until it is added."""
     return partial(RaftMachine, name, Configuration(tuple(sorted(nodes))), settings)
+
+
+def after_wipe(world: World, service: str, node: str) -> Factory:
+    """Tell the server up to which index it must catch up to know the members, by the newest log on any disk."""
+    disks = (world.node(name).disk.saved(service) for name in world.names)
+    factory: Any = world.node(node).factories[service]
+    _, joins_at = max(_last_change(saved, factory().state.configuration) for saved in disks)
+    return partial(factory, joins_at=joins_at)
+
+
+def _last_change(saved: Saved, first: Configuration) -> tuple[tuple[int, int], int]:
+    """The last term and index on a disk, and an index by which it has its last configuration; 0 for the `first`."""
+    snapshot, log = saved.cell("snapshot"), saved.journal("log")
+    end, change = (0, 0), 0
+    if isinstance(snapshot, Snapshot):
+        end = snapshot.last_included_term, snapshot.last_included_index
+        change = snapshot.last_included_index if snapshot.configuration != first else 0
+    for index, entry in enumerate(log.records, log.first) if log is not None else ():
+        if isinstance(entry, Entry):
+            end = max(end, (entry.term, index))
+            change = max(change, index) if isinstance(entry.payload, Configuration) else change
+    return end, change
 
 
 def preset(preset: PresetSpec) -> Sequence[Save | Append | Trim]:
@@ -120,6 +143,7 @@ SYSTEM = store_on_a_log(
     },
     check=check,
     preset=preset,
+    after_wipe=after_wipe,
     showing=Showing(place=2, workload=WorkloadSpec(keys=3, get=1, put=3, cas=0, append=0, start=250_000)),
     term_of=term_of,
     log=RaftLog,
