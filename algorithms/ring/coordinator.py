@@ -8,7 +8,7 @@ as well. `refused` means that nothing was changed anywhere. Everything else is `
 
 from __future__ import annotations
 
-from algorithms.ring import handoff, reads, writes
+from algorithms.ring import handoff, leaving, reads, writes
 from algorithms.ring.messages import Fetched, ReadRequest, Stored, WriteRequest
 from algorithms.ring.operation import Operation
 from algorithms.ring.state import State
@@ -118,6 +118,7 @@ def stored(state: State, source: str, message: Stored) -> None:
     operation = state.operations.get(message.operation)
     if operation is None:
         handoff.delivered(state, source, message)
+        leaving.confirmed(state, source, message)
     elif not operation.is_write:
         reads.repaired(state, operation, source)
     else:

@@ -16,7 +16,7 @@ from functools import reduce
 import msgspec
 
 from algorithms.placement.ring import Member
-from algorithms.ring import agreement, anti_entropy, coordinator, range_transfer
+from algorithms.ring import agreement, anti_entropy, coordinator, leaving, range_transfer
 from algorithms.ring.commands import AddNode, RemoveNode, SetWeight
 from algorithms.ring.messages import Accepted, ChangeRequest, RangesHeld, RingIs, RingResponse
 from algorithms.ring.proposal import PendingChange
@@ -124,7 +124,7 @@ def _settled(state: State) -> Ring:
 
 def _next_ring(state: State) -> Ring | None:
     """The table to propose: the end of the move comes first, then the oldest pending change."""
-    if state.transition.settling:
+    if state.transition.settling and state.transition.waits_until <= state.now:
         return _settled(state)
     if state.transition.pending:
         return _with_change(state, state.transition.pending[0].request.change)
@@ -201,6 +201,8 @@ def adopt(state: State, ring: Ring) -> None:
     anti_entropy.drop_all(state)
     range_transfer.ring_changed(state)
     coordinator.restart_all(state)
+    state.hints.passing = None  # Members refuse what was sent in the past epoch.
+    leaving.pass_on(state)
     _answer_settled_requests(state)
     settle_if_all_hold(state)
     if state.proposal is None:
@@ -265,5 +267,7 @@ def settle_if_all_hold(state: State) -> None:
 
 def settle(state: State) -> None:
     """The timer of `settle_if_all_hold` ran out."""
-    if state.transition.settling and state.proposal is None:
+    if state.transition.settling and state.transition.waits_until > state.now:
+        state.set_timer("settle", state.transition.waits_until - state.now)
+    elif state.transition.settling and state.proposal is None:
         _propose_next(state)

@@ -8,12 +8,15 @@ from __future__ import annotations
 from collections import deque
 from typing import Generic, Protocol, TypeVar
 
+from algorithms.corrections import corrected
 from algorithms.ring.merkle import Tree
 from algorithms.ring.table import Ring, Span
 from algorithms.ring.versions import Versions
 
 S = TypeVar("S")
 """The class of the server's state. It holds the exchanges, so this module cannot import it."""
+SOON = 2_000_000
+"""A parcel that is due within this time is not hurried when its node is reachable again (us)."""
 
 
 class Purpose(Protocol[S]):
@@ -73,19 +76,26 @@ class Parcel:
     """Versions that were sent to one node and that it has not confirmed, by key.
 
     They are sent again under the same number, each time after twice the wait: a node that is merely slow must not
-    drown in copies.
+    drown in copies. The wait ends when a node that could not be reached answers again.
     """
 
-    __slots__ = ("again_at", "number", "sent", "wait")
+    __slots__ = ("again_at", "first_wait", "number", "sent", "wait")
 
     def __init__(self, number: int, sent: dict[str, Versions], wait: int, now: int) -> None:
         self.number, self.sent, self.wait = number, sent, wait
+        self.first_wait = wait
         self.again_at = now + wait
 
     def sent_again(self, now: int, longest: int) -> None:
         """Wait twice as long before the next time, but not over `longest` (us)."""
         self.wait = min(2 * self.wait, longest)
         self.again_at = now + self.wait
+
+    def start_over(self, now: int) -> None:
+        """The node is reachable again, so the silence that made the wait grow says nothing about its speed."""
+        if self.wait > self.first_wait and self.again_at - now > SOON:
+            corrected("0.2.0", "hints and strays are sent again as soon as their target is reachable again")
+            self.wait, self.again_at = self.first_wait, now
 
 
 class Handover:

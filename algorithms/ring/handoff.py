@@ -5,12 +5,13 @@ ring stands in for it: it keeps the write as a hint, and its answer counts towar
 failure; the price is that the W copies may be on nodes which a later read does not ask.
 
 Hence the rule for dropping hints. One that counted towards W is a replica of an acknowledged write, perhaps the only
-one that survives, so it stays until its target has it on disk, however long that takes. One that never counted only
-spares anti-entropy some work, and may expire.
+one that survives, so it stays until its target has it on disk, however long that takes, or until its node leaves the
+ring and passes it on (`leaving`). One that never counted only spares anti-entropy some work, and may expire.
 """
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.machine import counted
 from algorithms.ring.exchange import Parcel
 from algorithms.ring.hints import PREFIX, Hint
@@ -21,8 +22,8 @@ from algorithms.ring.versions import Versions, join
 
 BATCH = 16
 """The most hints that are under way to one target."""
-LONGEST_WAIT = 16_000_000
-"""The longest time before unconfirmed hints are sent again (us)."""
+LONGEST_WAIT = 4_000_000
+"""The longest time before unconfirmed hints are sent again (us). Probes do not show every end of a fault."""
 
 
 def cell(target: str, key: str) -> str:
@@ -40,7 +41,8 @@ def keep(state: State, target: str, key: str, versions: Versions, counted: bool)
         state.save(cell(target, key), hint)
 
 
-def _drop(state: State, hint: Hint) -> None:
+def drop(state: State, hint: Hint) -> None:
+    """Forget a hint, on disk too."""
     state.hints.remove(hint.target, hint.key)
     state.erase(cell(hint.target, hint.key))
 
@@ -69,6 +71,8 @@ def _send_if_due(state: State, target: str) -> None:
     if parcel is None:
         _send_next(state, target)
     elif parcel.again_at <= state.now:
+        if 2 * parcel.wait > LONGEST_WAIT:
+            corrected("0.2.0", "unconfirmed hints are sent again after at most 4 s")
         parcel.sent_again(state.now, LONGEST_WAIT)
         _send(state, target, parcel)
 
@@ -96,7 +100,7 @@ def delivered(state: State, source: str, message: Stored) -> None:
     if parcel is None or hint is None or parcel.number != message.operation or message.key not in parcel.sent:
         return
     if hint.versions == parcel.sent[message.key]:
-        _drop(state, hint)
+        drop(state, hint)
     else:
         state.hints.unpack(source, message.key)
     if source in state.hints.parcels:
@@ -111,7 +115,7 @@ def _drop_expired(state: State, target: str) -> None:
     """W other owners have these writes, and anti-entropy will bring them to the target."""
     expired = state.hints.expired(target, state.now - state.settings.hint_lifetime)
     for hint in expired:
-        _drop(state, hint)
+        drop(state, hint)
     if expired:
         state.note(f"drops {counted(len(expired), 'hint')} for {target}, which was down for too long", HINTS_EXPIRED)
 
@@ -120,4 +124,4 @@ def _turn_into_strays(state: State, target: str) -> None:
     """The target has left the ring. Its hints become strays, which go to the present homes of their keys."""
     for hint in state.hints.of(target):
         state.join(hint.key, hint.versions)
-        _drop(state, hint)
+        drop(state, hint)

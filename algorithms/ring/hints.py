@@ -23,10 +23,25 @@ class Hint(Record, frozen=True):
     """Whether a coordinator may have counted this hint towards W."""
 
 
+class Passing:
+    """Hints for one target that a leaving node is passing on to other members under one number."""
+
+    __slots__ = ("heirs", "hints", "number", "rounds", "sent_at")
+
+    def __init__(self, number: int, hints: list[Hint]) -> None:
+        self.number = number
+        self.hints = {hint.key: hint for hint in hints}
+        self.heirs: dict[str, dict[str, None]] = {hint.key: {} for hint in hints}
+        """By key: the members that have the hint on disk."""
+        self.rounds = 0
+        """How often they were sent."""
+        self.sent_at = 0
+
+
 class Hints:
     """All hints of one node, by target and key."""
 
-    __slots__ = ("_held", "_since", "parcels")
+    __slots__ = ("_held", "_since", "parcels", "passing")
 
     def __init__(self) -> None:
         self._held: dict[str, dict[str, Hint]] = {}
@@ -34,6 +49,7 @@ class Hints:
         """By target and key: when the first write came, or 0 if that was in an earlier life (us since the boot)."""
         self.parcels: dict[str, Parcel] = {}
         """By target: the hints that were sent and not confirmed. A parcel is never empty."""
+        self.passing: Passing | None = None
 
     def load(self, saved: Saved) -> None:
         """Read the hints from the disk."""
@@ -75,6 +91,11 @@ class Hints:
     def of(self, target: str) -> list[Hint]:
         """All hints for the target."""
         return list(self._held.get(target, {}).values())
+
+    def counted(self) -> list[Hint]:
+        """The hints that may have counted towards W, of the first target that has any."""
+        found = ([hint for hint in self.of(target) if hint.counted] for target in self.targets())
+        return next(filter(None, found), [])
 
     def expired(self, target: str, before: int) -> list[Hint]:
         """The hints for the target that are older than `before` and were never counted towards W."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import assert_never
 
+from algorithms.corrections import corrected
 from algorithms.listing import ListKeys, listed
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
@@ -30,6 +31,7 @@ from algorithms.ring import (
     coordinator,
     epochs,
     handoff,
+    leaving,
     range_transfer,
     reads,
     strays,
@@ -47,10 +49,15 @@ from algorithms.ring.view import HintsFor, HotKey, Neighbour, Progress, RingView
 
 
 class RingMachine:
-    """One server. `nodes` are those that the cluster starts with; any other node waits for a table that names it."""
+    """One server. `nodes` are those that the cluster starts with; any other node waits for a table that names it.
 
-    def __init__(self, name: str, nodes: tuple[str, ...], settings: RingSettings) -> None:
-        self.state = State(name, first_ring(nodes, settings), settings)
+    `table` replaces the first one for a server whose disk was wiped after the members had changed.
+    """
+
+    def __init__(self, name: str, nodes: tuple[str, ...], settings: RingSettings, table: Ring | None = None) -> None:
+        if table is not None:
+            corrected("0.2.0", "a wiped server does not start a second ring from the first table")
+        self.state = State(name, table or first_ring(nodes, settings), settings)
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """Take one turn. The first event of a life is `Started`; `now` is the node's own clock (us)."""
@@ -175,6 +182,7 @@ HANDLERS = handlers(
     epochs.ring_is,
     epochs.accepted,
     epochs.ranges_held,
+    leaving.hints_kept,
     which_ring,
     agreement.prepare,
     agreement.promise,
@@ -212,9 +220,16 @@ def _is_of_this_epoch(state: State, source: str, message: Store | Fetch | Compar
 
 # ---------------------------------------------------------------- timers
 
+
+def hints_are_due(state: State) -> None:
+    """Hints go to their targets, and from a node that leaves also to other members."""
+    handoff.deliver(state)
+    leaving.pass_on(state)
+
+
 TIMERS = {
     "probe": swim.probe,
-    "hints": handoff.deliver,
+    "hints": hints_are_due,
     "anti_entropy": anti_entropy.round,
     "strays": strays.hand_over,
     "tombstones": tombstones.collect,

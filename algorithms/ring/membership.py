@@ -64,7 +64,9 @@ class News:
 class Membership:
     """Which nodes seem to be alive, the news to pass on, and the probes under way."""
 
-    __slots__ = ("asked_for", "flaps", "incarnation", "news", "order", "probes", "round", "sequence", "standing")
+    __slots__ = (
+        "asked_for", "flaps", "incarnation", "news", "order", "probes", "round", "sequence", "standing", "unreachable",
+    )  # fmt: skip
 
     def __init__(self) -> None:
         self.incarnation = 0
@@ -78,6 +80,8 @@ class Membership:
         self.sequence = 0
         self.probes: dict[int, str] = {}
         """By sequence: the node that was probed and has not answered."""
+        self.unreachable: dict[str, None] = {}
+        """The nodes that have not answered a direct probe since they missed one. They may be alive through others."""
         self.asked_for: dict[int, tuple[str, str, int]] = {}
         """Probes on behalf of others, by sequence: the node that was probed, and who asked under which sequence."""
         self.flaps: dict[str, int] = {}

@@ -276,6 +276,12 @@ class RangesHeld(Record, frozen=True):
     epoch: int
 
 
+class HintsKept(Record, frozen=True):
+    """The sender leaves in the move of this epoch, and still has hints that counted towards W."""
+
+    epoch: int
+
+
 # ---------------------------------------------------------------- who is alive (SWIM 3, 4)
 
 
@@ -335,6 +341,7 @@ Message = (
     | Accept
     | Accepted
     | RangesHeld
+    | HintsKept
     | Ping
     | PingRequest
     | Ack

@@ -49,7 +49,7 @@ class PendingChange:
 class Transition:
     """The intended content of the next epoch. None of it is on disk: clients and members ask again."""
 
-    __slots__ = ("held", "pending", "settling")
+    __slots__ = ("held", "pending", "settling", "waits_until")
 
     def __init__(self) -> None:
         self.pending: list[PendingChange] = []
@@ -58,3 +58,5 @@ class Transition:
         """The nodes that hold everything that they gain in this epoch."""
         self.settling = False
         """Whether all of them do, and this server will propose to end the move."""
+        self.waits_until = 0
+        """The move does not end before this time, because a node that leaves is still passing on hints."""

@@ -27,6 +27,8 @@ HINTS_DELIVERED = Rule("ring.4.6.delivered", "Dynamo 4.6")
 """An owner has every hint that was kept for it."""
 HINTS_EXPIRED = Rule("ring.4.6.expired", "Dynamo 4.6")
 """Hints that never counted towards W are dropped when their target stays away."""
+HINTS_PASSED_ON = Rule("ring.leaving.hints", "")
+"""A node that leaves gives the hints that counted towards W to members that stay."""
 ANTI_ENTROPY = Rule("ring.4.7", "Dynamo 4.7")
 """Two replicas compare Merkle trees and exchange what differs."""
 READ_REPAIR = Rule("ring.5.read_repair", "Dynamo 5")

@@ -54,6 +54,7 @@ def probe_indirectly(state: State, sequence: int) -> None:
     target = state.membership.probes.get(sequence)
     if target is None:
         return
+    state.membership.unreachable[target] = None
     others = [name for name in _shuffled(state, sequence) if name != target and state.is_alive(name)]
     for helper in others[: state.settings.indirect_probes]:
         state.send_at_once(helper, PingRequest(sequence, target, _news_for(state, helper)))
@@ -96,6 +97,8 @@ def ack(state: State, source: str, message: Ack) -> None:
     """The node is alive. Pass the acknowledgement on if another node asked for it."""
     _take_along(state, source, message.epoch, message.proposer, message.news)
     _seen_alive(state, message.node)
+    if source == message.node:
+        _reached(state, source)
     target, asker, theirs = state.membership.asked_for.get(message.sequence, ("", "", 0))
     if target == message.node:
         del state.membership.asked_for[message.sequence]
@@ -166,6 +169,15 @@ def _seen_alive(state: State, node: str) -> None:
         state.membership.news.withdraw(node)
         state.cancel_timer(f"suspicion {node}")
         state.note(_sentence(known.status, state.membership.standing[node]), rules.ALIVE)
+
+
+def _reached(state: State, node: str) -> None:
+    """The link to the node works in both directions. If it did not before, what waits for the node is due."""
+    if node in state.membership.unreachable:
+        del state.membership.unreachable[node]
+        for parcels in (state.hints.parcels, state.handover.parcels):
+            if node in parcels:
+                parcels[node].start_over(state.now)
 
 
 def _news_for(state: State, target: str) -> tuple[Status, ...]:

@@ -9,7 +9,7 @@ The last function runs on a replica, all others on the coordinator.
 
 from __future__ import annotations
 
-from algorithms.ring import handoff
+from algorithms.ring import handoff, leaving
 from algorithms.ring.messages import Store, Stored
 from algorithms.ring.operation import Operation
 from algorithms.ring.rules import HINT, STAND_IN, WRITE
@@ -100,6 +100,7 @@ def store(state: State, source: str, message: Store) -> None:
     state.load.served(state.now, message.key, True)
     if message.hint_for and message.hint_for != state.name:
         handoff.keep(state, message.hint_for, message.key, message.versions, counted=True)
+        leaving.pass_on(state)
     else:
         state.join(message.key, message.versions)
     state.send(source, Stored(message.operation, message.key))

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from functools import partial
-from typing import TYPE_CHECKING, get_args
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any, get_args
 
 from algorithms.ring.client import RingClient
 from algorithms.ring.client_settings import RingClientSettings
@@ -12,6 +13,7 @@ from algorithms.ring.commands import FILES
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Message, RingResponse
 from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import Ring
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks.lemmas import LEMMAS
@@ -42,6 +44,14 @@ if TYPE_CHECKING:
 def server(name: str, nodes: tuple[str, ...], settings: RingSettings) -> Factory:
     """A node that is not in `nodes` waits until it learns of a ring that contains it."""
     return partial(RingMachine, name, nodes, settings)
+
+
+def after_wipe(world: World, service: str, node: str) -> Factory | None:
+    """A founder gets the newest table on any disk, or it would take itself for a member of the first one."""
+    factory: Any = world.node(node).factories[service]
+    cells = (world.node(name).disk.saved(service).cell("ring") for name in world.names)
+    table = max((each for each in cells if isinstance(each, Ring)), key=attrgetter("epoch", "proposer"), default=None)
+    return partial(factory, table=table) if table is not None and node in factory().state.everyone else None
 
 
 def client(name: str, nodes: tuple[str, ...], settings: RingClientSettings) -> Factory:
@@ -88,6 +98,7 @@ SYSTEM = System(
     guarantee="writes succeed while any server is up; replicas converge later, and reads may return siblings",
     glossary=GLOSSARY,
     server=server,
+    after_wipe=after_wipe,
     client=client,
     settings=RingSettings,
     client_settings=RingClientSettings,

@@ -127,7 +127,7 @@ def test_unconfirmed_hints_are_sent_again_after_growing_waits() -> None:
         if sent(fired(machine, "hints", at), Store):
             times.append(at // SECOND)
         at += SECOND // 2
-    assert times == [0, 1, 3, 7, 15, 31]
+    assert times == [0, 1, 3, 7, 11, 15, 19, 23, 27, 31, 35, 39]
 
 
 def test_an_answer_to_any_copy_confirms_a_hint() -> None:

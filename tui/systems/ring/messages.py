@@ -13,6 +13,7 @@ from algorithms.ring.messages import (
     Fetch,
     Fetched,
     FetchKeys,
+    HintsKept,
     KeysFetched,
     MayForget,
     Ping,
@@ -39,7 +40,7 @@ KINDS: dict[type[Record], Kind] = {
     Store: Kind.STORE, Stored: Kind.STORED, Fetch: Kind.FETCH, Fetched: Kind.FETCHED,
     Compare: Kind.COMPARE, Differ: Kind.COMPARE, FetchKeys: Kind.KEYS, KeysFetched: Kind.KEYS,
     MayForget: Kind.COMPARE, StillKept: Kind.COMPARE,
-    RingIs: Kind.TABLE, WhichRing: Kind.TABLE, RangesHeld: Kind.TABLE,
+    RingIs: Kind.TABLE, WhichRing: Kind.TABLE, RangesHeld: Kind.TABLE, HintsKept: Kind.TABLE,
     Prepare: Kind.PROPOSAL, Accept: Kind.PROPOSAL, Promise: Kind.AGREEMENT, Accepted: Kind.AGREEMENT,
     Ping: Kind.PING, PingRequest: Kind.PING, Ack: Kind.PING,
 }  # fmt: skip
@@ -120,6 +121,8 @@ def _ring_words(message: Record) -> str:
             return f"newer than {epoch}?"
         case RangesHeld(epoch=epoch):
             return f"holds all of epoch {epoch}"
+        case HintsKept():
+            return "still has hints"
         case Prepare(epoch=epoch, ballot=ballot):
             return f"prepare epoch {epoch}, {ballot.round}.{ballot.proposer}"
         case Promise(epoch=epoch, granted=granted):

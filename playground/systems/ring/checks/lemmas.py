@@ -9,6 +9,7 @@ from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Accept, Accepted, KeysFetched, Promise, RingResponse, StillKept, Store, Stored
 from algorithms.ring.proposal import NO_BALLOT, Acceptor
 from algorithms.ring.state import State
+from algorithms.ring.table import Ring
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.lemmas import Lemmas, sent, source_of
@@ -25,6 +26,8 @@ class RingLemmas(Lemmas[State]):
     cell = "acceptor"
 
     def __init__(self, world: World, service: str) -> None:
+        self._tables: dict[str, Ring] = {}
+        """By node: its table before the turn that is being judged."""
         super().__init__(world, service)
         self._answers: dict[str, dict[str, StillKept]] = {}
         """By node: what each of the others has said to its latest question about tombstones."""
@@ -87,6 +90,8 @@ class RingLemmas(Lemmas[State]):
     def turn(self, turn: Turn, state: State) -> None:
         if state.moving is not None and any(type(each) is Save and each.cell == "moving" for each in turn.effects):
             self._takes_over(turn.node, state)
+        if state.ring is not self._tables[turn.node]:
+            self._leaves(turn, state)
         if type(turn.event) is not TimerFired:
             return
         if turn.event.name == "tombstones":
@@ -95,6 +100,21 @@ class RingLemmas(Lemmas[State]):
             for cell in self._erased(turn, state, HINT):
                 if not self._has(state, turn.node, cell):
                     self.broken(turn.node, f"drops the undelivered hint for {key_of(cell)}", "Dynamo 4.6")
+
+    def booted(self, name: str, state: State) -> None:
+        self._tables[name] = state.ring
+
+    def _leaves(self, turn: Turn, state: State) -> None:
+        """A node is switched off once it has left, so it offers its counted hints to others when it learns of that."""
+        before, self._tables[turn.node] = self._tables[turn.node], state.ring
+        stay = [member.name for member in state.ring.goal]
+        if turn.node in stay or all(member.name != turn.node for member in before.goal):
+            return
+        hints = state.hints.counted()
+        has_heir = bool(hints) and any(name != hints[0].target and state.is_alive(name) for name in stay)
+        if has_heir and not any(each.hint_for for each in sent(turn, Store)):
+            what = f"leaves the ring without passing on its hint for {hints[0].key}, which counted towards W"
+            self.broken(turn.node, what, "durability of acknowledged writes")
 
     def _takes_over(self, name: str, state: State) -> None:
         """A range comes from the owner that gives it up, or from so many others that no write has missed them all."""

@@ -1,0 +1,99 @@
+"""A node that leaves the ring passes on its hints that counted towards W, because it is switched off once it has left.
+
+Such a hint is a replica of an acknowledged write, and its target may stay away for long. So the node gives it to W
+members that stay, as one of them may hold another replica of the same write already. Meanwhile it tells the members
+not to end the move. They wait only while it keeps saying so, or a dead node could never be removed.
+"""
+
+from __future__ import annotations
+
+from algorithms.corrections import corrected
+from algorithms.machine import counted
+from algorithms.ring import handoff
+from algorithms.ring.hints import Hint, Passing
+from algorithms.ring.messages import HintsKept, Store, Stored
+from algorithms.ring.rules import HINTS_PASSED_ON
+from algorithms.ring.state import State
+
+PATIENCE = 3
+"""For how many hint intervals a `HintsKept` holds up the end of the move."""
+
+
+def pass_on(state: State) -> None:
+    """If this node is leaving or has left, and keeps counted hints: say so, and send some of them to other members."""
+    hints = state.hints.counted() if state.hints.targets() and not _stays(state) else []
+    if not hints:
+        state.hints.passing = None
+        return
+    corrected("0.2.0", "a node that leaves the ring first passes on the hints that counted towards W")
+    if state.name in state.ring.names:
+        for name in state.ring.names:
+            state.send_at_once(name, HintsKept(state.ring.epoch))
+    passing = state.hints.passing
+    if passing is None or not any(state.hints.get(each.target, each.key) == each for each in passing.hints.values()):
+        _send_next(state, hints)
+    elif state.now - passing.sent_at >= state.settings.hint_interval:
+        _send(state, passing)
+
+
+def _stays(state: State) -> bool:
+    return any(member.name == state.name for member in state.ring.goal)
+
+
+def _send_next(state: State, hints: list[Hint]) -> None:
+    state.operation_count += 1
+    state.hints.passing = Passing(state.operation_count, hints[: handoff.BATCH])
+    _send(state, state.hints.passing)
+
+
+def _send(state: State, passing: Passing) -> None:
+    """Each round turns to the next members, since one that seems to be alive may be out of this node's reach."""
+    for key, hint in passing.hints.items():
+        have = passing.heirs[key]
+        others = [name for name in _heirs(state, hint) if name not in have] or _heirs(state, hint)
+        missing = min(max(1, _wanted(state, hint) - len(have)), len(others))
+        for place in range(passing.rounds * missing, (passing.rounds + 1) * missing):
+            store = Store(state.ring.epoch, passing.number, key, hint.versions, hint.target)
+            state.send(others[place % len(others)], store)
+    passing.rounds, passing.sent_at = passing.rounds + 1, state.now
+
+
+def _heirs(state: State, hint: Hint) -> list[str]:
+    """The members that can keep the hint. Those that do not own its key come first: they add a copy."""
+    names = [member.name for member in state.ring.goal if member.name != hint.target and state.is_alive(member.name)]
+    return sorted(names, key=state.homes(hint.key).__contains__)
+
+
+def _wanted(state: State, hint: Hint) -> int:
+    return min(state.settings.w, len(_heirs(state, hint)))
+
+
+def confirmed(state: State, source: str, message: Stored) -> None:
+    """A member has a hint on disk. Drop it here once enough have, unless it has grown since it was sent."""
+    passing = state.hints.passing
+    if passing is None or passing.number != message.operation or message.key not in passing.hints:
+        return
+    hint, heirs = passing.hints[message.key], passing.heirs[message.key]
+    heirs[source] = None
+    if len(heirs) < _wanted(state, hint):
+        return
+    del passing.hints[message.key]
+    if state.hints.get(hint.target, hint.key) == hint:
+        handoff.drop(state, hint)
+    if not passing.hints:
+        state.note(f"has passed on {counted(len(passing.heirs), 'hint')} for {hint.target}", HINTS_PASSED_ON)
+        state.hints.passing = None
+        if hints := state.hints.counted():
+            _send_next(state, hints)
+
+
+# ---------------------------------------------------------------- the members
+
+
+def hints_kept(state: State, source: str, message: HintsKept) -> None:
+    """Hold up the end of the move. The news may arrive before the table of its epoch."""
+    if message.epoch >= state.ring.epoch:
+        wait = PATIENCE * state.settings.hint_interval
+        state.transition.waits_until = state.now + wait
+        if state.transition.settling:
+            state.set_timer("settle", wait)
