@@ -5,6 +5,7 @@ All of this needs a package index and takes minutes, so `make test-long` runs it
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
@@ -15,6 +16,7 @@ import zipfile
 from pathlib import Path
 
 import pytest
+from helpers.screen.real_terminal import keys_in_a_terminal
 
 ROOT = Path(__file__).parent.parent
 README = (ROOT / "README.md").read_text(encoding="utf-8")
@@ -86,6 +88,31 @@ def test_the_packages_have_all_files_and_the_wheel_works_in_an_empty_folder(sour
     assert "first-look" in run(f"{playground} learn", elsewhere)
     run(f"{playground} learn first-look --check", elsewhere)
     run(f"{environment}/bin/python -c 'import tui.app'", elsewhere)
+
+
+def test_the_lowest_allowed_versions_give_the_same_run_and_open_the_screen(source: Path, elsewhere: Path) -> None:
+    programs = source.parent / "environment" / "bin"
+    run(f"uv venv --python {sys.executable} {programs.parent}", elsewhere)
+    install = f"uv pip install --python {programs}/python"
+    run(f"{install} --resolution lowest-direct -r {source}/pyproject.toml", elsewhere)
+    run(f"{install} --no-deps {source}", elsewhere)
+    lowest = re.findall(r'"textual>=([\d.]+)', (source / "pyproject.toml").read_text(encoding="utf-8"))[0]
+    assert f"textual=={lowest}" in run(f"uv pip freeze --python {programs}/python", elsewhere).split()
+
+    playground = programs / "playground"
+    report = json.loads(run(f"{playground} run raft-leader-crash --json - --history h.jsonl --html r.html", elsewhere))
+    assert report["digest"][:16] in (ROOT / "tests" / "digests.json").read_text(encoding="utf-8")
+    (elsewhere / "s.toml").write_text('title = "t"\nsteps = "put start 1"', encoding="utf-8")
+    for command in (
+        "run s.toml --events",
+        "check h.jsonl",
+        "sweep s.toml --seeds 2 --no-store",
+        "learn 1 --html",
+        "-h",
+    ):
+        run(f"{playground} {command}", elsewhere)
+    keys = [("n1", " "), ("", ":kill n1\r"), ("kill n1", "\x1b"), ("", "?"), ("Kill", "\x1b"), ("", "\x11")]
+    assert keys_in_a_terminal([str(playground)], keys, elsewhere) == 0
 
 
 @pytest.mark.parametrize("command", re.findall(r"^(.* install \.)", README, re.MULTILINE))

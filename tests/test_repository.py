@@ -307,6 +307,12 @@ def test_every_dependency_has_a_lower_bound_and_an_exact_pin_that_keeps_it() -> 
         assert requirement.specifier.contains(exact.version), f"{pin} is not within {requirement}"
 
 
+def test_no_textual_is_allowed_that_is_newer_than_the_tested_one() -> None:
+    (textual,) = (each for each in wanted() if each.name == "textual")
+    (tested,) = pins()["textual"].specifier
+    assert f"<={tested.version}" in str(textual.specifier)
+
+
 def test_every_dependency_has_its_reason() -> None:
     lines = (ROOT / "pyproject.toml").read_text(encoding="utf-8").splitlines()
     for requirement in wanted():
