@@ -240,7 +240,7 @@ def _connect(path: str | None) -> sqlite3.Connection:
         raise sqlite3.OperationalError("it is not a file")
     if path is not None and os.path.isfile(path) and os.path.getsize(path) == 1:  # SQLite takes it for an empty file.
         raise sqlite3.DatabaseError("file is not a database")
-    connection = sqlite3.connect("" if path is None else os.path.abspath(path), LOCKED)
+    connection = sqlite3.connect("" if path is None else os.path.abspath(path), timeout=LOCKED)
     try:
         _prepare(connection)
     except sqlite3.Error:

@@ -67,7 +67,7 @@ def settings(**changes: Any) -> Callable[[dict[str, Any]], None]:
     [
         (spec(nodes=["n1", "n1"]), '"nodes" must be different names'),
         (spec(nodes=[]), '"nodes" must be between 1 and 50, not 0'),
-        (spec(nodes=["all"]), '"nodes": "all" is a word of the command language'),
+        (spec(nodes=["all"]), '"nodes": "all" is a reserved word of the command language'),
         (spec(nodes=[f"n{number}" for number in range(1_000)]), '"nodes" must be between 1 and 50, not 1000'),
         (spec(services=[]), '"services" must be one or more different names'),
         (spec(service_time=-5), '"service_time" must be at least 0us, not -5us'),
