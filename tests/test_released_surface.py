@@ -83,7 +83,8 @@ def test_every_released_module_can_be_imported():
 def test_the_entry_points_and_the_options_of_the_plugin_keep_their_names(request):
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     assert "playground" in project["scripts"]
-    assert import_module(project["entry-points"]["pytest11"]["cluster_playground"]) is pytest_plugin
+    assert project["entry-points"]["pytest11"] == {"cluster_playground": pytest_plugin.__name__}
+    assert import_module("playground.testing.plugin") is pytest_plugin
     assert (GROUP, PANES) == ("cluster_playground.systems", "cluster_playground.panes")
     parser = pytest.Parser(_ispytest=True)
     pytest_plugin.pytest_addoption(parser, request.config.pluginmanager)

@@ -7,11 +7,13 @@ import re
 import shlex
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 from nodes import world
 
-PLUGIN = "cluster_playground.pytest_plugin"
+PROJECT = tomllib.loads((Path(__file__).parents[3] / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+PLUGIN = PROJECT["entry-points"]["pytest11"]["cluster_playground"]
 
 FRAGILE = """
 import pytest, trio
