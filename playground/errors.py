@@ -9,6 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from difflib import get_close_matches
 
+ANOTHER_RUN = 3
+"""The exit code of a command whose stored run cannot be repeated."""
+
 BUG = 70
 """The exit code after a bug of the playground."""
 
@@ -21,6 +24,10 @@ LONGEST = 100
 
 class BadInput(Exception):
     """Raised for input that cannot be used. The message is one sentence for the person who gave it. Exit code 2."""
+
+
+class NothingFails(BadInput):
+    """Raised when a violation is asked for, and the run has none."""
 
 
 class RunFailed(Exception):

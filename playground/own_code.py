@@ -57,6 +57,9 @@ class Hosting(Protocol):
     def without_transcript(self, spec: Spec) -> Spec:
         """The cluster of a recording, without what its servers wrote."""
 
+    def check_transcripts(self, spec: Spec, size: int) -> None:
+        """Refuse transcripts that are damaged, or too large for a file or line of `size` bytes."""
+
     def forget(self) -> None:
         """Let the next run ask its programs again, even if one with the same seed has been made."""
 

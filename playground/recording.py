@@ -1,7 +1,8 @@
 """A run as a value, and as a file.
 
-Spec, seed and interventions determine a run, so that is all a recording holds. A file may come from anywhere: `load`
-accepts only clusters that a scenario could describe, because the checks of scenarios then hold for both.
+Spec, seed, interventions and a planted bug determine a run in one release. A file also holds its `Origin`, by which
+another release can tell whether it plays the same run. A file may come from anywhere: `load` accepts only clusters that
+a scenario could describe, because the checks of scenarios then hold for both.
 """
 
 from __future__ import annotations
@@ -9,75 +10,138 @@ from __future__ import annotations
 import tomllib
 from codecs import BOM_UTF8
 from collections.abc import Sequence
-from typing import Any, get_type_hints
+from typing import Any, NamedTuple, get_type_hints
 
 import msgspec
 
 from algorithms.machine import Microseconds, Record
+from playground.chaos.mutation import planted_now
 from playground.errors import BadInput
 from playground.language import write_duration, write_latency
 from playground.language.draws import write_draw
 from playground.outside.escaping import brief, written
+from playground.outside.input_file import RECORDING
 from playground.outside.ranges import TIME_OR_NONE, WHOLE
 from playground.outside.tables import Table
+from playground.own_code import hosting, is_hosted
+from playground.release import RELEASE_0BE8155, RELEASE_F575810, this_release
 from playground.spec import ClientSpec, PresetSpec, ServiceSpec, Spec, read_spec, with_workloads
+from playground.stored.origin import Origin
 from playground.systems.registry import system_of
 
 FORMAT = "cluster-playground recording"
-VERSION = 2
-"""Incremented whenever an older playground would misread the file. The first recordings had neither format nor version,
-but are otherwise identical to version 1. Version 2 adds named draws, and is written only for runs that have any."""
+VERSION = 3
+"""Incremented whenever an older playground would misread the file, and written only for runs that need it. The files of
+f575810 have neither format nor version. Version 2 adds named draws, and version 3 a planted bug."""
+
+
+class Name(Record, frozen=True):
+    """How a name in a typed command got its nodes.
+
+    `let` resolved the `selector` at `at` (us), before the intervention number `place`, counted from 0. Without a
+    selector the name is `it`, and denotes the nodes of that intervention.
+    """
+
+    name: str
+    place: int
+    at: int = 0
+    selector: str = ""
 
 
 class Intervention(Record, frozen=True, omit_defaults=True):
     """A resolved command that was carried out at true time `at` (microseconds).
 
-    `reason` is only for display: why the command was refused, or why its outcome is unknown.
+    `reason` is only for display: why the command was refused, or why its outcome is unknown. `typed` is the command
+    before it was resolved, if that differs, and `names` are those in it. These two do not count in comparisons, since
+    the run is the same however a command was typed.
     """
 
     at: int
     text: str
     reason: str = ""
+    typed: str = ""
+    names: tuple[Name, ...] = ()
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, Intervention):
+            return NotImplemented
+        return self.at == other.at and self.text == other.text and self.reason == other.reason
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return (self.at, self.text, self.reason).__hash__()
 
 
 class Recording(Record, frozen=True):
-    """Everything that determines a run. `until` is how far the run went, microseconds."""
+    """Everything that determines a run. `until` is how far the run went, microseconds.
+
+    `plant` names its planted bug, by default the one that is planted while the recording is made.
+    """
 
     spec: Spec
     seed: int | str
     interventions: tuple[Intervention, ...]
     until: int
+    plant: str = msgspec.field(default_factory=planted_now)
 
     def up_to(self, at: int) -> Recording:
         """The same run up to and including the instant `at`."""
-        return Recording(self.spec, self.seed, tuple(each for each in self.interventions if each.at <= at), at)
+        earlier = tuple(each for each in self.interventions if each.at <= at)
+        return msgspec.structs.replace(self, interventions=earlier, until=at)
 
 
-def save(recording: Recording) -> bytes:
-    """The recording as JSON, with one value per line."""
+class Stored(NamedTuple):
+    """The content of a recording's file, or of a share line."""
+
+    recording: Recording
+    origin: Origin
+
+
+def save(recording: Recording, origin: Origin | None = None) -> bytes:
+    """The recording as JSON, with one value per line. Without an `origin` it names only this release."""
     spec = recording.spec
     has_draws = spec.quiet or spec.draws or any(each and each.only for each in (spec.workload, *spec.workloads))
-    head = {"type": Recording.__name__, "format": FORMAT, "version": VERSION if has_draws else 1}
-    return msgspec.json.format(msgspec.json.encode(head | msgspec.to_builtins(recording)), indent=1)
+    head = {"type": Recording.__name__, "format": FORMAT, "version": 3 if recording.plant else 2 if has_draws else 1}
+    whole = head | msgspec.to_builtins(recording) | {"origin": origin or Origin(this_release())}
+    content = msgspec.json.format(msgspec.json.encode(whole), indent=1)
+    is_too_large = len(content) > RECORDING and origin is not None and origin.events is not None
+    return save(recording, origin.short()) if origin and is_too_large else content
 
 
 def load(content: bytes, where: str) -> Recording:
-    """Read a recording written by `save`. Raises BadInput, in which the file is called `where`."""
+    """Read a recording written by `save`, without its origin. Raises BadInput, in which the file is called `where`."""
+    return read(content, where).recording
+
+
+def read(content: bytes, where: str, size: int | None = None) -> Stored:
+    """Read what `save` wrote in any release. Raises BadInput, in which the file is called `where`.
+
+    `size` is that of the line which the content was unpacked from. It limits what the content may unpack to in turn.
+    """
     try:
         found = msgspec.json.decode(content.removeprefix(BOM_UTF8))
         _must_be_readable(found, where)
         services = msgspec.convert(found, _Outline).spec.services
         found["spec"]["services"] = [_decoded(each, where) for each in services]
-        recording = msgspec.convert(found, Recording)
+        recording = msgspec.convert({"plant": ""} | found, Recording)
+        origin = msgspec.convert(found, _Signed).origin
     except (msgspec.ValidationError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise BadInput(f"{where} is not a recording of the playground: {error}") from None
+    if is_hosted(recording.spec):
+        hosting().check_transcripts(recording.spec, len(content) if size is None else size)
     must_be_possible(recording.spec, where)
     times = [0, *(each.at for each in recording.interventions), recording.until]
     if times != sorted(times) or recording.until not in TIME_OR_NONE:
         raise BadInput(f"{where}: the times of what was done must go up from 0 to its end, {recording.until} us")
     if isinstance(recording.seed, int) and recording.seed not in WHOLE:
         raise BadInput(f"{where}: the seed has no room in 64 bits")
-    return recording
+    return Stored(recording, origin or Origin(RELEASE_0BE8155 if "format" in found else RELEASE_F575810))
+
+
+class _Signed(msgspec.Struct):
+    origin: Origin | None = None
 
 
 def _must_be_readable(found: Any, where: str) -> None:

@@ -8,6 +8,7 @@ all other events of the same instant. So spec, seed and interventions always rep
 from __future__ import annotations
 
 import pickle
+from collections.abc import Mapping
 from copy import copy
 from typing import Any
 
@@ -19,13 +20,28 @@ from nodes.draws import Draw
 from nodes.faults import WipeDisk
 from nodes.observation import Observer, Watch
 from nodes.world import World
+from playground.chaos.museum import with_bug
+from playground.chaos.mutation import planted_now
 from playground.histories.load import set_load
-from playground.language import Ask, Command, Who, concerned, faults_of, parse, resolve, resolve_node, write, write_who
+from playground.language import (
+    Ask,
+    Command,
+    Who,
+    bind,
+    concerned,
+    faults_of,
+    parse,
+    resolve,
+    resolve_node,
+    write,
+    write_who,
+)
+from playground.language.names import IT
 from playground.language.requests import nodes_of, request_of
 from playground.language.sockets import SocketEvent, as_request
 from playground.language.values import Group, Named, SetLoad
 from playground.outside.job import checkpoint
-from playground.recording import Intervention, Recording
+from playground.recording import Intervention, Name, Recording
 from playground.runs.requests import Answers
 from playground.spec import Spec, add_server, build_world, reinstall
 from playground.systems.registry import system_of
@@ -64,6 +80,8 @@ class Session:
         self.spec = spec
         self.seed = seed
         self.given = given
+        self.plant = planted_now()
+        """The name of the planted bug with which the run began."""
         self.answers = Answers()
         """The client requests, and how they ended."""
         self.interventions: list[Intervention] = []
@@ -74,6 +92,8 @@ class Session:
         self._dice: dict[str, Dice] = {}
         """One generator per command text, so that adding or removing a command does not change the choices of the
         others."""
+        self._names: dict[tuple[str, Group], Name] = {}
+        """By a name and the nodes that it denotes: how it got them."""
         self.kept: dict[str, Any] = {}
         """Data that systems keep outside the world, by a name of their choice. Forks share it, so entries may only be
         added."""
@@ -92,26 +112,47 @@ class Session:
 
     def choose_like(self, other: Session) -> None:
         """Let selectors choose from now on as they would in `other`. A replay has only names, so it draws nothing."""
-        self._dice = other._dice
+        self._dice, self._names = other._dice, other._names
 
     def system(self, service: str) -> System:
         """The system that this service runs."""
         return system_of(next(each.kind for each in self.spec.services if each.name == service))
 
-    def do(self, command: str | Command, where: str = "console") -> Done:
+    def do(self, command: str | Command, where: str = "console", names: Mapping[str, Group] | None = None) -> Done:
         """Carry out a command now. Raises BadInput if it cannot be parsed, or is impossible at the moment.
 
-        The command is recorded first, so that the recording reproduces any exception that it causes in a machine.
+        `names` has the nodes that the names of `let`, and `it`, denote.
         """
         given = parse(command, where) if isinstance(command, str) else command
+        used = {name: group for name, group in (names or {}).items() if bind(given, {name: group}) != given}
+        known = tuple(self._names[each] for each in used.items() if each in self._names)
+        bound = bind(given, used) if used else given
+        typed = command.strip() if isinstance(command, str) else write(given)
+        if len(known) < len(used):  # Without its names, only the bound command can be repeated.
+            typed, known = write(bound), ()
+        return self._carry_out(bound, typed, known)
+
+    def repeat(self, recorded: Intervention, where: str) -> Done:
+        """Carry out a recorded command now, and keep how it was typed. Raises BadInput like `do`."""
+        return self._carry_out(parse(recorded.text, where), recorded.typed, recorded.names)
+
+    def note_name(self, name: str, who: Who, node: str) -> None:
+        """Note that `name` denotes `node` from now on because `who` did, for the commands that use the name."""
+        self._names[name, (Named(node),)] = Name(name, len(self.interventions), self.world.now, write_who(who))
+
+    def _carry_out(self, given: Command, typed: str, names: tuple[Name, ...]) -> Done:
+        """The command is recorded first, so that the recording reproduces any exception that it causes in a machine."""
         self.world.run_until(self.world.now)
         resolved = self._resolved(given)
         if isinstance(resolved, Ask):
             resolved = self._read_in(resolved)
         text = write(resolved)
-        self.interventions.append(Intervention(self.world.now, text))
+        nodes = concerned(resolved)
+        if nodes:
+            self._names[IT, nodes] = Name(IT, len(self.interventions))
+        self.interventions.append(Intervention(self.world.now, text, "", "" if typed == text else typed, names))
         if isinstance(resolved, Ask):
-            return Done(text, self._ask(resolved), concerned(resolved), resolved.client)
+            return Done(text, self._ask(resolved), nodes, resolved.client)
         if isinstance(resolved, SetLoad):
             set_load(self.world, self.spec, resolved.factor)
         for fault in faults_of(resolved):
@@ -119,7 +160,7 @@ class Session:
             if isinstance(fault, WipeDisk):
                 reinstall(self.world, self.spec, fault.node)
         self.world.end_faults()
-        return Done(text, nodes=concerned(resolved))
+        return Done(text, nodes=nodes)
 
     def _resolved(self, command: Command) -> Command:
         """Only dice that were thrown are kept: most commands choose nothing, and their texts can be long."""
@@ -217,7 +258,7 @@ class Session:
         """A copy of the session that continues from the same state with the same random choices. Observers are not
         copied."""
         other = copy(self)
-        other.interventions = list(self.interventions)
+        other.interventions, other._names = list(self.interventions), dict(self._names)
         other.answers = self.answers.copy()
         kept = (self.world, self._dice, self.ledgers)
         other.world, other._dice, other.ledgers = pickle.loads(pickle.dumps(kept))
@@ -232,7 +273,7 @@ class Session:
             msgspec.structs.replace(each, reason=reasons[place]) if place in reasons else each
             for place, each in enumerate(self.interventions)
         )
-        return Recording(self.recorded_spec(), self.seed, tuple(told), self.world.now)
+        return Recording(self.recorded_spec(), self.seed, tuple(told), self.world.now, self.plant)
 
     def recorded_spec(self) -> Spec:
         """The spec with what else the systems need to repeat this run, such as the output of foreign programs."""
@@ -241,9 +282,10 @@ class Session:
 
 
 def replay(recording: Recording, until: int | None = None, observers: tuple[Observer | Watch, ...] = ()) -> Session:
-    """Repeat a run up to `until` (true time; by default the end of the recording)."""
-    session = Session(recording.spec, recording.seed, observers)
-    play_again(session, recording, until)
+    """Repeat a run, with its planted bug, up to `until` (true time; by default the end of the recording)."""
+    with with_bug(recording.plant):
+        session = Session(recording.spec, recording.seed, observers)
+        play_again(session, recording, until)
     return session
 
 
@@ -255,5 +297,5 @@ def play_again(session: Session, recording: Recording, until: int | None = None)
         if each.at > end:
             break
         session.run_until(each.at)
-        session.do(each.text, f"recording, intervention {number}")
+        session.repeat(each, f"recording, intervention {number}")
     session.run_until(end)

@@ -15,7 +15,7 @@ from playground.causes.graph import Graph, Point
 from playground.causes.why import Explanation, of_violation, why
 from playground.chaos.museum import with_bug
 from playground.checks.verdict import CheckResult
-from playground.errors import BadInput
+from playground.errors import BadInput, NothingFails
 from playground.failure import one_door
 from playground.language import read_duration, write_duration
 from playground.recording import Recording
@@ -45,7 +45,7 @@ def violation(running: Run, name: str = "") -> CheckResult:
     """The failed check of this name, or the one that failed first. Raises BadInput if there is none."""
     failed = [each for each in running.result().checks if each.verdict == "fail" and each.name != STEPS]
     if not failed:
-        raise BadInput("no check fails in this run; unmet steps do not count")
+        raise NothingFails("no check fails in this run; unmet steps do not count")
     wanted = [each for each in failed if name in ("", each.name)]
     if not wanted:
         raise BadInput(f'"{name}" does not fail in this run; these do: {", ".join(each.name for each in failed)}')
@@ -71,22 +71,27 @@ def explain(run: Recording | Scenario, subject: str, at: str | None) -> Explanat
     return why(moment_of(run, at), subject)
 
 
-def as_json(explanation: Explanation) -> str:
-    """Times are microseconds, and messages are given by their numbers."""
+def as_json(explanation: Explanation, notice: str = "") -> str:
+    """Times are microseconds, and messages are given by their numbers. `notice` says that it is not the saved run."""
     reasons = [
         {"at": point.at, "node": point.node, "service": point.service, "text": text, "source": source, "aside": aside}
         | {"messages": [each.number for each in flights]}
         for point, text, source, aside, flights in explanation.reasons
     ]
-    return msgspec.json.encode({"why": explanation.heading, "reasons": reasons}).decode()
+    return msgspec.json.encode(
+        {"why": explanation.heading, "reasons": reasons} | ({"diverges": notice} if notice else {})
+    ).decode()
 
 
-def traced(run: Recording | Scenario, form: str, since: str, until: str | None, only: str) -> str:
-    """The diagram in one of the `FORMATS`. Raises BadInput."""
+def traced(run: Recording | Scenario, form: str, since: str, until: str | None, only: str, notice: str = "") -> str:
+    """The diagram in one of the `FORMATS`, with a `notice` in it. Raises BadInput."""
     first, recording = read_duration(since), moment_of(run, until)
+    if not recording.until:
+        cause = "the run ends at 0s" if until is None else f"--until is {until}"
+        raise BadInput(f"there is nothing to draw, because {cause}")
     if not 0 <= first < recording.until:
         raise BadInput(f"--since must be between 0s and {write_duration(recording.until)}, not {since}")
-    diagram = Diagram(Graph.of(recording), first, recording.until, only)
+    diagram = Diagram(Graph.of(recording), first, recording.until, only, notice)
     if only and not diagram.flights and not any(each.turn for each in diagram.points):
         raise BadInput(f'nothing in this stretch fits "{only}"; --only takes services, nodes, messages and keys')
     return FORMATS[form](diagram)

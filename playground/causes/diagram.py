@@ -34,13 +34,14 @@ class Diagram:
     """The instants `since` to `until` (us).
 
     `only` has words that name services, nodes, kinds of message, or anything in a message, such as a key. Words of one
-    sort are alternatives, and a word that begins with a minus excludes.
+    sort are alternatives, and a word that begins with a minus excludes. `notice` is a warning that the exports carry.
     """
 
     graph: Graph
     since: int
     until: int
     only: str = ""
+    notice: str = ""
 
     @cached_property
     def _words(self) -> list[str]:
@@ -145,6 +146,8 @@ def as_svg(diagram: Diagram) -> str:
         parts += [f'<path d="M{x} {y - 4}h22" stroke-width="2" {_stroke(place)}/>', _text(x + 28, y, kind)]
     if len(diagram.flights) > MOST_LINES:
         parts.append(_text(LEFT, height - 6, f"Only the last {MOST_LINES:,} messages are drawn.", TROUBLE))
+    if diagram.notice:
+        parts.append(_text(10, 14, diagram.notice, TROUBLE))
     head = f'<svg xmlns="http://www.w3.org/2000/svg" aria-label="Space-time diagram" viewBox="0 0 {WIDTH} {height}"'
     return "\n".join([f'{head} role="img" font-family="sans-serif" font-size="12">', *parts, "</svg>\n"])
 
@@ -210,11 +213,12 @@ def _marks(diagram: Diagram, bottom: int) -> Iterator[str]:
 def as_shiviz(diagram: Diagram) -> str:
     """A log with vector clocks. It has all turns of the chosen services, because ShiViz allows no gaps."""
     points = [each for each in diagram.graph.between(diagram.since, diagram.until) if each.service in diagram.services]
-    lines = [SHIVIZ, ""]
+    lines, notice = [SHIVIZ, ""], f" ({visible(diagram.notice)})" if diagram.notice else ""
     for point, _, vector in clocks(points):
         suffix = f"/{point.service}" if len(diagram.services) > 1 else ""
         clock = msgspec.json.encode({node + suffix: turns for node, turns in vector.items()}).decode()
-        lines += [f"{point.node}{suffix} {clock}", f"{point.at / 1e6:.6f} s {visible(str(point))}"]
+        lines += [f"{point.node}{suffix} {clock}", f"{point.at / 1e6:.6f} s {visible(str(point))}{notice}"]
+        notice = ""
     return "\n".join(lines) + "\n"
 
 
@@ -225,6 +229,8 @@ def as_perfetto(diagram: Diagram) -> str:
         events.append({"ph": "M", "name": "process_name", "pid": pid, "args": {"name": node}})
         for tid, service in enumerate(diagram.services, pid * 100):
             events.append({"ph": "M", "name": "thread_name", "pid": pid, "tid": tid, "args": {"name": service}})
+    if diagram.notice:
+        events.append({"ph": "i", "s": "g", "name": diagram.notice, "ts": diagram.since, "pid": 1, "tid": 100})
     places = {}
     for each in diagram.points:
         if each.turn is None:

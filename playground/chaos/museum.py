@@ -12,7 +12,7 @@ from functools import cache
 from importlib import import_module
 from typing import NamedTuple
 
-from playground.chaos.mutation import Collection, Mutation, diff, planted
+from playground.chaos.mutation import Collection, Mutation, diff, planted, planted_now
 from playground.errors import BadInput, nearest
 from playground.systems.registry import BUILT_IN, from_elsewhere, system_of
 
@@ -51,7 +51,7 @@ def exhibit(name: str) -> Exhibit:
 
 def with_bug(name: str | None) -> AbstractContextManager[object]:
     """A context in which the bug of this name is planted, if a name is given. Raises BadInput."""
-    return planted(exhibit(name).mutation) if name else nullcontext()
+    return planted(exhibit(name).mutation) if name and name != planted_now() else nullcontext()
 
 
 def chosen(names: Iterable[str]) -> tuple[str, ...]:

@@ -75,6 +75,14 @@ class Source(NamedTuple):
     after: str
 
 
+_PLANTED: list[str] = []
+
+
+def planted_now() -> str:
+    """The name of the bug that was planted last and is still there; empty if there is none."""
+    return _PLANTED[-1] if _PLANTED else ""
+
+
 @contextmanager
 def planted(mutation: Mutation) -> Iterator[Probe]:
     """Change the function inside the block.
@@ -85,9 +93,11 @@ def planted(mutation: Mutation) -> Iterator[Probe]:
     usual, probe = function.__code__, Probe()
     code = _compiled(function, source_of(mutation).text, edited(mutation))
     function.__code__ = code.replace(co_consts=tuple(probe if each == PROBE else each for each in code.co_consts))
+    _PLANTED.append(mutation.name)
     try:
         yield probe
     finally:
+        _PLANTED.remove(mutation.name)
         function.__code__ = usual
 
 

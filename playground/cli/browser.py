@@ -20,26 +20,37 @@ from playground.outside.escaping import visible
 @click.option("--title", help="The heading; by default the scenario's title.")
 @plantable
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
-def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> None:
+def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
     """Write a page that plays a run in any browser.
 
     The page is one file and needs no network. It has the map, the timeline, the events and the verdict. Further runs
     become branches, between which the page switches at the same moment.
     """
+    from playground.cli.opening import opened
     from playground.outside.output_file import Output
-    from playground.player.page import page
-    from playground.travel.sharing import LINE, named
+    from playground.player.page import Diverged, page
+    from playground.travel.sharing import LINE
 
     output = Output("--html", html, force, runs)
     names = [os.path.basename(each) for each in runs]
-    found = {
-        f"run {number}" if LINE.fullmatch(run) or names.count(name) > 1 else name: named(run, seed)
+    names = [
+        f"run {number}" if LINE.fullmatch(run) or names.count(name) > 1 else name
         for number, (run, name) in enumerate(zip(runs, names, strict=True), 1)
+    ]
+    follows = "The page shows the saved run in words, and plays today's run from the same seed and commands."
+    found = {
+        name: opened(run, seed, None, f"{name}: " * (len(runs) > 1), follows)
+        for run, name in zip(runs, names, strict=True)
     }
-    content = page(found, title or getattr(next(iter(found.values())), "title", "") or "A recorded run").encode()
+    diverged = {
+        name: Diverged(each.stored, each.divergence) for name, each in found.items() if each.stored and each.divergence
+    }
+    title = title or getattr(found[names[0]].run, "title", "") or "A recorded run"
+    content = page({name: each.run for name, each in found.items()}, title, diverged).encode()
     output.write(content)
     if not output.is_device:
         say(f"Wrote {visible(html)} ({len(content) // 1_000:,} kB); open it in a browser.")
+    return max(each.code for each in found.values())
 
 
 @click.command()

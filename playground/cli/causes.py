@@ -23,21 +23,25 @@ another_seed = click.option("--seed", type=a_seed, metavar="NUMBER", help="The s
 @plantable
 @click.option("--json", is_flag=True, help="Print JSON.")
 @node_options
-def why(run: str, subject: str, seed: int | None, at: str | None, json: bool) -> None:
+def why(run: str, subject: str, seed: int | None, at: str | None, json: bool) -> int:
     """Explain how something came about, newest step first.
 
     SUBJECT is a question or condition like "role(n3)", a field like n3.term, a message like "#48", a node (for the last
     thing that it did), or the name of a check that fails. By default it is the first violation.
     """
     from playground.causes.command import as_json, explain
+    from playground.cli.opening import opened
     from playground.outside.escaping import visible
-    from playground.travel.sharing import named
 
-    found = explain(named(run, seed), subject, at)
+    found = opened(run, seed, at)
+    with found.playing():
+        answer = explain(found.run, subject, at)
     if json:
-        say_json(as_json(found))
+        say_json(as_json(answer, found.notice))
     else:
-        say("\n".join(visible(str(each)) for each in (found.heading, *found.reasons)))
+        heading = f"In today's run, which is not the saved one: {answer.heading}" if found.notice else answer.heading
+        say("\n".join(visible(str(each)) for each in (heading, *answer.reasons)))
+    return found.code
 
 
 @click.command(epilog=RUN)
@@ -48,18 +52,23 @@ def why(run: str, subject: str, seed: int | None, at: str | None, json: bool) ->
 @click.option("--futures", type=click.IntRange(96, 100_000), default=400, show_default=True, help="The most to play.")
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Number of processes.")
 @node_options
-def blame(run: str, seed: int | None, check: str, plant: str | None, futures: int, jobs: int) -> None:
+def blame(run: str, seed: int | None, check: str, plant: str | None, futures: int, jobs: int) -> int:
     """Find when a violation became likely, and the commands that cause it.
 
     Plays other futures from moments before it, and the run without each command. Each takes as long as the run itself,
     so shrink a long run first.
     """
     from playground.causes.command import blamed
+    from playground.chaos.museum import with_bug
+    from playground.cli.opening import opened
     from playground.outside.escaping import visible_lines
-    from playground.travel.sharing import named
 
-    for line in blamed(named(run, seed), check, plant, futures, jobs):
-        say(visible_lines(line))
+    with with_bug(plant):
+        found = opened(run, seed)
+    with found.excusing():
+        for line in blamed(found.run, check, plant or found.plant, futures, jobs):
+            say(visible_lines(line))
+    return found.code
 
 
 @click.command(epilog=RUN)
@@ -82,16 +91,19 @@ def trace(
     form: str | None,
     output: str | None,
     force: bool,
-) -> None:
+) -> int:
     """Draw a run as a space-time diagram, or export it for ShiViz or Perfetto."""
     from playground.causes.command import traced
+    from playground.cli.opening import opened
     from playground.outside.output_file import Output
-    from playground.travel.sharing import named
 
     file = Output("--output", output, force, (run,)) if output is not None else None
     form = form or SUFFIXES.get(os.path.splitext(output or "")[1].lower(), "svg")
-    text = traced(named(run, seed), form, since, until, only)
+    found = opened(run, seed, until)
+    with found.playing():
+        text = traced(found.run, form, since, until, only, found.notice)
     if file is None:
         say(text.rstrip())
     else:
         file.write(text.encode())
+    return found.code

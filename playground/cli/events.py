@@ -55,13 +55,18 @@ def hand_out(
 ) -> None:
     """Print and write the events that the options choose."""
     end = log.lines[-1].at if log.lines else 0
-    lines = together(log.lines, violations(checks, end))
+    first = first_violation(checks)
+    chosen_events(options, together(log.lines, violations(checks, end)), first[1].at if first else None, spec, file)
+
+
+def chosen_events(
+    options: EventOptions, lines: list[Happening], violated_at: int | None, spec: Spec, file: Output | None
+) -> None:
+    """Like `hand_out`, for lines that have the violations among them."""
     if options.around is not None:
-        first = first_violation(checks)
-        at = first[1].at if first is not None else None
-        if at is None:
+        if violated_at is None:
             tell("--around finds nothing: no check has found a violation that has a time")
-        lines = around(lines, at, options.time()) if at is not None else []
+        lines = around(lines, violated_at, options.time()) if violated_at is not None else []
     services = [each.name for each in spec.services]
     selection = Selection((options.only or "").split(","), services, (*spec.nodes, *spec.clients))
     lines = [each for each in lines if selection(each)]

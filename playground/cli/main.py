@@ -1,7 +1,7 @@
 """The command line. Bad input ends in one sentence and exit code 2. Modules are imported only when they are needed.
 
-Exit codes: 0 success, 1 a check failed, 2 bad input, 3 undecided, 70 a bug in the playground, 130 Ctrl-C. The
-screen also exits with 143 after SIGTERM and 129 after SIGHUP.
+Exit codes: 0 success, 1 a check failed, 2 bad input, 3 undecided or not the saved run, 70 a bug in the playground,
+130 Ctrl-C. The screen also exits with 143 after SIGTERM and 129 after SIGHUP.
 """
 
 from __future__ import annotations
@@ -184,19 +184,35 @@ app.add_command(sweep.history)
 @app.command()
 @click.argument("recording", metavar="FILE")
 @click.option("--until", metavar="TIME", help='Stop at this virtual time, such as "12.5s".')
+@click.option("--as-typed", is_flag=True, help="Resolve selectors such as leader(raft) anew.")
+@click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
+@click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
 @plantable
 @event_options
 def replay(
-    recording: str, until: str | None, events: str | None, events_to: str | None, only: str | None, around: str | None
-) -> None:
+    recording: str,
+    until: str | None,
+    as_typed: bool,
+    history: str | None,
+    force: bool,
+    events: str | None,
+    events_to: str | None,
+    only: str | None,
+    around: str | None,
+) -> int:
     """Repeat a saved run.
 
     FILE was saved by `run --save` or by the key S on the screen; a line of `playground share` will do too. Prints the
-    digest and the state of the cluster.
+    digest and the state of the cluster. If the run is no longer the saved one, it says where and why, shows the saved
+    verdict, history and events, and exits with code 3.
     """
-    from playground.cli.runs import EventOptions, replay_file
+    from playground.cli.replay import Options, replay
+    from playground.cli.runs import EventOptions
 
-    say(replay_file(recording, until, EventOptions.typed(events, events_to, only, around)))
+    log = EventOptions.typed(events, events_to, only, around)
+    text, code = replay(recording, Options(until, log, history, as_typed, force))
+    say(text)
+    return code
 
 
 @app.command(epilog=RUN)
@@ -222,11 +238,12 @@ museum.add_command(shrink_museum)
 @app.command(epilog=RUN)
 @click.argument("run")
 @click.option("--at", metavar="TIME", help='Only up to this moment, such as "2.5s".')
-def share(run: str, at: str | None) -> None:
+@plantable
+def share(run: str, at: str | None) -> int:
     """Print a run as one line, for `playground open`."""
-    from playground.travel.sharing import as_line, moment_of, named
+    from playground.cli.travel import share
 
-    say(as_line(moment_of(named(run), at)))
+    return share(run, at)
 
 
 @app.command("open", epilog=RUN)
@@ -237,14 +254,16 @@ def share(run: str, at: str | None) -> None:
 def open_run(run: str, why: bool, check: str) -> int:
     """Open the screen at the last moment of a run."""
     from playground.causes.command import fatal_moment
-    from playground.travel.sharing import named, recorded
+    from playground.cli.opening import opened
+    from playground.travel.sharing import recorded
 
-    found = named(run)
+    found = opened(run)
     _needs_terminal("playground why" if why or check else "playground replay")
     from tui.app import play as show
 
-    recording, violation = fatal_moment(found, check) if why or check else (recorded(found), None)
-    return show(recording=recording, violation=violation)
+    with found.playing():
+        recording, violation = fatal_moment(found.run, check) if why or check else (recorded(found.run), None)
+        return show(recording=recording, violation=violation)
 
 
 app.add_command(why)

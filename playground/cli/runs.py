@@ -1,4 +1,4 @@
-"""The commands `playground run` and `replay`. Standard output has the report and nothing else."""
+"""The command `playground run`. Standard output has the report and nothing else."""
 
 from __future__ import annotations
 
@@ -21,23 +21,19 @@ from playground.errors import BadInput
 from playground.failure import one_door
 from playground.histories.lines import write_histories
 from playground.language import read_duration
-from playground.outside.escaping import visible
-from playground.outside.input_file import RECORDING, read_bytes
 from playground.outside.output_file import Output, outputs
 from playground.own_code import hosting, is_hosted
-from playground.recording import load as load_recording
 from playground.recording import save
 from playground.reports.cases import Suite, annotate, junit, suite_of
 from playground.runs.report import print_report
-from playground.runs.run import SECOND, Run, RunResult, as_json, played_by_itself, run
+from playground.runs.run import SECOND, Run, RunResult, as_json, run
 from playground.scenario import Scenario, load
-from playground.session import play_again
 from playground.spec import Spec
-from playground.systems.registry import system_of
 
 if TYPE_CHECKING:
     from playground.cli.events import Recorder
     from playground.reports.page import Chapter
+    from playground.stored.saving import Notes
 
 Move = Callable[[int], None]
 
@@ -154,12 +150,15 @@ def _outputs(options: Options, names: list[str]) -> dict[str, Output]:
 def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], joint: JointReports) -> int:
     began = time.perf_counter()
     recorder = _recorder(scenario.spec, options.json is not None) if options.events.wanted or options.json else None
+    notes = _notes(scenario, options.seed) if "--save" in outputs else None
+    observers = (*(recorder.observers if recorder else ()), *(notes.observers if notes else ()), *options.observers)
     with one_door(scenario.spec, scenario.seed if options.seed is None else options.seed) as door:
-        observers = (*(recorder.observers if recorder is not None else ()), *options.observers)
         running = Run(scenario, options.seed, options.given, observers)
         door.recording = lambda: running.recording
         if recorder is not None:
             recorder.follow(running.session)
+        if notes is not None:
+            notes.follow(running.session)
         interrupted = _play(running, scenario.name)
         result = running.result(interrupted=interrupted)
     counted: dict[str, Any] = {}
@@ -171,6 +170,8 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
         hand_out(options.events, recorder.log, checks, scenario.spec, outputs.get(FILE))
         counted = recorder.numbers()
     took = time.perf_counter() - began
+    if notes is not None:
+        outputs["--save"].write(save(running.recording, notes.origin(running, result)) + b"\n")
     _hand_out(running, result, took, options, outputs, counted)
     if options.verify and not interrupted and not _verify(scenario, options, result):
         differs = CheckResult("determinism", "fail", "a second run gave a different digest")
@@ -218,8 +219,6 @@ def _hand_out(
         outputs["--history"].write(
             "".join(f"{line}\n" for line in write_histories(running.histories, result.not_done)).encode()
         )
-    if "--save" in outputs:
-        outputs["--save"].write(save(running.recording) + b"\n")
     if "--json" in outputs:
         outputs["--json"].write(as_json(result, wall_seconds, counted) + b"\n")
     if options.json == "-":
@@ -234,6 +233,12 @@ def _recorder(spec: Spec, measured: bool = False) -> Recorder:
     from playground.cli.events import Recorder
 
     return Recorder(spec, measured)
+
+
+def _notes(scenario: Scenario, seed: int | None) -> Notes:
+    from playground.stored.saving import Notes
+
+    return Notes(scenario.under(scenario.seed if seed is None else seed).spec)
 
 
 def _story(running: Run, result: RunResult) -> list[str]:
@@ -258,32 +263,6 @@ def _verify(scenario: Scenario, options: Options, first: RunResult) -> bool:
 
 def replay_file(path: str, until: str | None, events: EventOptions = NO_EVENTS) -> str:
     """Repeat a recording. Returns its digest and the state of the servers."""
-    from playground.travel.sharing import LINE, from_line
+    from playground.cli import replay
 
-    events.check()
-    recording = from_line(path) if LINE.fullmatch(path) else load_recording(read_bytes(path, RECORDING), visible(path))
-    file = outputs({FILE: events.file}, inputs=(path,))[FILE] if events.file is not None else None
-    recorder = _recorder(recording.spec) if events.wanted else None
-    with one_door(recording.spec, recording.seed) as door:
-        running = played_by_itself(recording.spec, recording.seed, recorder.observers if recorder else ())
-        door.recording = lambda: running.recording
-        session = running.session
-        if recorder is not None:
-            recorder.follow(session)
-        play_again(session, recording, _end(until) if until else None)
-    if recorder is not None:
-        from playground.cli.events import hand_out
-
-        hand_out(events, recorder.log, running.result().checks, recording.spec, file)
-    lines = [f"seed {recording.seed}, {len(session.interventions)} interventions, {session.world.now / SECOND:.6f} s"]
-    for service in recording.spec.services:
-        before = f"{service.name}, " if len(recording.spec.services) > 1 else ""
-        lines += [f"  {before}{visible(line)}" for line in system_of(service.kind).status(session.world, service.name)]
-    return "\n".join([*lines, f"digest {running.digest}"])
-
-
-def _end(until: str) -> int:
-    end = read_duration(until)
-    if end < 0:
-        raise BadInput(f"a run starts at 0s, so it cannot stop at {until}")
-    return end
+    return replay.replay(path, replay.Options(until, events)).text

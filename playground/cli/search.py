@@ -20,6 +20,7 @@ from playground.outside.escaping import as_argument
 from playground.outside.memory import peak_memory
 from playground.outside.output_file import Output
 from playground.recording import save
+from playground.stored.saving import origin_of
 from playground.travel.sharing import as_scenario
 
 
@@ -92,5 +93,6 @@ def _save(search: Search, output: Output, planting: str) -> None:
     if output.path.endswith(".toml"):
         output.write(as_scenario(search.recording, f"A shortest way: {search.violation}").encode())
     else:
-        output.write(save(search.recording))
+        output.write(save(search.recording, origin_of(search.recording)))
+        planting = ""  # A recording plants its bug itself.
     tell(f"To see it in a cluster: playground open {as_argument(output.path)}{planting}")

@@ -36,6 +36,7 @@ from playground.serving.cluster import served_scenario
 from playground.serving.ports import LOOPBACK, Binding, Limits, Ports
 from playground.serving.server import Server, warm_up
 from playground.session import Session
+from playground.stored.saving import origin_of
 
 MOST_NOTICES = 100
 """Clients cause notices. Without a limit they could fill a pipe that nobody reads, and so stop the cluster."""
@@ -193,7 +194,9 @@ def _report(run: Run, server: Server, wall_seconds: float, options: Options, fil
         content = save(run.recording) + b"\n"
         files["--save"].write(content)
         again = f"To repeat the run: playground replay {as_argument(options.save)}"
-        if len(content) > RECORDING:
+        if len(content) <= RECORDING:  # The replay takes a while, and Ctrl-C must not cost the run.
+            files["--save"].write(save(run.recording, origin_of(run.recording, result)) + b"\n")
+        else:
             again = f"The recording has {len(content) // MB} MB, and playground replay reads {RECORDING // MB} at most."
     elif result.verdict != "pass":
         again = how_to_see(run.recording)

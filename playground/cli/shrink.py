@@ -31,16 +31,20 @@ def shrink(run: str, seed: int | None, check: str, plant: str | None, limit: int
     Leaves out faults, operations, time, nodes, clients and settings for as long as the same check fails, and names the
     random choices that it needs, so that it fails under any seed. Ctrl-C keeps the best so far.
     """
+    from playground.chaos.museum import with_bug
     from playground.chaos.shrinking.command import shrink_run
+    from playground.cli.opening import opened
     from playground.outside.output_file import Output
-    from playground.travel.sharing import named
 
     if ".py::" in run:
         if check or plant or to:
             raise BadInput("a test is shrunk to a schedule, not to a scenario; it takes only --seed and --limit")
         return _shrink_test(run, seed, limit)
     output = Output("--to", to, force, (run,)) if to is not None else None
-    return shrink_run(named(run, seed), check, limit, output, plant)
+    with with_bug(plant):
+        found = opened(run, seed)
+    with found.excusing():
+        return shrink_run(found.run, check, limit, output, plant or found.plant) or found.code
 
 
 def _shrink_test(test: str, seed: int | None, limit: int) -> int:

@@ -1,4 +1,4 @@
-"""The work of `playground diff`."""
+"""The work of `playground diff` and `share`."""
 
 from __future__ import annotations
 
@@ -8,11 +8,13 @@ from statistics import median
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.cli.terminal import say
-from playground.errors import BadInput
+from playground.cli.opening import opened
+from playground.cli.terminal import say, tell
+from playground.errors import ANOTHER_RUN, BadInput
 from playground.recording import Recording
 from playground.runs.processes import spread
 from playground.scenario import Scenario
+from playground.stored.saving import Notes, origin_of
 from playground.travel.comparison import (
     Figures,
     divergence,
@@ -22,15 +24,43 @@ from playground.travel.comparison import (
     recording_and_figures,
     with_settings,
 )
-from playground.travel.sharing import named
+from playground.travel.sharing import as_line, moment_of, played
+
+
+def share(argument: str, at: str | None) -> int:
+    """Print the line of a run. That of a run which cannot be repeated keeps its origin, and so says the same."""
+    found = opened(argument, until=at, follows="")
+    run, stored = found.run, found.stored
+    if found.divergence is not None and at is not None:
+        tell("playground: the saved run cannot be cut at this moment; without --at, all of it is shared")
+    elif stored and at is None and (found.divergence or stored.origin.verdict):
+        say(as_line(*stored))
+    elif isinstance(run, Scenario) and at is None:
+        notes = Notes(run.under(run.seed).spec, whole=False)
+        running = played(run, notes.observers)
+        say(as_line(running.recording, notes.origin(running, running.result())))
+    else:
+        moment = moment_of(run, at)
+        say(as_line(moment, origin_of(moment, whole=False)))
+    return found.code
 
 
 def compare(first: str, second: str | None, settings: Sequence[str], seeds: int | None, jobs: int) -> int:
-    """Print the differences. Returns 1 if the two histories differ, as `diff` does."""
+    """Print the differences. Returns 1 if the two histories differ, as `diff` does, and 3 for another run."""
     if second is None and not settings:
         raise BadInput("diff needs a second run, or a setting to change, like --set raft.pre_vote=false")
-    one = named(first)
-    other = with_settings(one if second is None else named(second), settings)
+    ours = opened(first, label="A: ")
+    theirs = ours if second is None else opened(second, label="B: ")
+    if ours.divergence is None and theirs.divergence is None:
+        return _compare(ours.run, with_settings(theirs.run, settings), settings, seeds, jobs)
+    with (ours if ours.divergence else theirs).excusing():
+        _compare(ours.run, with_settings(theirs.run, settings), settings, seeds, jobs)
+    return ANOTHER_RUN
+
+
+def _compare(
+    one: Recording | Scenario, other: Recording | Scenario, settings: Sequence[str], seeds: int | None, jobs: int
+) -> int:
     has_recording = isinstance(one, Recording) or isinstance(other, Recording)
     if seeds and has_recording:
         raise BadInput("--seeds needs scenarios; the commands of a recording were chosen under its own seed")

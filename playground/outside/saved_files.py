@@ -13,6 +13,7 @@ from pathlib import Path
 from playground.errors import BadInput
 from playground.outside.folders import state_folder
 from playground.recording import Recording, save
+from playground.stored.origin import Origin
 
 LONGEST_SEED = 40
 """Characters of a seed in a file's name."""
@@ -23,9 +24,9 @@ def keep_picture(svg: str, recording: Recording) -> Path:
     return _keep(recording, ".svg", svg.encode())
 
 
-def keep_recording(recording: Recording) -> Path:
-    """Save spec, seed and interventions for `playground replay`. Raises BadInput if they cannot be written."""
-    return _keep(recording, ".json", save(recording))
+def keep_recording(recording: Recording, origin: Origin | None = None) -> Path:
+    """Save the run for `playground replay`. Raises BadInput if it cannot be written."""
+    return _keep(recording, ".json", save(recording, origin))
 
 
 def _keep(recording: Recording, suffix: str, content: bytes) -> Path:

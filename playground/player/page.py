@@ -9,17 +9,23 @@ from collections.abc import Mapping
 from html import escape
 from importlib.resources import files
 from itertools import zip_longest
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
+from playground.chaos.museum import with_bug
 from playground.checks.verdict import CheckResult
+from playground.errors import BadInput
 from playground.failure import one_door
 from playground.outside.escaping import brief, visible, visible_lines
 from playground.player.film import film
-from playground.recording import Recording
-from playground.runs.run import LIVENESS, STEPS, played_by_itself
+from playground.recording import Recording, Stored
+from playground.runs.run import played_by_itself
 from playground.scenario import Scenario
+from playground.stored.comparing import Divergence
+from playground.stored.origin import Origin
+from playground.stored.saving import Notes, of_the_systems
+from playground.stored.telling import about, account
 from playground.travel.sharing import as_line, played
 
 PAGE = """<!doctype html>
@@ -28,29 +34,69 @@ PAGE = """<!doctype html>
 <meta http-equiv="Content-Security-Policy"
  content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
 <title>{title}</title>
-<style>:root{{color-scheme:light dark}}body{{max-width:78rem;margin:auto;padding:.5rem}}</style>
+<style>:root{{color-scheme:light dark}}body{{max-width:78rem;margin:auto;padding:.5rem}}
+.saved,.origin{{font:14px/1.4 system-ui,sans-serif;overflow-wrap:anywhere}}.origin{{font-size:12px;opacity:.7}}
+.saved{{border:2px solid #d55e00;border-radius:10px;padding:12px;margin-bottom:8px}}
+.saved pre{{max-height:18rem;overflow:auto}}</style>
 {assets}
 <body data-player-page>{player}</body></html>
 """
+MOST_SAVED_LINES = 2_000
+"""Of the history, and of the events, of a saved run that cannot be repeated."""
 LONGEST_LINE = 20_000
 """Characters of the longest line for `playground open` that a page offers."""
 
 
-def page(runs: Mapping[str, Recording | Scenario], title: str) -> str:
-    """The HTML of a page that plays runs and shows their verdicts. Several runs are branches, by name."""
+class Diverged(NamedTuple):
+    """A stored run that cannot be repeated."""
+
+    stored: Stored
+    divergence: Divergence
+
+
+def page(runs: Mapping[str, Recording | Scenario], title: str, diverged: Mapping[str, Diverged] | None = None) -> str:
+    """The HTML of a page that plays runs and shows their verdicts. Several runs are branches, by name.
+
+    For those that have `diverged`, it first tells the saved run from its file.
+    """
+    diverged = diverged or {}
     branches: list[dict[str, Any]] = []
-    first = None
+    origins, first = [], None
     for name, run in runs.items():
-        recording, checks = _judged(run)
-        first, line = first or recording, as_line(recording)
-        about = {
-            "name": visible(name),
+        try:
+            with with_bug(run.plant if isinstance(run, Recording) else None):
+                recording, checks, origin = _judged(run)
+                played_film = film(recording, checks)
+        except BadInput:
+            if name not in diverged:
+                raise
+            continue
+        first, line = first or recording, as_line(recording, origin)
+        branch = {
+            "name": visible(name) + " (not the saved run)" * (name in diverged),
             "about": _difference(first, recording) if branches else f"seed {recording.seed}",
             "checks": [(each.name, _verdict(each), visible_lines(each.detail)) for each in checks],
             "open": f"playground open {line}" if len(line) <= LONGEST_LINE else "",
         }
-        branches.append(about | film(recording, checks))
-    return PAGE.format(title=escape(visible(title)), assets=assets(), player=_player(title, branches))
+        branches.append(branch | played_film)
+        origins.append(_origin(name, Stored(recording, origin)))
+    parts = [_saved_run(name, each) for name, each in diverged.items()]
+    parts += [_player(title, branches)] if branches else []
+    return PAGE.format(title=escape(visible(title)), assets=assets(), player="\n".join((*parts, *origins)))
+
+
+def _saved_run(name: str, diverged: Diverged) -> str:
+    lines = "\n".join(account(*diverged, most=MOST_SAVED_LINES))
+    heading = escape(visible(f"{name}: {diverged.divergence}"))
+    rest = "The player has today's run from the same seed and commands, if that can take them all."
+    return f'<section class="saved" role="alert"><b>{heading}</b><pre>{escape(lines)}</pre>{rest}</section>'
+
+
+def _origin(name: str, stored: Stored) -> str:
+    """A line for people, which has the checkpoints as data for programs."""
+    data = msgspec.json.encode({"plant": stored.recording.plant, **msgspec.to_builtins(stored.origin)}).decode()
+    text = f"{name}: played by {about(stored)}; verdict {stored.origin.verdict}; digest {stored.origin.digest}"
+    return f'<p class="origin" data-origin="{escape(data)}">{escape(visible(text))}</p>'
 
 
 def embed(recording: Recording, title: str = "", since: int = 0) -> str:
@@ -73,16 +119,19 @@ def _player(title: str, branches: list[dict[str, Any]]) -> str:
     return f'<div class="player" tabindex="0" data-film="{b64encode(packed).decode()}">{instead}</div>'
 
 
-def _judged(run: Recording | Scenario) -> tuple[Recording, list[CheckResult]]:
-    """A recording ends where it was saved and has no expectations, so only the checks of its systems apply."""
+def _judged(run: Recording | Scenario) -> tuple[Recording, list[CheckResult], Origin]:
+    notes = Notes((run.under(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
     if isinstance(run, Scenario):
-        running = played(run)
-        return running.recording, list(running.result().checks)
+        running = played(run, notes.observers)
+        result = running.result()
+        return running.recording, list(result.checks), notes.origin(running, result)
     with one_door(run.spec, run.seed) as door:
-        running = played_by_itself(run.spec, run.seed)
+        running = played_by_itself(run.spec, run.seed, notes.observers)
         door.recording = lambda: running.recording
         deque(running.follow(run.interventions, run.until), maxlen=0)
-        return run, [each for each in running.result().checks if each.name not in (LIVENESS, STEPS)]
+        result = running.result()
+        checks = of_the_systems(result.checks)
+        return run, checks, notes.origin(running, result, checks)
 
 
 def _verdict(check: CheckResult) -> str:

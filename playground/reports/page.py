@@ -28,6 +28,7 @@ from playground.runs.report import MARKS, summary_lines
 from playground.runs.run import Run, RunResult
 from playground.scenario import Scenario
 from playground.session import Session
+from playground.stored.saving import origin_of
 from playground.travel.sharing import as_line, played, settings_tables
 
 NEAR, FAR = 25, 90
@@ -95,7 +96,7 @@ def chapter(
         most_commands=MOST_COMMANDS,
         settings=tomli_w.dumps(settings_tables(recording.spec)),
         repeat=repeat or result.repeat,
-        line=as_line(recording) if is_replayable else "",
+        line=as_line(recording, origin_of(recording, result, whole=False)) if is_replayable else "",
     )
     return Chapter(result.scenario, result.verdict, html)
 

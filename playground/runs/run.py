@@ -184,7 +184,7 @@ class Run:
     def story(self) -> Recording:
         """The recording of a run that has ended, without its settle phase."""
         (count, until), whole = self._last_step, self.recording
-        return Recording(whole.spec, whole.seed, whole.interventions[:count], until)
+        return msgspec.structs.replace(whole, interventions=whole.interventions[:count], until=until)
 
     @property
     def digest(self) -> str:
@@ -215,7 +215,7 @@ class Run:
         """Instead of any steps, repeat these commands and run to the instant `until`. Yields like `go_on`."""
         for each in interventions:
             yield from self._go_to(each.at)
-            self.session.do(each.text, "the recording")
+            self.session.repeat(each, "the recording")
         yield from self._go_to(until)
 
     def continue_with(self, lines: tuple[Line, ...], storm: Iterable[Line]) -> None:

@@ -21,7 +21,7 @@ from algorithms.machine import Record
 from nodes.faults import When
 from playground.checks.verdict import MOST, Finding
 from playground.errors import BadInput
-from playground.language import bind, faults_of, parse, write_duration, write_step
+from playground.language import faults_of, parse, write_duration, write_step
 from playground.language.conditions import Condition, asks
 from playground.language.names import IT
 from playground.language.resolve import bind_node
@@ -221,6 +221,7 @@ class Script:
             found = self._denoted(step.who)
             if not self._has_ended and found not in ("", before):
                 before, is_awaited = found, step.always
+                self.session.note_name(IT, bind_node(step.who, self._names), found)
                 self._begin(self.now, self._tolerant(step.deeds, {**self._names, IT: (Named(found),)}))
             is_awaited = is_awaited and not self._has_ended
 
@@ -278,7 +279,9 @@ class Script:
             case ExpectFor(condition, duration):
                 yield from self._expect_for(line, condition, duration)
             case Let(name, who):
-                self._names[name] = (Named(self._meant(who)),)
+                node = self._meant(who)
+                self.session.note_name(name, bind_node(who, self._names), node)
+                self._names[name] = (Named(node),)
             case Show():
                 self.shown += self._showing.show(line.step, self.now - self.start, self._bound)
             case _:
@@ -298,7 +301,7 @@ class Script:
             if line is not None:
                 self.deeds_done, self.since = self.deeds_done + 1, self.now
             try:
-                done = self.session.do(bind(deed.command, names), self.where)
+                done = self.session.do(deed.command, self.where, names)
             except BadInput as error:
                 if line is None or not deed.refused:
                     raise

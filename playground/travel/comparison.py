@@ -15,6 +15,7 @@ import msgspec
 
 from algorithms.machine import Note, Received, Record, TimerFired
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
+from playground.chaos.museum import with_bug
 from playground.events.faults import fault_line
 from playground.events.log import EventLog
 from playground.failure import one_door
@@ -24,6 +25,9 @@ from playground.recording import Recording, changed
 from playground.runs.run import Run, played_by_itself
 from playground.runs.statistics import latencies, longest_gap, percentile
 from playground.scenario import Expectations, Scenario
+
+AT_ONCE = 2_000
+"""So many observations of one run are made before it is the other's turn."""
 
 Figures = dict[str, float]
 """What a run came to, by the name of each figure."""
@@ -53,14 +57,18 @@ def divergence(one: Recording, other: Recording) -> Divergence | None:
 
 
 def _observations(recording: Recording) -> Iterator[Observation]:
+    """A planted bug is in the whole process, so the two runs take turns with theirs."""
     seen: list[Observation] = []
     with one_door(recording.spec, recording.seed) as door:
         door.recording = lambda: recording
-        running = played_by_itself(recording.spec, recording.seed, (seen.append,))
-        for _ in running.follow(recording.interventions, recording.until):
+        with with_bug(recording.plant):
+            running = played_by_itself(recording.spec, recording.seed, (seen.append,))
+        instants, has_ended = running.follow(recording.interventions, recording.until), False
+        while not has_ended:
+            with with_bug(recording.plant):
+                has_ended = not any(len(seen) >= AT_ONCE for _ in instants)
             yield from seen
             seen.clear()
-    yield from seen
 
 
 def _bare(seen: Observation | None) -> Observation | None:
@@ -110,7 +118,7 @@ def figures(run: Recording | Scenario) -> Figures:
 def recording_and_figures(run: Recording | Scenario) -> tuple[Recording, Figures]:
     """Play the run once, for both its recording and its `figures`."""
     log = EventLog(run.spec.services, limit=1)
-    with one_door(run.spec, run.seed) as door:
+    with one_door(run.spec, run.seed) as door, with_bug(run.plant if isinstance(run, Recording) else None):
         if isinstance(run, Recording):
             running = played_by_itself(run.spec, run.seed, (log,))
             instants = running.follow(run.interventions, run.until)

@@ -8,21 +8,27 @@ import zlib
 from base64 import b64decode, urlsafe_b64encode
 from codecs import BOM_UTF8
 from collections import deque
+from collections.abc import Callable
 
 import msgspec
 import tomli_w
 
+from nodes.observation import Observer
 from playground import recording
 from playground.errors import BadInput
 from playground.failure import one_door
 from playground.language import read_duration, write_duration
 from playground.outside.escaping import visible
 from playground.outside.input_file import RECORDING, read_bytes
+from playground.outside.unpacking import Damaged, room_for, unpack
 from playground.own_code import hosting, is_hosted
-from playground.recording import Recording, cluster_table, workload_table
+from playground.recording import Recording, Stored, cluster_table, workload_table
+from playground.release import this_release
 from playground.runs.run import Run
 from playground.scenario import Expectations, Scenario, built_in, load
 from playground.spec import Spec
+from playground.stored.consent import must_be_allowed
+from playground.stored.origin import Origin
 
 VERSION = 1
 LINE = re.compile(r"\s*playground([0-9]{1,6}):(.*)", re.DOTALL)
@@ -31,27 +37,29 @@ WITH_SEED = re.compile(r"(.+)@(-?[0-9]{1,18})(?::([a-z][a-z0-9,=-]*))?")
 # ---------------------------------------------------------------- one line
 
 
-def as_line(run: Recording) -> str:
+def as_line(run: Recording, origin: Origin | None = None) -> str:
     """The compressed recording, in characters that neither a shell nor a URL needs to have quoted."""
-    packed = zlib.compress(msgspec.json.format(recording.save(run), indent=-1), 9)
+    packed = zlib.compress(msgspec.json.format(recording.save(run, origin and origin.short()), indent=-1), 9)
     return f"playground{VERSION}:{urlsafe_b64encode(packed).decode().rstrip('=')}"
 
 
 def from_line(line: str) -> Recording:
+    """The recording in a line, without its origin. Raises BadInput."""
+    return read_line(line).recording
+
+
+def read_line(line: str) -> Stored:
     """Read what `as_line` wrote, also after a mail program has wrapped it. Raises BadInput."""
     found = LINE.fullmatch(line)
     if found is None:
         raise BadInput(f'a shared run begins with "playground{VERSION}:"')
     if int(found[1]) != VERSION:
         raise BadInput(f"the line has version {found[1]} of the format, and this playground reads version {VERSION}")
-    damaged, stream = BadInput("the line is damaged or cut short; copy all of it again"), zlib.decompressobj()
     try:
-        content = stream.decompress(b64decode(f"{found[2]}==", b"-_"), RECORDING)
-    except (ValueError, zlib.error):
-        raise damaged from None
-    if not stream.eof:
-        raise damaged
-    return recording.load(content, "the line")
+        content = unpack(lambda: b64decode(f"{found[2]}==", b"-_"), room_for(len(line), RECORDING), "the line")
+    except Damaged:
+        raise BadInput("the line is damaged or cut short; copy all of it again") from None
+    return recording.read(content, "the line", len(line))
 
 
 # ---------------------------------------------------------------- a scenario
@@ -74,7 +82,9 @@ def as_scenario(run: Recording, title: str, settle: int = Expectations().settle,
         "seed": run.seed,
         "steps": "".join(f"{step}\n" for step in steps),
     }
-    return tomli_w.dumps(head | {name: table for name, table in tables.items() if table}, multiline_strings=True)
+    text = tomli_w.dumps(head | {name: table for name, table in tables.items() if table}, multiline_strings=True)
+    planting = f", with --plant {visible(run.plant)}" if run.plant else ""
+    return text.replace("\nseed = ", f"\n# Written by playground {this_release()}{planting}.\nseed = ", 1)
 
 
 def settings_tables(spec: Spec) -> dict[str, dict[str, object]]:
@@ -90,25 +100,44 @@ def _without_empty(table: dict[str, object]) -> dict[str, object]:
 # ---------------------------------------------------------------- the argument of a command
 
 
-def named(argument: str, seed: int | None = None) -> Recording | Scenario:
-    """A shared line, the file of a recording, or a scenario, perhaps as `NAME@SEED[:PROFILE]`. Raises BadInput."""
-    if seed is not None:
-        return msgspec.structs.replace(named(argument), seed=seed)
+Asking = Callable[[str], bool]
+
+
+def read_stored(argument: str, ask: Asking | None = None) -> Stored:
+    """A shared line, or a recording's file. Raises BadInput, also if it reads files and `ask` does not allow that."""
     if LINE.fullmatch(argument):
-        return from_line(argument)
+        return _allowed(read_line(argument), "the line", ask)
+    return _allowed(recording.read(read_bytes(argument, RECORDING), visible(argument)), visible(argument), ask)
+
+
+def _allowed(stored: Stored, where: str, ask: Asking | None) -> Stored:
+    must_be_allowed(stored.recording, where, ask)
+    return stored
+
+
+def stored_or_scenario(argument: str, ask: Asking | None = None) -> Stored | Scenario:
+    """What `read_stored` takes, or a scenario, perhaps as `NAME@SEED[:PROFILE]`. Raises BadInput."""
+    if LINE.fullmatch(argument):
+        return read_stored(argument, ask)
     if argument not in built_in() and os.path.isfile(argument):
-        content = read_bytes(argument, RECORDING)
-        if content.removeprefix(BOM_UTF8).lstrip().startswith(b"{"):
-            return recording.load(content, visible(argument))
+        if read_bytes(argument, RECORDING).removeprefix(BOM_UTF8).lstrip().startswith(b"{"):
+            return read_stored(argument, ask)
     elif found := WITH_SEED.fullmatch(argument):
         return msgspec.structs.replace(load(found[1]).with_profile(found[3]), seed=int(found[2]))
     return load(argument)
 
 
-def played(scenario: Scenario) -> Run:
+def named(argument: str, seed: int | None = None) -> Recording | Scenario:
+    """The run that `stored_or_scenario` finds. A recording is not compared with its origin. Raises BadInput."""
+    found = stored_or_scenario(argument)
+    run = found.recording if isinstance(found, Stored) else found
+    return run if seed is None else msgspec.structs.replace(run, seed=seed)
+
+
+def played(scenario: Scenario, observers: tuple[Observer, ...] = ()) -> Run:
     """The run of a scenario, at its end. Raises RunFailed."""
     with one_door(scenario.spec, scenario.seed) as door:
-        running = Run(scenario)
+        running = Run(scenario, observers=observers)
         door.recording = lambda: running.recording
         deque(running.go_on(), maxlen=0)
     return running

@@ -27,7 +27,7 @@ from playground.chaos.shrinking.attempt import Attempt
 from playground.chaos.shrinking.edits import COMMANDS, DRAWS, FAULTS, OPERATIONS, REQUESTS, Items, is_request, words
 from playground.checks.lemmas import LEMMAS
 from playground.checks.verdict import CheckResult
-from playground.errors import BadInput
+from playground.errors import BadInput, NothingFails
 from playground.outside.escaping import brief
 from playground.recording import Recording, spec_of
 from playground.session import Session, play_again
@@ -365,7 +365,7 @@ def _chosen(first: Attempt, check: str, anyway: Iterable[str]) -> CheckResult:
     """The check of this name or else the earliest, if possible not one that fails `anyway`. Raises BadInput."""
     if not first.failed:
         uncounted = "unmet steps do not count, nor does liveness while only a core is healthy"
-        raise BadInput(f"no check fails in this run, so there is nothing to shrink; {uncounted}")
+        raise NothingFails(f"no check fails in this run, so there is nothing to shrink; {uncounted}")
     if check and check not in first.failed:
         raise BadInput(f'"{brief(check)}" does not fail in this run; {", ".join(first.failed)} can be shrunk')
     wanted = (each for each in first.failed.values() if check in ("", each.name))

@@ -17,19 +17,20 @@ from algorithms.maelstrom.protocol import WORKLOADS
 from playground.errors import BadInput, nearest
 from playground.outside.escaping import visible, written
 from playground.outside.input_file import read_text
+from playground.outside.unpacking import room_for
 from playground.spec import Spec
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
 from playground.systems.maelstrom.guests.neighbours import forget_neighbours
 from playground.systems.maelstrom.guests.program import Command, Program
 from playground.systems.maelstrom.guests.python_class import ClassGuest, Code
-from playground.systems.maelstrom.guests.transcript import forget_transcripts
+from playground.systems.maelstrom.guests.transcript import MOST, forget_transcripts, unpacked
 from playground.systems.maelstrom.options import varied
 from playground.systems.maelstrom.settings import NAME, MaelstromSettings, Mode
 from playground.systems.maelstrom.specs import settings_of, with_clients, with_settings
 
 __all__ = [
-    "class_file", "cluster_for", "confined", "declared", "dismiss", "forget", "is_real_time", "varied",
-    "with_defaults", "with_node", "without_transcript",
+    "check_transcripts", "class_file", "cluster_for", "confined", "declared", "dismiss", "forget", "is_real_time",
+    "varied", "with_defaults", "with_node", "without_transcript",
 ]  # fmt: skip
 
 
@@ -119,6 +120,13 @@ def without_transcript(spec: Spec) -> Spec:
     """What the recording leaves empty is spelt out, because in a scenario it would mean something else."""
     services = tuple(with_clients(each, "any", "possible") if each.kind == NAME else each for each in spec.services)
     return with_settings(replace(spec, services=services), transcript="")
+
+
+def check_transcripts(spec: Spec, size: int) -> None:
+    room = room_for(size, MOST)
+    for each in spec.services:
+        if isinstance(each.settings, MaelstromSettings) and each.settings.transcript:
+            room -= len(unpacked(each.settings.transcript, room))
 
 
 def forget() -> None:

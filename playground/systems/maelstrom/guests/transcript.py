@@ -15,11 +15,16 @@ import msgspec
 
 from algorithms.maelstrom.protocol import MALFORMED
 from playground.errors import BadInput
-from playground.outside.input_file import HISTORY
+from playground.outside.input_file import MB
+from playground.outside.unpacking import room_for, unpack
 from playground.systems.maelstrom.guests.guest import Output
 from playground.systems.maelstrom.settings import Setup
 
 Transcript = dict[int, Output]
+
+MOST = 400 * MB
+"""Bytes of an unpacked transcript: what real runs put into a recording of the largest size."""
+WHAT = "the transcript of what the nodes wrote"
 
 
 def next_key(key: object, line: str, now: int) -> int:
@@ -30,6 +35,11 @@ def next_key(key: object, line: str, now: int) -> int:
 def packed(transcript: Transcript) -> str:
     """The transcript as the text of a setting."""
     return b64encode(zlib.compress(msgspec.msgpack.encode(transcript), 3)).decode()
+
+
+def unpacked(text: str, most: int) -> bytes:
+    """The encoded transcript in the text of a setting. Raises BadInput if it is damaged or has over `most` bytes."""
+    return unpack(lambda: b64decode(text), most, WHAT)
 
 
 def known(setup: Setup) -> Transcript:
@@ -51,8 +61,8 @@ def _live(setup: Setup) -> Transcript:
 
 @lru_cache(maxsize=4)
 def _recorded(setup: Setup) -> Transcript:
+    text = setup.settings.transcript
     try:
-        content = zlib.decompressobj().decompress(b64decode(setup.settings.transcript), HISTORY)
-        return msgspec.msgpack.decode(content, type=Transcript)
-    except (*MALFORMED, zlib.error):
-        raise BadInput("the transcript of what the nodes wrote is damaged") from None
+        return msgspec.msgpack.decode(unpacked(text, room_for(len(text), MOST)), type=Transcript)
+    except MALFORMED:
+        raise BadInput(f"{WHAT} is damaged") from None

@@ -1,0 +1,131 @@
+"""How a command opens a run. A stored one is replayed first, so that no command takes another run for the saved one."""
+
+from __future__ import annotations
+
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import NamedTuple
+
+import click
+from msgspec.structs import replace
+
+from playground.chaos.museum import with_bug
+from playground.chaos.mutation import planted_now
+from playground.cli.terminal import tell
+from playground.errors import ANOTHER_RUN, BadInput, NothingFails
+from playground.language import read_duration
+from playground.outside.escaping import brief
+from playground.recording import Recording, Stored
+from playground.release import RELEASE_0BE8155
+from playground.scenario import Scenario
+from playground.stored.comparing import Divergence, compare, is_known
+from playground.stored.telling import account
+from playground.travel.sharing import stored_or_scenario
+
+TODAY = "What follows is today's run from the same seed and commands."
+
+
+class Opened(NamedTuple):
+    """A run to work on. `stored` is its file or line, unless it is a scenario or has another seed now."""
+
+    run: Recording | Scenario
+    stored: Stored | None = None
+    divergence: Divergence | None = None
+
+    @property
+    def plant(self) -> str | None:
+        """The planted bug of a recording."""
+        return (self.run.plant or None) if isinstance(self.run, Recording) else None
+
+    @property
+    def notice(self) -> str:
+        """The sentence about the divergence, for whatever outlasts the terminal; usually empty."""
+        return str(self.divergence or "")
+
+    @property
+    def code(self) -> int:
+        """The exit code of a command that has nothing else to report."""
+        return ANOTHER_RUN if self.divergence else 0
+
+    @contextmanager
+    def playing(self) -> Iterator[None]:
+        """Plant the run's bug, and be `excusing`."""
+        with self.excusing(), with_bug(self.plant):
+            yield
+
+    @contextmanager
+    def excusing(self) -> Iterator[None]:
+        """What is impossible in another run than the saved one is not reported as the person's mistake."""
+        try:
+            yield
+        except BadInput as error:
+            if self.divergence is None:
+                raise self._with_hint(error) from None
+            tell(f"playground: in today's run, which is not the saved one: {error}")
+            raise click.exceptions.Exit(ANOTHER_RUN) from None
+
+    def _with_hint(self, error: BadInput) -> BadInput:
+        is_old = self.stored is not None and self.stored.origin.release == RELEASE_0BE8155
+        if not isinstance(error, NothingFails) or not is_old or self.plant:
+            return error
+        return BadInput(f"{error}; files of 0.1.0 do not name a planted bug, so add --plant BUG if the run had one")
+
+
+def opened(
+    argument: str, seed: int | None = None, until: str | None = None, label: str = "", follows: str = TODAY
+) -> Opened:
+    """The run that an argument names. Raises BadInput.
+
+    If it diverges by the time `until`, standard error gets the account of the saved run, after a `label` and before
+    the sentence `follows`.
+    """
+    found = stored_or_scenario(argument, ask)
+    if isinstance(found, Scenario):
+        return Opened(found if seed is None else replace(found, seed=seed))
+    run = to_play(found)
+    if seed not in (None, run.seed):
+        return Opened(replace(run, seed=seed))
+    end = run.until if until is None else read_duration(until)
+    divergence = compare(found, end, Progress(min(end, run.until)))
+    if divergence is not None:
+        tell("\n".join(filter(None, (f"{label}{divergence}", *account(found, divergence), follows))))
+    return Opened(run, found, divergence)
+
+
+def to_play(stored: Stored) -> Recording:
+    """The recording with the bug that it will be played with: its own, or that of `--plant`. Raises BadInput."""
+    own, asked = stored.recording.plant, planted_now()
+    if own and asked and own != asked:
+        raise BadInput(
+            f'the run was saved with the planted bug "{brief(own)}", and plants it itself; leave out --plant'
+        )
+    return replace(stored.recording, plant=asked or (own if is_known(own) else ""))
+
+
+def ask(sentence: str) -> bool:
+    """Whether the person allows what the sentence says. Without a terminal nobody can."""
+    if sys.stdin is None or not sys.stdin.isatty() or not sys.stderr.isatty():
+        return False
+    return click.confirm(f"playground: {sentence}. Allow that?", default=False, err=True)
+
+
+class Progress:
+    """Tells on standard error how far a replay has come, if it will take more than some seconds. Times are in us."""
+
+    QUIET, LONGEST_PAUSE = 2.0, 30.0
+
+    def __init__(self, until: int, hint: str = "Ctrl-C stops it") -> None:
+        self._until, self._hint = until, hint
+        self._began, self._next = time.monotonic(), self.QUIET
+
+    def __call__(self, now: int) -> None:
+        taken = time.monotonic() - self._began
+        if taken < self._next or not now:
+            return
+        self._next = taken + min(taken, self.LONGEST_PAUSE)
+        left = taken * (self._until - now) / now
+        if left > 5 * self.QUIET:
+            rest = f"{left / 60:,.0f} min" if left > 90 else f"{left:.0f} s"
+            tell(f"Replayed {now / 1e6:,.0f} s of {self._until / 1e6:,.0f} s; about {rest} to go ({self._hint}).")
