@@ -31,7 +31,8 @@ def grade(
     """Grade a learner's work without a screen.
 
     SOLUTION is a file of commands for the lesson's goals, or the output of `playground learn --record`. Exit code 1 if
-    the commands miss something, or if the record claims other marks than it earns.
+    the commands miss something, or if the record claims other marks than it earns; 3 if another release made the
+    record, and this one cannot repeat its run.
 
     For a lab, SOLUTION is the folder with the learner's Python file, which runs in a sandbox; or give a program with
     --node. Exit code 1 if a test fails.
@@ -57,4 +58,4 @@ def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool) -
     ask_about_programs(lesson := Course(course).load(name), confirm)
     result = grading.grade(lesson, solution)
     say_json(msgspec.json.encode(result).decode()) if as_json else say(result.report())
-    return int(not result.ok)
+    return result.code

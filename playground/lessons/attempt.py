@@ -5,11 +5,19 @@ The moves are complete: played again, they give the same marks, which is how `gr
 
 from __future__ import annotations
 
+from hashlib import blake2b
 from typing import Annotated, Literal
 
+import msgspec
 from msgspec import Meta, Struct, field
 
+from nodes.world import World
+from playground.errors import BadInput
 from playground.lessons.lesson import Goal, Lesson
+from playground.release import RELEASE_0BE8155, Release, this_release
+
+VERSION = 2
+"""Of the format of a record. Those of version 1 name neither their version nor their release."""
 
 GOAL_POINTS = 3
 """A question is worth one point. Each hint costs one, but a goal that the reader has reached keeps at least one."""
@@ -72,6 +80,30 @@ class Attempt(Struct):
     seconds: float = 0.0
     marks: dict[int, Mark] = field(default_factory=dict)
     moves: list[Move] = field(default_factory=list)
+    version: int = VERSION
+    releases: list[Release] = field(default_factory=list)
+    """Those in which the moves were made. An attempt that is resumed after an upgrade has several."""
+    bugs: list[str] = field(default_factory=list)
+    """The bugs that the lesson had planted meanwhile."""
+    checkpoints: dict[int, str] = field(default_factory=dict)
+    """By the place of a move: the `state_digest` just before it."""
+    ending: str = ""
+    """The `state_digest` at `until`."""
+
+    def note(self, move: Move, world: World, bug: str) -> None:
+        """Add a move that is about to be made in this world, which has the planted `bug`."""
+        if move.verb != "page":  # It leaves its cluster, which a resumed attempt does not even have.
+            self.checkpoints[len(self.moves)] = state_digest(world)
+        self.moves.append(move)
+        self.reach(world)
+        if (release := this_release()) not in self.releases:
+            self.releases.append(release)
+        if bug and bug not in self.bugs:
+            self.bugs.append(bug)
+
+    def reach(self, world: World) -> None:
+        """Let the attempt end at this world's present."""
+        self.until, self.ending = world.now, state_digest(world)
 
     def mark(self, page: int) -> Mark:
         """The mark of a page, to be filled in."""
@@ -92,3 +124,25 @@ class Attempt(Struct):
             hints=sum(each.hints for each in marks),
             shown=sum(each.shown for each in marks),
         )
+
+
+def state_digest(world: World) -> str:
+    """A digest of a world's counts, which soon differ between two runs. It needs no observer, unlike a history's."""
+    counts = f"{world.now} {world.turns} {world.messages} {world.syncs}"
+    return blake2b(counts.encode(), digest_size=4).hexdigest()
+
+
+class _Versioned(Struct):
+    version: int = 1
+
+
+def read_attempt(text: str, where: str) -> Attempt:
+    """A record of any release so far, in today's form. Raises BadInput for a newer one, and msgspec.DecodeError."""
+    version = msgspec.json.decode(text, type=_Versioned).version
+    if version > VERSION:
+        sentence = f"it has version {version} of the format, and this playground reads up to {VERSION}"
+        raise BadInput(f"{where} was saved by a newer playground: {sentence}")
+    attempt = msgspec.json.decode(text, type=Attempt)
+    if version < 2:
+        attempt.version, attempt.releases = VERSION, [RELEASE_0BE8155]
+    return attempt

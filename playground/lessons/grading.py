@@ -10,12 +10,13 @@ from contextlib import closing, suppress
 
 import msgspec
 
-from playground.errors import BadInput
+from algorithms.corrections import listening
+from playground.errors import ANOTHER_RUN, BadInput
 from playground.language import parse_step
 from playground.language.amounts import read_whole
 from playground.language.requests import request_of
 from playground.language.steps import readers_of_input, requests
-from playground.lessons.attempt import GOAL_POINTS, Attempt, Move
+from playground.lessons.attempt import GOAL_POINTS, Attempt, Move, read_attempt, state_digest
 from playground.lessons.blocks import Written
 from playground.lessons.check import guarded
 from playground.lessons.lesson import Goal, Lesson
@@ -24,6 +25,7 @@ from playground.lessons.scene import breach
 from playground.lessons.wording import lacking
 from playground.outside.escaping import brief, visible
 from playground.outside.input_file import MB, read_text
+from playground.release import this_release
 
 LONGEST = 600_000_000
 """The virtual time that a submission may let pass in all, microseconds."""
@@ -42,7 +44,11 @@ class Item(msgspec.Struct, frozen=True):
 
 
 class Grade(msgspec.Struct, frozen=True):
-    """`verified` is whether a record's marks are those of its replay; None for a file of commands."""
+    """`verified` is whether a record's marks are those of its replay; None for a file of commands.
+
+    `diverges` says why the replay is not the record's run, if it is not. Other marks then prove nothing, so `verified`
+    is None for them. `points` are always those of the replay, and `claimed` those of the record.
+    """
 
     lesson: str
     ok: bool
@@ -50,6 +56,13 @@ class Grade(msgspec.Struct, frozen=True):
     most: int
     verified: bool | None
     items: list[Item]
+    claimed: int | None = None
+    diverges: str = ""
+
+    @property
+    def code(self) -> int:
+        """The exit code."""
+        return ANOTHER_RUN if self.diverges and not self.verified else int(not self.ok)
 
     def report(self) -> str:
         """For people."""
@@ -57,6 +70,12 @@ class Grade(msgspec.Struct, frozen=True):
         for each in self.items:
             lines.append(f"{'✓' if each.passed else '✗'} {each.points}/{each.most}  page {each.page}: {each.text}")
             lines += [f"       {each.remark}"] if each.remark else []
+        if self.diverges and not self.verified:
+            claim = f"the record claims {self.claimed} of {self.most} points, which this release cannot verify"
+            today = f"Its moves earn {self.points} in today's run:"
+            return "\n".join([self.diverges, today, *lines, f"{self.lesson}: {claim}"])
+        if self.diverges:
+            lines = [self.diverges, "Its moves earn the same marks in today's run:", *lines]
         record = {None: "", True: "; the record replays", False: "; THE RECORD CLAIMS OTHER MARKS THAN IT EARNS"}
         return "\n".join([*lines, f"{self.lesson}: {self.points} of {self.most} points{record[self.verified]}"])
 
@@ -70,6 +89,35 @@ def grade(lesson: Lesson, path: str) -> Grade:
         if path.endswith(".py"):
             return examiner.try_code(text)
         return examiner.verify(text) if text.lstrip().startswith("{") else examiner.judge(text)
+
+
+class _Comparison:
+    """Looks for proof that the replay of a record is another run. A record of this very release needs none."""
+
+    def __init__(self, claimed: Attempt, lesson: Lesson) -> None:
+        self.others = [each for each in claimed.releases if each != this_release()]
+        self._why = ""
+        if any(each.random != this_release().random for each in self.others):
+            self._why = "its random choices cannot be reproduced"
+        elif claimed.edition != lesson.edition:
+            self._why = "the lesson has changed since"
+        self._where = ""
+
+    @property
+    def sentence(self) -> str:
+        """Where and why the runs differ; empty if nothing shows that they do."""
+        if not self.others or not (self._why or self._where):
+            return ""
+        why = self._why or "this one acts otherwise"
+        return f"The record was made by another release ({self.others[0]}), and {why}{self._where}."
+
+    def corrected(self, release: str, now_true: str) -> None:
+        if not self._where and any(each.is_before(release) for each in self.others):
+            self._why = self._why or f"release {release} corrected a bug: {now_true}"
+
+    def look(self, digest: str | None, player: LessonPlayer) -> None:
+        if digest and not self._where and digest != state_digest(player.scene.session.world):
+            self._where = f"; the runs differ on page {player.number + 1}, by {player.scene.now / 1e6:.3f} s"
 
 
 class _Examiner:
@@ -110,21 +158,32 @@ class _Examiner:
 
     def verify(self, text: str) -> Grade:
         try:
-            claimed = msgspec.json.decode(text, type=Attempt)
+            claimed = read_attempt(text, self.where)
         except (msgspec.DecodeError, RecursionError) as error:
             raise BadInput(f'{self.where} is not a record of "playground learn --record": {error}') from None
-        if claimed.edition != self.lesson.edition:
+        comparison = _Comparison(claimed, self.lesson)
+        if claimed.edition != self.lesson.edition and (claimed.lesson != self.lesson.name or not comparison.others):
             other = brief(claimed.lesson) if claimed.lesson != self.lesson.name else "another edition of this lesson"
             raise BadInput(f"{self.where} is a record of {other}")
-        for move in claimed.moves:
+        with listening(comparison.corrected):
+            self._replay(claimed, comparison)
+        earned = self.player.attempt
+        is_earned = (earned.marks, earned.done) == (claimed.marks, claimed.done)
+        found = self._grade(self.goals + self.questions, is_earned)
+        verified = None if comparison.sentence and not is_earned else is_earned
+        points = claimed.score(self.lesson).points
+        return msgspec.structs.replace(found, verified=verified, claimed=points, diverges=comparison.sentence)
+
+    def _replay(self, claimed: Attempt, comparison: _Comparison) -> None:
+        for place, move in enumerate(claimed.moves):
             self._reach(move.page, move.at)
+            comparison.look(claimed.checkpoints.get(place), self.player)
             if move.verb in ("command", "step"):
                 self._refuse_files(move.text)
             with suppress(BadInput):  # It was refused then, too.
                 self._repeat(move)
         self._reach(claimed.page, claimed.until)
-        earned = self.player.attempt
-        return self._grade(self.goals + self.questions, (earned.marks, earned.done) == (claimed.marks, claimed.done))
+        comparison.look(claimed.ending, self.player)
 
     def _reach(self, page: int, at: int) -> None:
         """The time alone would not do: the next page may have a new cluster, with another clock."""

@@ -237,8 +237,8 @@ class LessonPlayer:
         self.catch_up()
         is_free_play = self.stage is Stage.OVER and verb != "page"
         if not is_free_play:
-            self.attempt.moves.append(Move(self.number, self.scene.now, verb, text))
-            self.attempt.until = self.scene.now
+            move = Move(self.number, self.scene.now, verb, text)
+            self.attempt.note(move, self.scene.session.world, self.scene.setup.bug)
 
     # ------------------------------------------------------------ what time does
 
@@ -266,7 +266,7 @@ class LessonPlayer:
             self.look()
 
     def _follow_scene(self) -> None:
-        self.attempt.until = self.scene.now
+        self.attempt.reach(self.scene.session.world)
         if self.wants_at is not None:
             return
         if self.goal is not None:
@@ -357,7 +357,8 @@ class LessonPlayer:
     def _arrive(self) -> None:
         attempt, page = self.attempt, self.page
         attempt.page, attempt.furthest = self.number, max(attempt.furthest, self.number)
-        attempt.until = self._arrived_at = self.scene.now
+        attempt.reach(self.scene.session.world)
+        self._arrived_at = self.scene.now
         self.hints = attempt.marks[self.number].hints if self.number in attempt.marks else 0
         self.visits, self.is_shown, self._repeats = self.visits + 1, False, self.number
         self.stage = Stage.TRYING if isinstance(page.task, Goal) else Stage.ASKING if page.question else Stage.READING

@@ -17,7 +17,7 @@ from pathlib import Path
 import msgspec
 
 from playground.errors import BadInput
-from playground.lessons.attempt import Attempt, Score
+from playground.lessons.attempt import Attempt, Score, read_attempt
 from playground.lessons.lesson import Cover, Lesson
 from playground.lessons.library import Course
 from playground.lessons.player import LessonPlayer
@@ -27,6 +27,8 @@ from playground.outside.input_file import read_text
 from playground.outside.output_file import Output
 
 SCHEMA = "CREATE TABLE IF NOT EXISTS attempts (lesson TEXT PRIMARY KEY, standing TEXT NOT NULL, attempt TEXT NOT NULL)"
+VERSION = 2
+"""The database's `user_version`. In version 1 that was not set, and the attempts were records of version 1."""
 LONGEST_THOUGHT = 300.0
 """Seconds. Of a longer time without a move only this much counts: the reader was away."""
 
@@ -53,11 +55,30 @@ class Progress:
             if create:
                 self.path.parent.mkdir(parents=True, exist_ok=True)
             with closing(sqlite3.connect(self.path if create or os.path.exists(self.path) else ":memory:")) as db, db:
+                (version,) = db.execute("PRAGMA user_version").fetchone()
+                if version > VERSION:
+                    sentence = f"it has version {version} of the format, and this playground reads up to {VERSION}"
+                    raise BadInput(f"{self._name} was saved by a newer playground: {sentence}")
                 db.execute(SCHEMA)
+                if create and version < VERSION:
+                    self._migrate(db)
                 yield db
         except (sqlite3.Error, OSError, msgspec.DecodeError) as error:
             reason = getattr(error, "strerror", None) or error
             raise BadInput(f"your progress cannot be kept in {visible(str(self.path))}: {reason}") from None
+
+    @property
+    def _name(self) -> str:
+        return f"your progress in {visible(str(self.path))}"
+
+    def _migrate(self, db: sqlite3.Connection) -> None:
+        """Part of the first save's transaction. Reading needs no migration, so it works on a read-only disk."""
+        db.execute("BEGIN IMMEDIATE")
+        for key, text in db.execute("SELECT lesson, attempt FROM attempts").fetchall():
+            with suppress(msgspec.DecodeError):  # One damaged attempt must not keep the others from being saved.
+                today = msgspec.json.encode(read_attempt(text, self._name)).decode()
+                db.execute("UPDATE attempts SET attempt = ? WHERE lesson = ?", (today, key))
+        db.execute(f"PRAGMA user_version = {VERSION}")
 
     def standings(self) -> dict[str, Standing]:
         """Of all lessons that were begun, by `Course.key`."""
@@ -69,7 +90,7 @@ class Progress:
         """The newest attempt at a lesson, if there is one."""
         with self._opened() as db:
             row = db.execute("SELECT attempt FROM attempts WHERE lesson = ?", (key,)).fetchone()
-            return msgspec.json.decode(row[0], type=Attempt) if row else None
+            return read_attempt(row[0], self._name) if row else None
 
     def save(self, key: str, lesson: Lesson, attempt: Attempt) -> None:
         """Replace what is known of a lesson."""

@@ -279,7 +279,8 @@ def test_without_a_file_one_is_made(keeping: Path, capsys: pytest.CaptureFixture
     assert report["shown"][0]["label"] == "holdings of ring"
 
 
-def test_a_run_with_a_file_is_verified_and_replayed(keeping: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_run_with_a_file_is_verified_and_replayed(keeping, capsys, monkeypatch) -> None:
+    monkeypatch.setenv("PLAYGROUND_READ_FILES", "1")
     wishes = ["--input", "my report.bin", "--save", "run.json", "--verify-determinism", "--json", "-"]
     assert _main(["run", "keeping.toml", *wishes]) == 0
     captured = capsys.readouterr()
