@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -13,7 +12,7 @@ from msgspec.structs import replace
 
 from playground.chaos.museum import with_bug
 from playground.chaos.mutation import planted_now
-from playground.cli.terminal import tell
+from playground.cli.terminal import confirm, tell
 from playground.errors import ANOTHER_RUN, BadInput, NothingFails
 from playground.language import read_duration
 from playground.outside.escaping import brief
@@ -81,7 +80,7 @@ def opened(
     If it diverges by the time `until`, standard error gets the account of the saved run, after a `label` and before
     the sentence `follows`.
     """
-    found = stored_or_scenario(argument, ask)
+    found = stored_or_scenario(argument, confirm)
     if isinstance(found, Scenario):
         return Opened(found if seed is None else replace(found, seed=seed))
     run = to_play(found)
@@ -102,13 +101,6 @@ def to_play(stored: Stored) -> Recording:
             f'the run was saved with the planted bug "{brief(own)}", and plants it itself; leave out --plant'
         )
     return replace(stored.recording, plant=asked or (own if is_known(own) else ""))
-
-
-def ask(sentence: str) -> bool:
-    """Whether the person allows what the sentence says. Without a terminal nobody can."""
-    if sys.stdin is None or not sys.stdin.isatty() or not sys.stderr.isatty():
-        return False
-    return click.confirm(f"playground: {sentence}. Allow that?", default=False, err=True)
 
 
 class Progress:

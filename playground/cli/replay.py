@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from playground.cli.events import Recorder, chosen_events, hand_out
-from playground.cli.opening import Progress, ask, to_play
+from playground.cli.opening import Progress, to_play
 from playground.cli.runs import FILE, NO_EVENTS, EventOptions
-from playground.cli.terminal import tell
+from playground.cli.terminal import confirm, tell
 from playground.errors import ANOTHER_RUN, BadInput, RunFailed
 from playground.failure import one_door
 from playground.histories.lines import write_histories
@@ -48,7 +48,7 @@ class Replayed(NamedTuple):
 def replay(argument: str, options: Options) -> Replayed:
     """Repeat a recording or a share line, and compare it with the saved run. Raises BadInput and RunFailed."""
     options.events.check()
-    stored = read_stored(argument, ask)
+    stored = read_stored(argument, confirm)
     recording = to_play(stored)
     end = _end(options.until) if options.until else recording.until
     paths = {FILE: options.events.file, HISTORY: options.history}

@@ -5,9 +5,11 @@ An earlier moment is reached from the last keyframe before it, by repeating the 
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from nodes.observation import Watch
 from playground.language.steps import At, Wait
-from playground.recording import Intervention, Recording
+from playground.recording import Recording
 from playground.runs.script import Script
 from playground.scenario import Scenario
 from playground.session import Session, play_again
@@ -82,7 +84,7 @@ def go_through(run: LiveRun, recording: Recording) -> None:
 
 def _remember(run: LiveRun, recording: Recording) -> None:
     branch = run.branches.current
-    branch.interventions = tuple(Intervention(each.at, each.text) for each in recording.interventions)
+    branch.interventions = tuple(replace(each, reason="") for each in recording.interventions)
     branch.end = recording.until
     run.story, run.paused = Remembered(run.session, branch), True
 

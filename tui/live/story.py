@@ -89,7 +89,7 @@ class Remembered:
 
     def play(self) -> None:
         while self._left and self._left[0].at <= self._session.world.now:
-            self._session.do(self._left.popleft().text, "replay")
+            self._session.repeat(self._left.popleft(), "replay")
         if self._branch.script is not None and not self.is_past:
             self._branch.script.move_to(self._session)
             self._branch.script.advance()
