@@ -56,8 +56,12 @@ PLANTS = {
         "playground/systems/raft/system.py",
         "import playground.systems.ring.spool",
     ),
+    "a frame that knows a widget, if only for its type": (
+        "tui/frame/frame.py",
+        "from typing import TYPE_CHECKING\nif TYPE_CHECKING:\n    import tui.widgets.cells",
+    ),
     "a pane that is known by name": ("tui/screens/main.py", "from tui.systems.ring.pane import RingPane"),
-    "a system's messages in what all share": ("tui/frame/events.py", "import algorithms.raft.messages"),
+    "a system's messages in what all share": ("tui/capture/log.py", "import algorithms.raft.messages"),
 }
 
 

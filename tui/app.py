@@ -30,12 +30,12 @@ from playground.scenario import Scenario
 from playground.side_by_side import working
 from playground.spec import Spec
 from tui.config import USUAL, Config, load, over
-from tui.control.tools import Loaded
 from tui.drawing.theme import OWN, themes
 from tui.live.pace import Pace, gentle
 from tui.live.runs import fresh, go_through, loaded, staged
 from tui.live.signals import Ending
 from tui.screens.main import MainScreen
+from tui.screens.tools import Loaded
 from tui.widgets.cells import CellWidget
 
 if TYPE_CHECKING:

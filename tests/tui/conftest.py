@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from tui.control.lesson import LessonControl
-from tui.screens.waiting import Waiting
+from tui.dialogs.waiting import Waiting
+from tui.screens.lesson_keys import LessonControl
 
 
 @pytest.fixture(autouse=True)

@@ -15,9 +15,9 @@ from playground.recording import load
 from playground.spec import Spec
 from playground.systems.replicated.views import in_role
 from tui.app import PlaygroundApp
+from tui.dialogs.menu import Menu
 from tui.live.pace import LADDER
 from tui.screens.help import Help
-from tui.screens.menu import Menu
 from tui.screens.palette import Palette
 
 SECOND = 1_000_000

@@ -13,7 +13,7 @@ from nodes.faults import Cut, Kill, Restart, Slow
 from nodes.observation import Booted, Crashed, Injected, Lost, Turn
 from playground.events.happening import Reign, Sort
 from playground.spec import Spec, service_of
-from tui.frame.events import MAX_BUCKETS, MAX_LINES, SHOWN, ScreenLog
+from tui.capture.log import MAX_BUCKETS, MAX_LINES, SHOWN, ScreenLog
 
 BEAT = AppendEntries(3, "n1", 0, 0, (), 0, 1)
 

@@ -11,9 +11,9 @@ from nodes.world import World
 from playground.session import Session
 from playground.spec import Spec, service_of
 from playground.systems.replicated.views import in_role
+from tui.capture.builder import take
+from tui.capture.log import ScreenLog
 from tui.drawing.glyphs import Kind, Role
-from tui.frame.builder import take
-from tui.frame.events import ScreenLog
 from tui.frame.frame import Frame, NodeFace, PacketFace
 from tui.frame.moment import Aim
 from tui.systems.raft.frame import LogRow, RaftFrame

@@ -14,12 +14,12 @@ from playground.scenario import load
 from playground.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
+from tui.dialogs.waiting import Waiting
 from tui.live import live
 from tui.live.pace import Pace
 from tui.live.runs import fresh, go_through, staged
 from tui.screens.causes import Causes
 from tui.screens.main import MainScreen
-from tui.screens.waiting import Waiting
 
 SECOND = 1_000_000
 CRASH = ("go 1s", "kill leader(raft)", "go 2s")

@@ -9,7 +9,7 @@ from helpers.screen.piloting import opened, press, shown, texts
 from playground.session import replay
 from playground.side_by_side import working
 from playground.spec import Spec
-from tui.frame.tree import Entry, machine_tree, rows_of
+from tui.capture.tree import Entry, machine_tree, rows_of
 from tui.live.last_turn import LastTurn, view_before
 from tui.live.pace import Pace
 from tui.live.runs import fresh

@@ -20,10 +20,10 @@ from playground.lessons.progress import Progress, Sitting
 from playground.lessons.sheet import sheet
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
-from tui.control.lesson import LessonControl
 from tui.live.lesson import LessonRun, Taught
 from tui.live.pace import Pace
 from tui.screens.lesson import LessonScreen
+from tui.screens.lesson_keys import LessonControl
 
 SIZES = ((80, 24), (120, 36), (200, 60))
 LONG = "".join(f"Sentence {number} is here.\n\n" for number in range(35))

@@ -12,8 +12,8 @@ from playground.runs.statistics import latencies, percentile
 from playground.session import Session
 from playground.side_by_side import working
 from playground.systems.registry import system_of
-from tui.frame.events import ScreenLog
-from tui.frame.operations import MAX_INTERVALS, Operations
+from tui.capture.log import ScreenLog
+from tui.capture.operations import MAX_INTERVALS, Operations
 
 OK, FAILED = Ok(None), Failed("no leader")
 

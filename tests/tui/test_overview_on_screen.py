@@ -13,10 +13,10 @@ from textual.pilot import Pilot
 from playground.side_by_side import working
 from playground.spec import Spec, service_of
 from tui.app import PlaygroundApp
+from tui.capture.builder import take
 from tui.config import Config
 from tui.drawing.glyphs import Role
 from tui.drawing.style import Look
-from tui.frame.builder import take
 from tui.frame.frame import OLD
 from tui.frame.moment import Aim
 from tui.live.live import LiveRun

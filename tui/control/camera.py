@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from tui.capture.builder import take
 from tui.control.playback import SLOW_PANES, Playback
 from tui.control.selection import Selection
-from tui.frame.builder import take
 from tui.frame.frame import Frame
 from tui.frame.moment import Aim
 from tui.live.live import LiveRun

@@ -26,7 +26,7 @@ class Jobs:
 
         If it takes more than a moment, the run pauses, this returns `doing`, and the user can wait or cancel.
         """
-        from tui.screens.waiting import Waiting
+        from tui.dialogs.waiting import Waiting
 
         app, voice = self._screen.app, self._voice
         if any(isinstance(each, Waiting) for each in app.screen_stack):

@@ -17,6 +17,6 @@ class Menus:
 
     def open(self, title: str, choices: tuple[Choice, ...], then: Callable[[Choice], None]) -> None:
         """`then` is called with the choice, unless the user leaves without one."""
-        from tui.screens.menu import Menu
+        from tui.dialogs.menu import Menu
 
         self._screen.app.push_screen(Menu(title, choices, then))

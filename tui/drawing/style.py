@@ -3,13 +3,31 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from typing import Protocol
 
 from rich.style import Style
 
 from playground.events.happening import Sort
 from tui.drawing.glyphs import UNICODE, Glyphs, Kind, Role
 from tui.drawing.theme import DARK, Palette, ink, mix
-from tui.frame.frame import NodeFace, ServiceFace
+
+
+class _Node(Protocol):
+    """What decides the colour of a `NodeFace`."""
+
+    @property
+    def role(self) -> Role: ...
+    @property
+    def troubled(self) -> bool: ...
+
+
+class _Service(Protocol):
+    """What decides the colour of a `ServiceFace`."""
+
+    @property
+    def well(self) -> bool: ...
+    @property
+    def starting(self) -> bool: ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,11 +59,11 @@ class Look:
             case _:
                 return colors.sky
 
-    def node(self, node: NodeFace) -> str:
+    def node(self, node: _Node) -> str:
         """The colour of a node: that of its role, or that of trouble."""
         return self.palette.vermilion if node.troubled else self.role(node.role)
 
-    def health(self, service: ServiceFace) -> tuple[str, str]:
+    def health(self, service: _Service) -> tuple[str, str]:
         """The glyph and colour for the health of a service."""
         if service.well:
             return self.glyphs.good, self.palette.mint

@@ -1,1 +1,1 @@
-"""Frames: everything on the screen at one moment, as values, and how they are built from a world."""
+"""Frames: everything on the screen at one moment, as values. `tui.capture` builds them from a world."""

@@ -1,6 +1,6 @@
 """Everything on the screen, as values. A painter needs only a frame, a size and a look.
 
-Times are microseconds of virtual time, and fractions lie in [0, 1]. `tui/frame/builder.py` builds frames from a world.
+Times are microseconds of virtual time, and fractions lie in [0, 1]. `tui/capture/builder.py` builds frames from a world.
 """
 
 from __future__ import annotations
@@ -209,6 +209,10 @@ class ServiceFace(Struct, frozen=True):
     well: bool = True
     starting: bool = False
     """Not healthy yet, since it has only started: it has never had a leader."""
+    on_cards: str = ""
+    figures: str = ""
+    kinds: tuple[Kind, ...] = ()
+    """These three are as in the system's `Pane`."""
 
     @property
     def ails(self) -> bool:

@@ -14,7 +14,7 @@ from playground.session import Done, Session, play_again
 from playground.spec import Spec
 from playground.status.monitor import Monitor
 from playground.systems.registry import system_of
-from tui.frame.events import ScreenLog
+from tui.capture.log import ScreenLog
 from tui.input.key_commands import CannotNow
 from tui.live.live import LiveRun
 from tui.live.pace import UNLIMITED, Pace

@@ -25,7 +25,7 @@ from playground.systems.registry import system_of
 from playground.systems.system import Watcher
 from playground.travel.branches import Branches
 from playground.travel.keyframes import Keyframe
-from tui.frame.events import ScreenLog
+from tui.capture.log import ScreenLog
 from tui.frame.frame import Verdict
 from tui.live.breakpoints import Breakpoints
 from tui.live.pace import Pace, speed_words

@@ -16,7 +16,7 @@ from playground.session import Session, play_again
 from playground.spec import Spec
 from playground.travel.branches import Branch
 from playground.travel.keyframes import Keyframe
-from tui.frame.events import ScreenLog
+from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.story import Remembered, Scripted

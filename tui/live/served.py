@@ -15,7 +15,7 @@ from playground.runs.run import Run
 from playground.scenario import Scenario
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.server import Server, warm_up
-from tui.frame.events import ScreenLog
+from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.pump import Pump

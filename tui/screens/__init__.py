@@ -1,1 +1,1 @@
-"""The main screen, and the menus and lists that open over it."""
+"""The main screen, the windows that show more of its cluster, and the controllers that open them."""

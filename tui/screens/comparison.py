@@ -11,11 +11,11 @@ from playground.recording import Recording
 from playground.session import Session, play_again
 from playground.travel.comparison import divergence, figures, number_text
 from playground.travel.keyframes import Keyframes
+from tui.capture.builder import take
+from tui.capture.log import ScreenLog
 from tui.control.controls import Controls
 from tui.drawing.paper import Paper, clip
 from tui.drawing.style import Look
-from tui.frame.builder import take
-from tui.frame.events import ScreenLog
 from tui.frame.frame import Frame
 from tui.frame.moment import Aim
 from tui.screens.sheet import Sheet

@@ -8,9 +8,9 @@ from textual.content import Content
 
 from playground.language import Form
 from tui.control.controls import Controls
+from tui.dialogs.finder import Entry, Finder, has_all
 from tui.input.completion import FORMS
 from tui.input.keys import Key, matching
-from tui.screens.finder import Entry, Finder, has_all
 
 
 class Help(Finder):

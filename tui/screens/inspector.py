@@ -16,11 +16,11 @@ from textual.widgets import Static
 
 from playground.errors import BadInput
 from playground.outside.escaping import visible
+from tui.capture.tree import Path, Row, machine_tree, rows_of
 from tui.control.controls import Controls
+from tui.dialogs.modal import Lines, Modal
 from tui.drawing.glyphs import in_ascii
-from tui.frame.tree import Path, Row, machine_tree, rows_of
 from tui.live.last_turn import LastTurn, view_before
-from tui.screens.modal import Lines, Modal
 
 DEEDS = {"now": "n", "later": "l", "double": "2", "drop": "d", "hold": "h"}
 """The key for each of `Entry.commands`."""

@@ -1,6 +1,6 @@
 """The main screen with a lesson, and its help.
 
-The keys are in `tui.control.lesson`, the layout is in `tui.views.lesson`.
+The keys are in `tui.screens.lesson_keys`, the layout is in `tui.views.lesson`.
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ from playground.lessons.glossary import terms_in, terms_of
 from playground.lessons.sheet import sheet
 from tui.config import Config
 from tui.control.controls import Controls
-from tui.control.lesson import LessonControl
 from tui.control.views import DETAIL
+from tui.dialogs.finder import Entry, has_all
 from tui.input.keys import LESSON_KEYS
 from tui.live.lesson import LessonRun
-from tui.screens.finder import Entry, has_all
 from tui.screens.help import Help
+from tui.screens.lesson_keys import LessonControl
 from tui.screens.main import MainScreen
 
 WATCH = 0.5

@@ -18,10 +18,9 @@ from textual.widget import Widget
 
 from tui.config import Config
 from tui.control.controls import Controls
-from tui.control.inquiry import Inquiry
 from tui.control.routing import deliver
-from tui.control.tools import Tools
 from tui.control.views import DETAIL, View
+from tui.dialogs.steady import SteadyScreen
 from tui.drawing.glyphs import SETS
 from tui.frame.frame import Frame
 from tui.input.key_commands import DEEDS
@@ -29,7 +28,8 @@ from tui.input.keys import KEYS
 from tui.live.coach import Coach
 from tui.live.live import LiveRun
 from tui.live.runs import go_to_request, go_to_work
-from tui.screens.steady import SteadyScreen
+from tui.screens.inquiry import Inquiry
+from tui.screens.tools import Tools
 from tui.widgets.cells import CellWidget
 from tui.widgets.keybar import KeyBar
 from tui.widgets.top_bar import TopPane

@@ -11,9 +11,9 @@ from typing import NamedTuple
 from textual.content import Content
 
 from tui.control.controls import Controls
+from tui.dialogs.finder import Entry, Finder, has_all
 from tui.input.completion import FORMS
 from tui.live.pace import LADDER, Pace
-from tui.screens.finder import Entry, Finder, has_all
 
 SECRET = ("palette", "out")
 """Keys that make no sense in the palette."""

@@ -14,11 +14,11 @@ from textual.binding import Binding, BindingType
 from textual.geometry import Size
 
 from tui.control.controls import Controls
+from tui.dialogs.modal import Modal
 from tui.drawing.glyphs import SETS
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
 from tui.frame.frame import Frame
-from tui.screens.modal import Modal
 from tui.widgets.cells import CellWidget
 
 T = TypeVar("T")

@@ -10,7 +10,6 @@ from tui.drawing.paper import Paper
 from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.frame.frame import Frame
-from tui.systems.registry import pane_of
 from tui.widgets.cells import CellWidget, LinkPicked, NodePicked, frame_style
 from tui.widgets.map_geometry import Geometry, lay_out
 from tui.widgets.map_links import links_layer
@@ -80,7 +79,7 @@ def _titles(page: Paper, frame: Frame, look: Look) -> None:
     if begin > end:
         x = page.text(begin, 0, right, ink(colors.dim, colors.ground))
         page.text(x, 0, others, ink(colors.faint, colors.ground))
-    cards = next((pane_of(each.kind).on_cards for each in frame.services if each.name == frame.service), "")
+    cards = next((each.on_cards for each in frame.services if each.name == frame.service), "")
     if cards and end + len(cards) + 2 < begin:
         page.text(end, 0, f"({cards}) ", ink(colors.dim, colors.ground))
 
@@ -93,7 +92,7 @@ def _legend(page: Paper, frame: Frame, look: Look) -> None:
     for kind in dict.fromkeys((*(each.sign for each in reversed(frame.packets)), *frame.signs)):
         room -= len(kind.value) + 4
         shown += [kind] if room >= 0 else []
-    order = [kind for each in frame.services if each.name == frame.service for kind in pane_of(each.kind).kinds]
+    order = [kind for each in frame.services if each.name == frame.service for kind in each.kinds]
     for kind in sorted(shown, key=lambda kind: (order.index(kind) if kind in order else len(order), kind.value)):
         x = page.text(x, y, f" {look.glyphs.kinds[kind]}", ink(look.kind(kind), ground, bold=True))
         x = page.text(x, y, f" {kind.value} ", ink(look.palette.dim, ground))

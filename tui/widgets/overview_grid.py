@@ -17,7 +17,6 @@ from tui.drawing.paper import clip
 from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.frame.frame import OLD, Asking, ClientLine, Frame, OverviewFrame, ServerLine, ServiceFace, Square
-from tui.systems.registry import pane_of
 from tui.widgets.lines import Line, Piece
 
 MIN_NAME = 7
@@ -73,7 +72,7 @@ def heading_lines(frame: Frame, columns: Columns, words: bool, look: Look) -> li
         text = first_that_fits(health_words(service), columns.room)
         hue = colors.dim if service.well else color
         health.append(Piece(f"{text:<{columns.each}}", look.on_panel(hue, bold=not service.well), key=service.name))
-        whole = pane_of(service.kind).figures
+        whole = service.figures
         heading = first_that_fits((whole, whole.replace(",", ""), re.split("[ ,=]", whole)[0]), columns.room)
         figures.append(Piece(heading.ljust(columns.each), look.on_panel(colors.dim)))
     hidden = len(frame.services) - columns.count

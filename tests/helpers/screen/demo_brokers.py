@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from helpers.screen.demo_frames import demo_frame
+from helpers.screen.demo_frames import demo_frame, service_face
 from tui.drawing.glyphs import Kind, Role
-from tui.frame.frame import Details, Frame, NodeFace, PacketFace, ServiceFace
+from tui.frame.frame import Details, Frame, NodeFace, PacketFace
 from tui.systems.broker.builder import card_of
 from tui.systems.broker.frame import (
     BrokerFace,
@@ -130,7 +130,7 @@ PACKETS = (
     PacketFace(Kind.METADATA, "n2", "n4", 0.6),
 )
 
-SERVICES = (ServiceFace("broker", "broker", "1 offline", False),)
+SERVICES = (service_face("broker", "broker", "1 offline", False),)
 
 
 def broker_frame(broker: BrokerFrame = BROKERS, **more: object) -> Frame:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from playground.events.happening import Happening, Reign, Sort
+from tui.capture.builder import described
 from tui.drawing.glyphs import Kind, Role
 from tui.frame.frame import (
     Bar,
@@ -21,6 +22,7 @@ from tui.frame.frame import (
     Verdict,
 )
 from tui.systems.raft.frame import LogRow, RaftFrame, card_of
+from tui.systems.registry import pane_of
 
 TERMS = (1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 5, 5)
 
@@ -116,7 +118,11 @@ COURSE = Course(
 )  # fmt: skip
 
 
-RAFT = (ServiceFace("raft", "raft", "n1 leads"),)
+def service_face(name: str, kind: str, words: str, well: bool = True) -> ServiceFace:
+    return described(ServiceFace(name, kind, words, well), pane_of(kind))
+
+
+RAFT = (service_face("raft", "raft", "n1 leads"),)
 
 
 def raft_logs(rows: tuple[LogRow, ...] = LOGS) -> dict[str, object]:

@@ -17,10 +17,10 @@ from algorithms.keeper.view import (
 )
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Record
-from helpers.screen.demo_frames import demo_frame
+from helpers.screen.demo_frames import demo_frame, service_face
 from playground.spec import Spec, build_world
 from tui.drawing.glyphs import Kind, Role
-from tui.frame.frame import Bar, CardFace, Details, Frame, NodeFace, PacketFace, ServiceFace
+from tui.frame.frame import Bar, CardFace, Details, Frame, NodeFace, PacketFace
 from tui.systems.keeper.builder import Keeper, keeper_frame
 from tui.systems.keeper.frame import KeeperFrame
 
@@ -145,7 +145,7 @@ PACKETS = (
 
 def keeper(made: KeeperFrame = KEEPER, **more: object) -> Frame:
     frame = demo_frame(
-        service="keeper", services=(ServiceFace("keeper", "keeper", "n2 leads"),), nodes=NODES, packets=PACKETS,
+        service="keeper", services=(service_face("keeper", "keeper", "n2 leads"),), nodes=NODES, packets=PACKETS,
         selected="n1", panes={"keeper": made}, details=Details(NODES[0]),
     )  # fmt: skip
     return replace(frame, **more)  # type: ignore[arg-type]

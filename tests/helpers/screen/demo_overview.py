@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from helpers.screen.demo_frames import demo_frame
+from helpers.screen.demo_frames import demo_frame, service_face
 from playground.events.happening import Sort
 from tui.drawing.glyphs import Role
 from tui.frame.frame import (
@@ -15,17 +15,16 @@ from tui.frame.frame import (
     OverviewFrame,
     Performance,
     ServerLine,
-    ServiceFace,
     Square,
     Stretch,
 )
 
 SERVICES = (
-    ServiceFace("ring", "ring", "epoch 1"),
-    ServiceFace("raft", "raft", "no leader", False),
-    ServiceFace("paxos", "paxos", "n4 leads"),
-    ServiceFace("broker", "broker", "n1 controls, 2 under-replicated"),
-    ServiceFace("keeper", "keeper", "n3 recovers", False),
+    service_face("ring", "ring", "epoch 1"),
+    service_face("raft", "raft", "no leader", False),
+    service_face("paxos", "paxos", "n4 leads"),
+    service_face("broker", "broker", "n1 controls, 2 under-replicated"),
+    service_face("keeper", "keeper", "n3 recovers", False),
 )
 
 DOWN = Square(Role.DOWN, trouble=True)

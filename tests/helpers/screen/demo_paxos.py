@@ -10,9 +10,9 @@ from algorithms.ballots import NO_BALLOT, Ballot, Quorums
 from algorithms.paxos.view import PaxosView, SlotView
 from algorithms.replicated.client_view import LogClientView
 from algorithms.synod.view import SynodClientView, SynodView
-from helpers.screen.demo_frames import demo_frame
+from helpers.screen.demo_frames import demo_frame, service_face
 from tui.drawing.glyphs import Kind, Role
-from tui.frame.frame import Bar, CardFace, Details, Frame, NodeFace, PacketFace, ServiceFace
+from tui.frame.frame import Bar, CardFace, Details, Frame, NodeFace, PacketFace
 from tui.systems.paxos.frame import PaxosFrame, paxos_frame
 from tui.systems.synod.frame import SynodFrame, synod_frame
 
@@ -108,7 +108,7 @@ PACKETS = (
 
 def log_frame(paxos: PaxosFrame = PAXOS, **more: object) -> Frame:
     frame = demo_frame(
-        service="paxos", services=(ServiceFace("paxos", "paxos", "n3 leads"),), nodes=NODES, packets=PACKETS,
+        service="paxos", services=(service_face("paxos", "paxos", "n3 leads"),), nodes=NODES, packets=PACKETS,
         selected="n1", panes={"paxos": paxos}, details=Details(NODES[0]),
     )  # fmt: skip
     return replace(frame, **more)  # type: ignore[arg-type]
@@ -154,7 +154,7 @@ BROKEN = synod_frame(
 
 def synod(made: SynodFrame = SYNOD, **more: object) -> Frame:
     frame = demo_frame(
-        service="synod", services=(ServiceFace("synod", "synod", "2 duel", False),), nodes=NODES, packets=PACKETS,
+        service="synod", services=(service_face("synod", "synod", "2 duel", False),), nodes=NODES, packets=PACKETS,
         selected="n1", panes={"synod": made}, details=Details(NODES[0]),
     )  # fmt: skip
     return replace(frame, **more)  # type: ignore[arg-type]

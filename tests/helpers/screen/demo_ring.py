@@ -5,9 +5,9 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from algorithms.placement.ring import Member, ring_of
-from helpers.screen.demo_frames import demo_frame
+from helpers.screen.demo_frames import demo_frame, service_face
 from tui.drawing.glyphs import Kind, Role
-from tui.frame.frame import Details, Frame, NodeFace, PacketFace, ServiceFace
+from tui.frame.frame import Details, Frame, NodeFace, PacketFace
 from tui.systems.ring.builder import card_of
 from tui.systems.ring.frame import (
     Circle,
@@ -96,7 +96,7 @@ PACKETS = (
     PacketFace(Kind.CLIENT, "c1", "n1", 0.6),
 )
 
-SERVICES = (ServiceFace("raft", "raft", "n1 leads"), ServiceFace("ring", "ring", "n6 joins 41/190"))
+SERVICES = (service_face("raft", "raft", "n1 leads"), service_face("ring", "ring", "n6 joins 41/190"))
 
 
 def ring_frame(ring: RingFrame = RING, **more: object) -> Frame:

@@ -25,12 +25,12 @@ from playground.side_by_side import working
 from playground.spec import Spec
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
+from tui.dialogs.waiting import Waiting
 from tui.input.completion import FORMS
 from tui.input.keys import KEYS
 from tui.live.pace import LADDER, Pace
 from tui.live.runs import fresh, staged
 from tui.screens.main import MainScreen
-from tui.screens.waiting import Waiting
 
 LEAVING = ("q", "ctrl+q", "ctrl+z")
 """Keys that would end the program."""

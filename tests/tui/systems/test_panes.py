@@ -15,11 +15,11 @@ from playground.session import Session
 from playground.spec import Spec
 from playground.systems.registry import names
 from tui.app import PlaygroundApp
+from tui.capture.builder import take
+from tui.capture.log import ScreenLog
 from tui.config import Config
 from tui.drawing.glyphs import Kind
 from tui.drawing.style import Look
-from tui.frame.builder import take
-from tui.frame.events import ScreenLog
 from tui.frame.frame import Frame
 from tui.frame.moment import Aim
 from tui.live.pace import Pace

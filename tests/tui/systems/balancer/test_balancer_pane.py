@@ -6,9 +6,9 @@ from textual.geometry import Size
 
 from playground.scenario import load
 from playground.session import Session
+from tui.capture.builder import take
+from tui.capture.log import ScreenLog
 from tui.drawing.style import Look
-from tui.frame.builder import take
-from tui.frame.events import ScreenLog
 from tui.frame.moment import Aim
 from tui.systems.balancer.pane import draw_pool
 

@@ -11,8 +11,8 @@ from textual.pilot import Pilot
 
 from playground.spec import Spec, service_of
 from tui.app import PlaygroundApp
+from tui.capture.builder import take
 from tui.config import Config
-from tui.frame.builder import take
 from tui.frame.moment import Aim
 from tui.live.pace import Pace
 from tui.live.runs import fresh

@@ -11,9 +11,9 @@ from textual.pilot import Pilot
 
 from playground.spec import Spec, service_of
 from tui.app import PlaygroundApp
+from tui.capture.builder import take
 from tui.config import Config
 from tui.drawing.glyphs import Role
-from tui.frame.builder import take
 from tui.frame.moment import Aim
 from tui.live.pace import Pace
 from tui.live.runs import fresh

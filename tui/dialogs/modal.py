@@ -22,8 +22,8 @@ from textual.screen import ModalScreen
 from textual.strip import Strip
 from textual.widgets import OptionList
 
+from tui.dialogs.steady import SteadyScreen
 from tui.input.keys import BY_ACTION
-from tui.screens.steady import SteadyScreen
 
 T = TypeVar("T")
 

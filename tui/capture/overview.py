@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from msgspec.structs import replace
 
 from playground.events.happening import Happening
+from tui.capture.log import ScreenLog
 from tui.drawing.glyphs import Role
-from tui.frame.events import ScreenLog
 from tui.frame.frame import OLD, Asking, ClientLine, Frame, News, OverviewFrame, ServerLine, Square
 from tui.frame.moment import Moment
 from tui.systems.pane import Pane

@@ -17,8 +17,8 @@ from textual.content import Content
 from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
+from tui.dialogs.modal import Lines, Modal
 from tui.input.key_commands import Choice
-from tui.screens.modal import Lines, Modal
 
 KEYS = (*ascii_letters, *digits, "enter", "escape", "down", "up")
 

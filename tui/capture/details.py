@@ -11,8 +11,8 @@ from nodes.node import Node
 from nodes.world import World
 from playground.events.faults import signed
 from playground.language.amounts import duration
+from tui.capture.link_words import trouble
 from tui.frame.frame import Details, NodeFace, Parcel
-from tui.frame.link_words import trouble
 from tui.frame.moment import Moment
 from tui.systems.pane import NOTHING, Pane
 

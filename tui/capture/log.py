@@ -17,8 +17,8 @@ from playground.events.happening import Happening, Reign, Sort
 from playground.events.log import EventLog, join
 from playground.events.selection import Selection
 from playground.spec import ServiceSpec
+from tui.capture.operations import Operations
 from tui.frame.frame import Happenings
-from tui.frame.operations import Operations
 from tui.systems.registry import pane_of
 
 MAX_LINES = 5_000

@@ -17,7 +17,7 @@ from textual.widget import Widget
 from textual.widgets import Input, OptionList, Static
 from textual.widgets.option_list import Option
 
-from tui.screens.modal import Lines, Modal
+from tui.dialogs.modal import Lines, Modal
 from tui.widgets.typing_line import TypingLine
 
 

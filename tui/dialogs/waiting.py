@@ -11,7 +11,7 @@ from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
 from playground.outside.job import Job
-from tui.screens.modal import Modal
+from tui.dialogs.modal import Modal
 
 INTERVAL = 0.05
 """Real seconds between two looks at the job."""

@@ -19,9 +19,9 @@ from playground.events.faults import latency_words, signed
 from playground.language.amounts import duration
 from playground.language.quoting import write_key
 from playground.outside.escaping import visible
+from tui.capture.link_words import trouble
+from tui.capture.log import ScreenLog
 from tui.drawing.paper import clip
-from tui.frame.events import ScreenLog
-from tui.frame.link_words import trouble
 
 MAX_CHILDREN = 300
 """Of a longer list, only the end is shown."""

@@ -10,18 +10,18 @@ from functools import lru_cache
 
 from msgspec.structs import replace
 
+from nodes.draws import typical
 from nodes.node import Node
 from nodes.observation import Lost
 from nodes.world import World
 from playground.spec import ServiceSpec
+from tui.capture.details import details_of
+from tui.capture.link_words import badge_of
+from tui.capture.log import ScreenLog
+from tui.capture.overview import overview_frame
 from tui.drawing.glyphs import Kind, Role
-from tui.frame.details import details_of
-from tui.frame.events import ScreenLog
 from tui.frame.frame import Course, Frame, LinkFace, NodeFace, PacketFace, ServiceFace
-from tui.frame.link_words import badge_of
 from tui.frame.moment import Aim, Moment
-from tui.frame.overview import overview_frame
-from tui.live.pace import typical
 from tui.systems.pane import Pane
 
 __all__ = ["Aim", "take"]
@@ -90,7 +90,7 @@ def _with_panes(frame: Frame, moment: Moment, log: ScreenLog) -> Frame:
 def _service(moment: Moment, log: ScreenLog, spec: ServiceSpec, made: object) -> ServiceFace:
     """The service's state in words. Before the first election, with every server up, a missing leader is no trouble."""
     pane = log.panes[spec.name]
-    face = pane.summary(spec.name, made)
+    face = described(pane.summary(spec.name, made), pane)
     if face.well or not pane.led or log.services[spec.name].term:
         return face
     if not all(moment.world.node(name).up for name in moment.servers):
@@ -99,9 +99,14 @@ def _service(moment: Moment, log: ScreenLog, spec: ServiceSpec, made: object) ->
     return replace(face, words=words, starting=True)
 
 
+def described(face: ServiceFace, pane: Pane) -> ServiceFace:
+    """The face with what the map and the overview need to know of its system."""
+    return replace(face, on_cards=pane.on_cards, figures=pane.figures, kinds=pane.kinds)
+
+
 def flash_time(world: World, aim: Aim) -> int:
     """How long a new event stays visible on the map, in virtual time."""
-    return max(int(typical(world.network.usual) / 3), int(aim.speed * FLASH_SECONDS * 1e6) if aim.speed < 1e3 else 0, 1)
+    return max(typical(world.network.usual) // 3, int(aim.speed * FLASH_SECONDS * 1e6) if aim.speed < 1e3 else 0, 1)
 
 
 # ---------------------------------------------------------------- nodes
@@ -210,7 +215,7 @@ def _share(now: int, sent: int, due: int) -> float:
 
 def _lost(world: World, log: ScreenLog, lost: Lost, flash: int) -> PacketFace | None:
     """A lost packet: still on its way to where it was lost, or fading there."""
-    way = max(1, int(typical(world.network.link(lost.source, lost.target).latency)))
+    way = max(1, typical(world.network.link(lost.source, lost.target).latency))
     place = _end(lost, way)
     gone = lost.sent + int(way * place) if lost.at == lost.sent else lost.at
     if not lost.sent <= world.now < gone + flash:

@@ -1,0 +1,1 @@
+"""Menus, lists and other small windows that know nothing of the cluster."""
