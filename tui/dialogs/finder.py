@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
+from pathlib import Path
 from typing import ClassVar
 
 from textual.app import ComposeResult
@@ -32,7 +33,7 @@ class Entry:
 class Finder(Modal[None]):
     """The base of help and palette. `below` is the screen on which entries act."""
 
-    CSS_PATH = "finder.tcss"
+    CSS_PATH = Path(__file__).with_suffix(".tcss")  # A relative one would be looked for beside each subclass.
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss", "Out", show=False, priority=True),
         Binding("down", "move(1)", "Down", show=False, priority=True),

@@ -1,6 +1,6 @@
 """Everything on the screen, as values. A painter needs only a frame, a size and a look.
 
-Times are microseconds of virtual time, and fractions lie in [0, 1]. `tui/capture/builder.py` builds frames from a world.
+Times are microseconds of virtual time, and fractions lie in [0, 1]. `tui.capture` builds frames from a world.
 """
 
 from __future__ import annotations
