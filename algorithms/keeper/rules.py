@@ -10,7 +10,7 @@ from algorithms.machine import Rule
 
 # ---------------------------------------------------------------- Zab: electing a leader
 
-VOTE = Rule("keeper.zab.election.vote", "Medeiros 2012, 3.4")
+VOTE = Rule("keeper.zab.election.vote", "ZooKeeper Internals, Leader Activation")
 """A vote goes to the server with the newest history."""
 
 # ---------------------------------------------------------------- Zab, phase 1: discovery
@@ -42,11 +42,11 @@ UP_TO_DATE = Rule("keeper.zab.synchronisation.up_to_date", "Zab, phase 2")
 """A learner that has the leader's history on disk may serve clients."""
 ESTABLISHED = Rule("keeper.zab.synchronisation.established", "Zab, phase 2")
 """The initial history is committed, and the epoch established, once a quorum has it on disk."""
-TRUNCATE = Rule("keeper.zab.synchronisation.truncate", "Medeiros 2012, 4.3")
+TRUNCATE = Rule("keeper.zab.synchronisation.truncate", "ZooKeeper Internals, Leader Activation")
 """A learner drops what its leader's history does not have."""
 CANNOT_TRUNCATE = Rule("keeper.zab.synchronisation.cannot_truncate", "Zab, phase 2")
 """A learner that cannot truncate its log asks for a snapshot."""
-INSTALL = Rule("keeper.zab.synchronisation.install", "Medeiros 2012, 4.3")
+INSTALL = Rule("keeper.zab.synchronisation.install", "ZooKeeper Internals, Leader Activation")
 """The leader's snapshot replaces a learner's whole history."""
 
 # ---------------------------------------------------------------- Zab, phase 3: broadcast, and the log
@@ -55,20 +55,20 @@ ROLLOVER = Rule("keeper.zab.broadcast.rollover", "ZOOKEEPER-1277")
 """A leader that has used up the zxids of its epoch steps down."""
 SNAPSHOT = Rule("keeper.zab.log.snapshot", "snapCount")
 """A snapshot shortens the log."""
-TORN = Rule("keeper.zab.log.torn", "Medeiros 2012, 4.3")
+TORN = Rule("keeper.zab.log.torn", "")
 """A last record that was written only in part is dropped at boot."""
 
 # ---------------------------------------------------------------- Zab: who is still there
 
-LEADER_LOST = Rule("keeper.zab.failures.leader_lost", "Medeiros 2012, 4.2")
+LEADER_LOST = Rule("keeper.zab.failures.leader_lost", "")
 """A learner whose connection to the leader breaks looks for a new leader."""
-LEADER_SILENT = Rule("keeper.zab.failures.leader_silent", "Medeiros 2012, 4.2")
+LEADER_SILENT = Rule("keeper.zab.failures.leader_silent", "syncLimit")
 """A learner that has not heard its leader for `sync_limit` ticks looks for a new one."""
-LEARNER_SILENT = Rule("keeper.zab.failures.learner_silent", "Medeiros 2012, 4.2")
+LEARNER_SILENT = Rule("keeper.zab.failures.learner_silent", "syncLimit")
 """A leader drops a learner that it has not heard for `sync_limit` ticks."""
-NO_QUORUM = Rule("keeper.zab.failures.no_quorum", "Medeiros 2012, 4.2")
+NO_QUORUM = Rule("keeper.zab.failures.no_quorum", "ZooKeeper Internals, Leader Activation")
 """A leader without a quorum of synchronised followers steps down."""
-INIT_LIMIT = Rule("keeper.zab.failures.init_limit", "Medeiros 2012, 4.2")
+INIT_LIMIT = Rule("keeper.zab.failures.init_limit", "initLimit")
 """Discovery and synchronisation must each end within `init_limit` ticks."""
 
 # ---------------------------------------------------------------- servers and their clients

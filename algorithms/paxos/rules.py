@@ -59,7 +59,7 @@ CATCH_UP = Rule("paxos.2.3.catch_up", "Paxos Made Simple 3")
 
 BOOT = Rule("paxos.2.5.boot", "Paxos Made Simple 2.5")
 """A server resumes with its promise and what it has accepted."""
-TORN = Rule("paxos.2.5.torn", "Paxos Made Simple 2.5")
+TORN = Rule("paxos.2.5.torn", "")
 """A record that was being written during a crash is dropped."""
 TAKE_SNAPSHOT = Rule("paxos.live.5.5.take", "Paxos Made Live 5.5")
 """A server replaces old slots by a snapshot."""

@@ -58,7 +58,7 @@ LOST_COMMIT = Rule("raft.5.4.2.lost_commit", "Raft 5.4.2, Figure 8")
 
 BOOT = Rule("raft.figure_2.boot", "Raft, Figure 2")
 """A server resumes with its term, its vote and its log."""
-TORN = Rule("raft.figure_2.torn", "Raft, Figure 2")
+TORN = Rule("raft.figure_2.torn", "")
 """A record that was being written during a crash is dropped."""
 TAKE_SNAPSHOT = Rule("raft.7", "Raft 7")
 """A server replaces old entries by a snapshot."""
@@ -85,7 +85,7 @@ ROUNDS = Rule("raft.dissertation.4.2.1.rounds", "dissertation 4.2.1")
 """New servers catch up in rounds, until one is short."""
 GIVE_UP_CHANGE = Rule("raft.dissertation.4.2.1.give_up", "dissertation 4.2.1")
 """A change is given up if the new servers do not catch up."""
-ONE_CHANGE = Rule("raft.dissertation.4.3.one_change", "dissertation 4.3")
+ONE_CHANGE = Rule("raft.dissertation.4.3.one_change", "dissertation 4.1 and its errata")
 """There is one change at a time, and none before an entry of the term is committed."""
 JOINT = Rule("raft.dissertation.4.3.joint", "dissertation 4.3")
 """Old and new voters decide together for a while."""

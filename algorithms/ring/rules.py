@@ -1,6 +1,7 @@
 """The rules that notes cite, in the order of their papers.
 
-Plain section numbers are Dynamo's. Ids never change: coverage, lessons and translations refer to them.
+Plain section numbers are Dynamo's, and a rule without a source goes beyond that section. Ids never change: coverage,
+lessons and translations refer to them.
 """
 
 from __future__ import annotations
@@ -17,15 +18,15 @@ RETRY = Rule("ring.4.5.retry", "Dynamo 4.5")
 """A client turns to another coordinator."""
 OUTCOME = Rule("ring.4.5.outcome", "Dynamo 4.5")
 """A client's request failed, or its outcome is unknown."""
-FORMER_OWNER = Rule("ring.4.5.former_owner", "Dynamo 4.5")
+FORMER_OWNER = Rule("ring.4.5.former_owner", "")
 """A former owner of a range may have acknowledged writes that its new owners lack."""
 STAND_IN = Rule("ring.4.6.stand_in", "Dynamo 4.6")
 """Another node takes a write in place of an owner that does not answer."""
-HINT = Rule("ring.4.6.hint", "Dynamo 4.6")
+HINT = Rule("ring.4.6.hint", "")
 """The coordinator itself keeps a write for an owner that does not answer."""
 HINTS_DELIVERED = Rule("ring.4.6.delivered", "Dynamo 4.6")
 """An owner has every hint that was kept for it."""
-HINTS_EXPIRED = Rule("ring.4.6.expired", "Dynamo 4.6")
+HINTS_EXPIRED = Rule("ring.4.6.expired", "")
 """Hints that never counted towards W are dropped when their target stays away."""
 HINTS_PASSED_ON = Rule("ring.leaving.hints", "")
 """A node that leaves gives the hints that counted towards W to members that stay."""
@@ -38,7 +39,7 @@ TOMBSTONE = Rule("ring.gc_grace_seconds", "Cassandra, gc_grace_seconds")
 
 # ---------------------------------------------------------------- the ring's members and ranges
 
-EPOCH = Rule("ring.4.8", "Dynamo 4.8")
+EPOCH = Rule("ring.4.8", "")
 """A new epoch of the ring begins."""
 TRANSFER = Rule("ring.4.9.transfer", "Dynamo 4.9")
 """A node takes over the ranges that it gains."""

@@ -246,8 +246,7 @@ class Consumer:
     # ------------------------------------------------------------ the group
 
     def _join(self) -> None:
-        """Join the group. An eager member first commits what it has finished and gives up all its partitions
-        (KIP-62)."""
+        """Join the group. An eager member first commits what it has finished and gives up all its partitions."""
         if not self._membership.is_cooperative and self._fetcher.positions:
             if self._commits.before_rebalance():
                 return  # The answer to the commit makes another turn.

@@ -1,4 +1,4 @@
-"""The group coordinator: the leader of a group's partition of `__consumer_offsets` (KIP-62).
+"""The group coordinator: the leader of a group's partition of `__consumer_offsets`.
 
 The law: everything a coordinator knows is in its log. Its successor reads that, and continues with the same generation.
 """

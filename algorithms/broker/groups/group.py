@@ -1,4 +1,4 @@
-"""A consumer group as its coordinator sees it, in memory and in the log (KIP-62).
+"""A consumer group as its coordinator sees it, in memory and in the log.
 
 The law: a generation is a set of members with one assignment, and ends when the next one begins.
 """

@@ -1,4 +1,4 @@
-"""Committed offsets (KIP-62, KIP-98 for those in transactions, KIP-211, KIP-447).
+"""Committed offsets (KIP-98 for those in transactions, KIP-211, KIP-447).
 
 A group's offsets are records in its coordinator's partition of `__consumer_offsets`, so the next coordinator finds
 them.

@@ -1,4 +1,4 @@
-"""Zab: the atomic broadcast that replicates the keeper's tree (Junqueira, Reed, Serafini 2011; Medeiros 2012).
+"""Zab: the atomic broadcast that replicates the keeper's tree (Junqueira, Reed, Serafini 2011).
 
 To read it beside the paper: `messages`, then `election`, and the three phases `discovery`, `synchronisation` and
 `broadcast`, each with the leader's side and the follower's.

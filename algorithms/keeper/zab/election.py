@@ -1,4 +1,4 @@
-"""Fast leader election (Medeiros 2012, section 3.4; ZooKeeper's FastLeaderElection).
+"""Fast leader election (ZooKeeper's FastLeaderElection).
 
 Every server begins by voting for itself and sends its vote to all others. Whoever receives a better vote adopts it and
 sends it on, so the best vote spreads until a quorum agrees. The best one names the server with the newest history: the

@@ -1,6 +1,6 @@
 """Zab's messages, and the records that its servers keep on disk.
 
-Names are the paper's and ZooKeeper's (Junqueira, Reed, Serafini 2011, section 4; Medeiros 2012). Votes are plain
+Names are the paper's and ZooKeeper's (Junqueira, Reed, Serafini 2011, section 4). Votes are plain
 messages and may be lost. Everything else passes between a leader and one learner through a channel: in order, and once.
 A learner is either a follower, whose acknowledgements count towards a quorum, or an observer, whose do not.
 """

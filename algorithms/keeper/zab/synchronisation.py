@@ -3,7 +3,7 @@
 Why may the leader impose its history on the others? A committed transaction is on the disks of a quorum, and phase 1
 has asked a quorum, too. Two quorums share a server, so at least one that was asked has the transaction; and phase 1 has
 made sure that none of them is ahead of the leader. So the leader has everything that was ever committed, and what a
-learner has beyond that never was (Junqueira, Reed, Serafini 2011, section 4, phase 2; Medeiros 2012, 4.3).
+learner has beyond that never was (Junqueira, Reed, Serafini 2011, section 4, phase 2).
 
 The history is committed as a whole, with the epoch: a leader never commits single transactions of an older epoch. Raft
 reaches the same by committing an entry of the new term first.

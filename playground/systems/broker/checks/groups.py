@@ -1,4 +1,4 @@
-"""The checks of consumers and their groups (KIP-62, KIP-98).
+"""The checks of consumers and their groups (Kafka's group protocol, KIP-98).
 
 Every partition has exactly one owner in a stable group, a group's committed offsets never go back and are committed
 only on request or by auto commit, and no consumer reads a record that is not committed. Owners are checked ten times a

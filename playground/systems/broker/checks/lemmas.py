@@ -127,7 +127,7 @@ class BrokerLemmas(Lemmas[State]):
         is_old = group is not None and 0 <= request.generation < group.generation
         if is_old and state.settings.fence_old_generations and any(type(each) is Append for each in turn.effects):
             what = f"takes offsets from generation {request.generation} of {request.group}, which has ended"
-            self.broken(turn.node, what, "KAFKA-2555")
+            self.broken(turn.node, what, "KAFKA-1740")
 
     def _marks(self, turn: Turn, state: State, request: WriteTxnMarkersRequest) -> None:
         """With transaction version 2, no marker is in a log twice."""

@@ -1,4 +1,4 @@
-"""Phase 3 (Junqueira, Reed, Serafini 2011, section 4; Medeiros 2012, 4.2), and how a leader steps down."""
+"""Phase 3 (Junqueira, Reed, Serafini 2011, section 4), and how a leader steps down."""
 
 from __future__ import annotations
 

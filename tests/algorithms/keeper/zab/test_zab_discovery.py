@@ -1,4 +1,4 @@
-"""Phase 1 (Junqueira, Reed, Serafini 2011, section 4; Medeiros 2012, 4.1)."""
+"""Phase 1 (Junqueira, Reed, Serafini 2011, section 4)."""
 
 from __future__ import annotations
 

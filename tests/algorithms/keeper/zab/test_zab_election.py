@@ -1,4 +1,4 @@
-"""Fast leader election (Medeiros 2012, 3.4; ZooKeeper's FastLeaderElection)."""
+"""Fast leader election (ZooKeeper's FastLeaderElection)."""
 
 from __future__ import annotations
 

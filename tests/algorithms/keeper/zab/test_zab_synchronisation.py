@@ -1,4 +1,4 @@
-"""Phase 2: DIFF, TRUNC, SNAP, NEWLEADER, UPTODATE (Junqueira, Reed, Serafini 2011, section 4; Medeiros 2012, 4.3)."""
+"""Phase 2: DIFF, TRUNC, SNAP, NEWLEADER, UPTODATE (Junqueira, Reed, Serafini 2011, section 4)."""
 
 from __future__ import annotations
 
