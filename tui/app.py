@@ -27,11 +27,11 @@ from playground.outside.collector import with_lazy_collector
 from playground.own_code import hosting, is_hosted
 from playground.recording import Recording
 from playground.scenario import Scenario
-from playground.side_by_side import working
+from playground.side_by_side import showcase
 from playground.spec import Spec
 from tui.config import USUAL, Config, load, over
 from tui.drawing.theme import OWN, themes
-from tui.live.pace import Pace, gentle
+from tui.live.pace import AUTOMATIC, Pace, gentle
 from tui.live.runs import fresh, go_through, loaded, staged
 from tui.live.signals import Ending
 from tui.screens.main import MainScreen
@@ -195,8 +195,8 @@ def play(
 ) -> int:
     """Open the screen on a cluster, a scenario, a lesson or the end of a recording, and return the exit code.
 
-    `speed` is virtual seconds per real second; None picks one at which messages can be followed. Without a scenario or
-    lesson, the cluster is shown once it is ready, unless `from_zero`; `coach` then adds advice for the first minute.
+    `speed` is virtual seconds per real second; None lets it follow what happens. Without a scenario or
+    lesson, the cluster is shown once it is ready, unless `from_zero`; `coach` then starts the tour.
     A recording's `violation` is explained at once.
     Raises BadInput for a wrong setting, and RunFailed after an exception in the run.
     """
@@ -204,11 +204,13 @@ def play(
     config = _settings(speed, glyphs, STEADY if when_ready else USUAL)
     if given := lesson.lesson if lesson else recording:
         spec, seed = given.spec, given.seed
-    spec = scenario.spec if scenario is not None else spec or working()
+    spec = scenario.spec if scenario is not None else spec or showcase()
     ending = Ending()
     with one_door(spec, seed) as door, ending.watched():
         app = PlaygroundApp(_screen(spec, seed, config, scenario, lesson))
         door.recording = lambda: app.main.run.session.recording()
+        if lesson is None and _sets_its_own_pace(spec, speed):
+            app.main.run.pace = AUTOMATIC
         if recording is not None:
             go_through(app.main.run, recording)
             app.main.inquiry.fatal = violation
@@ -273,6 +275,12 @@ def _settings(speed: float | None, glyphs: str | None, usual: Config = USUAL) ->
     if config.theme and config.theme not in known:
         raise BadInput(f'there is no theme "{config.theme}"{nearest(config.theme, known)}')
     return config
+
+
+def _sets_its_own_pace(spec: Spec, speed: float | None) -> bool:
+    """Whether the user has configured neither `speed` nor `hurry`, and no program needs real time."""
+    given = _settings(speed, None, Config(speed=0.0, hurry=0.0))
+    return not (given.speed or given.hurry or (is_hosted(spec) and hosting().is_real_time(spec)))
 
 
 def _screen(

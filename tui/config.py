@@ -32,7 +32,7 @@ class Config:
     """The settings and their defaults. In the environment, `speed` is PLAYGROUND_SPEED, and so on."""
 
     speed: float = 0.0
-    """Virtual seconds per real second; at 0, a message takes about 0.7 s to cross."""
+    """Virtual seconds per real second; at 0, time slows down by itself for whatever is worth watching."""
     hurry: float = 20.0
     """How many times faster time runs while no message is under way; 1 turns this off."""
     glyphs: str = "unicode"
@@ -44,7 +44,7 @@ class Config:
     paused: bool = False
     """Start paused."""
     coach: bool = True
-    """Whether `playground` without a command gives advice in the first minute."""
+    """Whether `playground` without a command opens with the tour."""
     keys: Mapping[str, str] = field(default_factory=dict)
     """Other keys for actions, as in `kill = "K,delete"`. Only the file can set them."""
 

@@ -10,14 +10,16 @@ from textual.screen import Screen
 from tui.config import Config
 from tui.control.breakpoints import BreakpointControl
 from tui.control.camera import Camera
-from tui.control.coaching import Coaching
 from tui.control.console import ConsoleControl
 from tui.control.faults import Faults
+from tui.control.growth import Growth
 from tui.control.jobs import Jobs
 from tui.control.menus import Menus
+from tui.control.partitions import Partitions
 from tui.control.playback import Playback
 from tui.control.routing import has_action, perform
 from tui.control.selection import Selection
+from tui.control.touring import Touring
 from tui.control.travel import Travel
 from tui.control.views import DETAIL, Views
 from tui.control.voice import Voice
@@ -38,21 +40,25 @@ class Controls:
         self.key_names = {key.action: key.shown for key in self.keys}
         self.status = StatusLine(id="status")
         transcript = Transcript()
-        self.views, self.menus, self.coaching = Views(screen, home), Menus(screen), Coaching(screen)
+        self.views, self.menus = Views(screen, home), Menus(screen)
         self.voice = voice = Voice(self.status, transcript, paint)
         self.playback = playback = Playback(run, config, self.key_names, voice)
         self.selection = selection = Selection(playback, voice)
         self.camera = Camera(playback, selection, heading)
         self.jobs = Jobs(screen, playback, voice)
         self.console = console = ConsoleControl(screen, self.views, transcript, playback, voice)
-        self.faults = Faults(playback, selection, self.camera, voice, self.menus, console.action_console)
+        self.touring = Touring(screen, playback, selection, voice, self.key_names)
+        self.faults = Faults(playback, selection, self.camera, voice, self.menus)
+        partitions = Partitions(screen, playback, selection, self.touring, config, console.action_console)
+        growth = Growth(playback, selection, voice)
         self.travel = Travel(playback, selection, voice, self.jobs, self.menus)
         console.readers.append(self.travel.read)
         breakpoints = BreakpointControl(playback, selection, voice, self.menus, console, self.key_names)
         self.parts: list[object] = []
         """Controllers that come before the view, such as a lesson's."""
-        self.shared: list[object] = [playback, selection, console, self.faults, self.travel, breakpoints]
+        self.shared: list[object] = [playback, selection, console, self.touring, growth, self.faults, partitions]
         """Controllers that come after the view."""
+        self.shared += [self.travel, breakpoints]
 
     @property
     def run(self) -> LiveRun:
@@ -76,5 +82,6 @@ class Controls:
         if self.views.name == DETAIL or not has_action(self.views[DETAIL], action):
             return False
         self.views.show(DETAIL)
+        self.views.is_detour = True
         await self.views.settled()
         return await perform(self.chain, action)

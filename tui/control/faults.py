@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 from tui.control.camera import Camera
 from tui.control.menus import Menus
 from tui.control.playback import Playback
@@ -16,14 +14,11 @@ from tui.widgets.cells import LinkPicked
 
 
 class Faults:
-    """`type_in` opens the console with the beginning of a command."""
+    """Nodes and single links. `Partitions` and `Growth` have the keys for the rest."""
 
-    def __init__(
-        self, playback: Playback, selection: Selection, camera: Camera, voice: Voice, menus: Menus,
-        type_in: Callable[[str], None],
-    ) -> None:  # fmt: skip
+    def __init__(self, playback: Playback, selection: Selection, camera: Camera, voice: Voice, menus: Menus) -> None:
         self._playback, self._selection, self._camera = playback, selection, camera
-        self._voice, self._menus, self._type_in = voice, menus, type_in
+        self._voice, self._menus = voice, menus
 
     # ------------------------------------------------------------ nodes
 
@@ -94,12 +89,5 @@ class Faults:
     def _open_link(self, source: str, target: str) -> None:
         self._menus.open(f"{source} and {target}", key_commands.link_choices(source, target), self._picked)
 
-    def action_partition(self) -> None:
-        """Open the menu of partitions."""
-        self._menus.open("split the network", key_commands.partition_choices(self._selection.node), self._picked)
-
     def _picked(self, choice: Choice) -> None:
-        if choice.command:
-            self._playback.act(choice.command)
-        else:
-            self._type_in("partition ")
+        self._playback.act(choice.command)

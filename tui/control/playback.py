@@ -15,7 +15,7 @@ from tui.control.voice import Voice
 from tui.input.key_commands import CannotNow
 from tui.live.driver import Driver
 from tui.live.live import LiveRun
-from tui.live.pace import Pace
+from tui.live.pace import AUTOMATIC, Pace
 
 SLOW_PANES = 3
 """What moves is painted in every frame, everything else in every third."""
@@ -145,6 +145,10 @@ class Playback:
     def action_slower(self) -> None:
         """Decrease the speed by one step."""
         self.set_pace(self.run.pace.slower())
+
+    def action_automatic_pace(self) -> None:
+        """Let the speed follow what happens."""
+        self.set_pace(AUTOMATIC)
 
     def set_pace(self, pace: Pace) -> None:
         """Set the speed."""

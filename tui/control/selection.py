@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 
 from tui.control.playback import Playback
 from tui.control.voice import Voice
+from tui.input.actions import idle_clients
 from tui.live.live import LiveRun
 from tui.widgets.cells import EventPicked, NodePicked
 from tui.widgets.service_pane import ItemPicked, ServicePicked
@@ -43,6 +44,17 @@ class Selection:
         if service := self.able("elect"):
             self.node = self._playback.run.session.leader(service) or self.node
 
+    def action_select_node(self, number: int) -> None:
+        """Select the server with this number, counted from 1. The numbers after the servers are the clients'."""
+        session = self._playback.run.session
+        clients, idle = session.spec.clients, idle_clients(session)
+        names = sorted((name for name in session.world.names if name not in idle), key=lambda name: name in clients)
+        if number <= len(names):
+            self.select(names[number - 1])
+        else:
+            self._voice.warn(f"This cluster has only {len(names)} machines.")
+            self._voice.paint()
+
     def action_select_next(self) -> None:
         """Select the next node, in the spec's order."""
         self._select_by(1)
@@ -54,7 +66,8 @@ class Selection:
     action_forth, action_back = action_select_next, action_select_previous
 
     def _select_by(self, distance: int) -> None:
-        names = self._playback.run.session.world.names
+        session = self._playback.run.session
+        names = [name for name in session.world.names if name == self.node or name not in idle_clients(session)]
         self.select(names[(names.index(self.node) + distance) % len(names)])
 
     def _keep_node_valid(self, run: LiveRun) -> None:

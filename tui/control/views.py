@@ -21,6 +21,9 @@ from tui.widgets.containers import Column
 DETAIL = "detail"
 """The view with the map, the pane of one system and the inspector."""
 
+DASHBOARD = "dashboard"
+"""The view with a tile for each system."""
+
 
 @dataclass(frozen=True, slots=True)
 class About:
@@ -38,6 +41,9 @@ class View:
 
     pane = ""
     """The name of the pane with the keyboard focus."""
+
+    has_header = False
+    """Whether the view shows the run's state and the latest message itself, in place of the screen's two lines."""
 
     def build(self) -> Iterable[Widget]:
         """The widgets, from top to bottom. Called once."""
@@ -87,6 +93,8 @@ class Views:
     def __init__(self, screen: Screen[Any], home: str) -> None:
         self._screen = screen
         self.home = self.name = home
+        self.is_detour = False
+        """Whether a key for one of its panes has led to the view, so that leaving the pane leaves the view too."""
         self._makers: dict[str, Callable[[], View]] = {}
         self._made: dict[str, View] = {}
         self._roots: dict[str, Widget] = {}
@@ -123,7 +131,7 @@ class Views:
         old.display = False
         self._screen.set_focus(None)
         self._screen.update_classes({f"in-{self.name}": False, f"in-{name}": True, "typing": False})
-        self.name = name
+        self.name, self.is_detour = name, False
         self.root.display = True
         if not is_built:
             self.mount(self._screen, self.root, self._enter, after=old)

@@ -37,6 +37,8 @@ class Look:
     palette: Palette = DARK
     glyphs: Glyphs = UNICODE
     focused: bool = False
+    monochrome: bool = False
+    """Colours are not shown, so a picture that is mostly colour must use characters instead."""
 
     def role(self, role: Role) -> str:
         """The colour of a role."""
@@ -116,11 +118,15 @@ class Look:
                 return colors.dim
 
     def hue(self, number: int) -> str:
-        """One of six hues, in turn, for terms and for nodes on a ring. A number or letter is always shown as well."""
+        """One of six hues, in turn, for terms and the like. A number or letter is always shown as well."""
         colors = self.palette
         hues = (colors.sky, colors.gold, colors.mint, colors.pink, mix(colors.sky, colors.bright, 0.45),
                 colors.vermilion)  # fmt: skip
         return hues[number % len(hues)]
+
+    def node_hue(self, number: int) -> str:
+        """The colour of the server with this place in the cluster. Its name is always shown as well."""
+        return self.palette.nodes[number % len(self.palette.nodes)]
 
     def tint(self, under: str, color: str, share: float) -> str:
         """`under`, tinted with `color`. Some themes use no tints."""

@@ -56,6 +56,20 @@ def consumers(session: Session) -> tuple[Consumer, ...]:
     return tuple(consumer for each in services for consumer in system_of(each.kind).consumers(session.world, each))
 
 
+def idle_clients(session: Session) -> tuple[str, ...]:
+    """The client machines that only wait to become consumers. The screen leaves them out until they do."""
+    spec = session.spec
+    busy = {client for client, _ in busy_clients(spec)}
+    spares = {each.client for service in spec.services for each in service.special} - busy if busy else set()
+    consuming = {each.name for each in consumers(session)} if spares else set()
+    return tuple(name for name in spec.clients if name in spares and name not in consuming)
+
+
+def takes_consumers(session: Session) -> bool:
+    """Whether any service has consumers, or a machine that waits to become one."""
+    return bool(consumers(session) or idle_clients(session))
+
+
 def add_consumer(session: Session) -> str:
     """Let a free client machine join the consumer group."""
     return _possible(session, "add consumer")

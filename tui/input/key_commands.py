@@ -62,10 +62,10 @@ def link_choices(source: str, target: str) -> tuple[Choice, ...]:
 def partition_choices(selected: str) -> tuple[Choice, ...]:
     """Ways to partition the network."""
     return (
-        Choice("m", "minority | the rest, drawn by the seed", "partition minority | rest"),
-        Choice("i", f"isolate {selected}", f"isolate {selected}"),
-        Choice("c", "your own groups, in the console", ""),
-        Choice("h", "heal everything", "heal"),
+        Choice("m", "Cut off a random minority", "partition minority | rest"),
+        Choice("i", f"Isolate {selected}", f"isolate {selected}"),
+        Choice("c", "Type your own groups in the console", ""),
+        Choice("h", "Heal the network", "heal"),
     )
 
 

@@ -34,6 +34,8 @@ class Key:
     panes: tuple[str, ...] = ()
     opens: bool = False
     """The action opens something that takes keys: the next keys must go there, however fast they come."""
+    is_listed: bool = True
+    """Whether help and the palette list it. Of a row of like keys they list the first."""
 
     def binding(self) -> Binding:
         """The binding for Textual. Its id is the action, so that a keymap can change it."""
@@ -68,6 +70,8 @@ KEYS: tuple[Key, ...] = (
     Key("run_on", "r", "r", "Run on", "Run at full speed to the next breakpoint.", TIME, None, ("time",)),
     Key("faster", "plus,equals_sign", "+", "Faster", "Speed up virtual time.", TIME, 4, ("time",)),
     Key("slower", "minus", "-", "Slower", "Slow down virtual time.", TIME, 4, ("time",)),
+    Key("automatic_pace", "A", "A", "Auto pace", "Let time slow down for elections and rebalances by itself.", TIME,
+        None, ("time",)),
     Key("back", "left", "left", "Earlier", "Select the previous node; on the timeline, go to the previous event.", TIME,
         None, ("time",)),
     Key("forth", "right", "right", "Later", "Select the next node; on the timeline, go to the next event.", TIME,
@@ -76,14 +80,21 @@ KEYS: tuple[Key, ...] = (
         2, PANES_WITH_NODES),
     Key("select_previous", "shift+tab,k,up", "shift+tab", "Node back", "Select the previous node (also k).", NODES,
         None, PANES_WITH_NODES),
+    *(Key(f"select_node({n})", str(n), str(n), "Select", "Select a machine by its number, 1 to 9.", NODES,
+          is_listed=n == 1) for n in range(1, 10)),
     Key("kill", "x", "x", "Kill", "Kill the selected node, or restart it if it is down.", NODES, 2, ("map", "inspect")),
     Key("freeze", "z", "z", "Freeze", "Pause the selected node's process (its clock runs on), or resume it.", NODES,
         8, ("map", "inspect")),
     Key("elect", "e", "e", "Elect", "Ask the leader to hand over to the selected node.", NODES, 10, ("map", "inspect")),
-    Key("grow", "n", "n", "Add node", "Add a node to the ring. In a lesson: continue, or answer.",
+    Key("grow", "n", "n", "Add node", "Add a machine, which takes over keys and partitions. In a lesson: continue.",
         NODES, 9, ("map", "tutor")),
     Key("shrink", "N", "N", "Remove", "Remove the selected node from the ring. Its process keeps running.", NODES,
         17, ("map", "inspect")),
+    Key("add_consumer", "m", "m", "Add consumer", "Add a consumer to the group.", NODES),
+    Key("remove_consumer", "M", "M", "Remove consumer", "Let the selected consumer, or the last one, leave its group.",
+        NODES),
+    Key("more_load", "u", "u", "More load", "Raise the rate at which the clients send requests.", NODES),
+    Key("less_load", "U", "U", "Less load", "Lower the rate at which the clients send requests.", NODES),
     Key("links", "l", "l", "Links", "Cut, slow down, disturb or heal a link of the selected node.", LINKS,
         6, ("map", "inspect"), True),
     Key("partition", "p", "p", "Partition", "Partition the network.", LINKS, 7, ("map",), True),
@@ -107,13 +118,16 @@ KEYS: tuple[Key, ...] = (
         4, PANES_WITH_NODES),
     Key("overview", "o", "o", "Overview", "Show all services on all nodes, to compare how they react to a fault.", LOOK,
         3, ("overview",)),
+    Key("choose_tiles", "O", "O", "Tiles", "Choose the systems that have a tile on the dashboard.", LOOK, None, (),
+        True),
+    Key("next_item", "K", "K", "Next key", "Select the next key in the ring's tile, to see its replicas.", LOOK),
     Key("previous_pane", "left_square_bracket", "[", "Pane back", "Go to the previous pane.", LOOK, None),
     Key("next_pane", "right_square_bracket", "]", "Pane", "Go to the next pane.", LOOK, 11),
-    Key("zoom", "F,enter", "F", "Full", "Show the pane on the whole screen, or go back.", LOOK, 14),
+    Key("zoom", "F,enter", "F", "Full", "Zoom into the selected tile, or a pane to the whole screen.", LOOK, 14),
     Key("out", "escape", "esc", "Out", "Leave the menu, the console, the full pane or the lesson.", LOOK, None),
     Key("lesson_hint", "i", "i", "Hint", "In a lesson: show a hint for the goal.", LOOK, None, ("tutor",)),
     Key("lesson_solution", "g", "g", "Show me", "In a lesson: show the solution.", LOOK, None, ("tutor",)),
-    Key("tutor", "t", "t", "Lesson", "Hide or show the lesson.", LOOK, None, ("tutor",)),
+    Key("tutor", "t", "t", "Lesson", "Start or leave the tour, or hide and show a lesson.", LOOK, None, ("tutor",)),
     Key("theme", "T", "T", "Theme", "Switch between dark, light and high contrast.", LOOK),
     Key("copy", "y", "y", "Copy", "Copy the pane's text, or the selected event, to the clipboard.", TOOLS),
     Key("screenshot", "s", "s", "Picture", "Save a picture of the screen (SVG).", TOOLS, 16),
@@ -209,4 +223,5 @@ def for_service(deeds: Container[str], keys: tuple[Key, ...] = KEYS) -> tuple[Ke
 def matching(words: str, keys: tuple[Key, ...]) -> tuple[Key, ...]:
     """The keys whose name, label or help contains every word of `words`."""
     wanted = words.lower().split()
-    return tuple(key for key in keys if all(word in f"{key.shown} {key.label} {key.help}".lower() for word in wanted))
+    listed = (key for key in keys if key.is_listed)
+    return tuple(key for key in listed if all(word in f"{key.shown} {key.label} {key.help}".lower() for word in wanted))

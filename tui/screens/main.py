@@ -19,13 +19,12 @@ from textual.widget import Widget
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.control.routing import deliver
-from tui.control.views import DETAIL, View
 from tui.dialogs.steady import SteadyScreen
+from tui.control.views import DASHBOARD, DETAIL, View
 from tui.drawing.glyphs import SETS
 from tui.frame.frame import Frame
 from tui.input.key_commands import DEEDS
 from tui.input.keys import KEYS
-from tui.live.coach import Coach
 from tui.live.live import LiveRun
 from tui.live.runs import go_to_request, go_to_work
 from tui.screens.inquiry import Inquiry
@@ -53,7 +52,7 @@ class MainScreen(SteadyScreen[None]):
     reads_keys = False
     """Whether the screen has an `on_key`, so that keys must bubble up to it before their bindings run."""
 
-    def __init__(self, run: LiveRun, config: Config, heading: str = "", home: str = DETAIL) -> None:
+    def __init__(self, run: LiveRun, config: Config, heading: str = "", home: str = DASHBOARD) -> None:
         super().__init__()
         self.config = config
         self.controls = controls = Controls(self, run, config, heading, home, self.paint)
@@ -62,6 +61,7 @@ class MainScreen(SteadyScreen[None]):
         self.inquiry, self.tools = Inquiry(controls), Tools(controls)
         controls.shared += [self.inquiry, self.tools]
         self.views.add(DETAIL, self._detail_view)
+        self.views.add(DASHBOARD, self._dashboard_view)
         self._top = TopPane(SETS[config.glyphs], id="top")
         self._footer = KeyBar(controls.keys, id="keys")
 
@@ -70,6 +70,11 @@ class MainScreen(SteadyScreen[None]):
 
         return DetailView(self.controls)
 
+    def _dashboard_view(self) -> View:
+        from tui.views.dashboard import DashboardView
+
+        return DashboardView(self.controls)
+
     @property
     def run(self) -> LiveRun:
         """The run that is shown."""
@@ -77,12 +82,13 @@ class MainScreen(SteadyScreen[None]):
 
     def start_when_ready(self, coached: bool) -> None:
         """Skip the start of a new cluster and select its leader. Call this before the screen is shown."""
-        service = self.selection.service
         go_to_work(self.run)
-        go_to_request(self.run, service)
+        self.selection.look_at(self.selection.able("elect") or self.selection.service)
+        if self.views.home == DETAIL:
+            go_to_request(self.run, self.selection.service)
         self.selection.select_leader()
-        if coached and self.run.log.services[service].leader:
-            self.controls.coaching.begin(Coach(self.run, service, self.controls.key_names))
+        if coached:
+            self.controls.touring.begin()
 
     def farewell(self) -> str:
         """What to print once the screen has closed."""
@@ -95,7 +101,7 @@ class MainScreen(SteadyScreen[None]):
         yield from self.banners()
         yield self.views.root
         yield self.status
-        yield self.controls.coaching.line
+        yield self.controls.touring.line
         yield self._footer
 
     def banners(self) -> Iterable[Widget]:
@@ -125,16 +131,20 @@ class MainScreen(SteadyScreen[None]):
 
     def show(self, everything: bool) -> None:
         """Update the view, and after a whole frame the lines around it."""
-        if (frame := self.views.current.show(everything)) is not None:
+        view = self.views.current
+        if everything:
+            self.controls.touring.follow()
+        frame = view.show(everything)
+        if frame is not None:
             self._show_lines(frame)
+        if frame is not None or (everything and view.has_header):
+            self._footer.show(view.labels(self.labels()), view.footer(self.controls.keys))
 
     def _show_lines(self, frame: Frame) -> None:
-        run, view = self.run, self.views.current
+        run = self.run
         self._top.show(frame)
         branch = f"branch {run.branches.current.name}; " if len(run.branches.all) > 1 else ""
         self.status.show_pace(branch + self.pace_in_words(), "$text-warning" if run.behind else "$text-muted")
-        self._footer.show(view.labels(self.labels()), view.footer(self.controls.keys))
-        self.controls.coaching.show(self.selection.node, view.pane)
 
     def pace_in_words(self) -> str:
         """How fast time passes, or why it does not."""

@@ -16,7 +16,7 @@ from playground.serving.real_time import SECOND, TOLERATED
 from playground.travel.branches import Branch
 from tui.config import Config
 from tui.control.controls import Controls
-from tui.control.views import DETAIL
+from tui.control.views import DASHBOARD
 from tui.input.key_commands import CannotNow
 from tui.live.breakpoints import Breakpoints
 from tui.live.live import LiveRun
@@ -39,7 +39,7 @@ class ServingScreen(MainScreen):
     #banner { background: $warning; color: $background; text-style: bold; }
     """
 
-    def __init__(self, live: ServedRun, config: Config, home: str = DETAIL) -> None:
+    def __init__(self, live: ServedRun, config: Config, home: str = DASHBOARD) -> None:
         super().__init__(live, config, live.judged.scenario.title, home)
         self.serving = Serving(self.controls, live)
         self.controls.parts.append(self.serving)

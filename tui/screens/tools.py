@@ -82,11 +82,11 @@ class Tools:
         """Leave the program."""
         self._screen.app.exit(0)
 
-    def action_tutor(self) -> None:
+    def action_lesson_hint(self) -> None:
         """The keys of a lesson come here only if none is open."""
         self._voice.warn("no lesson is open: `playground learn` lists them")
 
-    action_lesson_hint = action_lesson_solution = action_tutor
+    action_lesson_solution = action_lesson_hint
 
     # ------------------------------------------------------------ files
 

@@ -13,9 +13,11 @@ from typing import Any
 from algorithms.machine import Record
 from nodes.world import World
 from playground.spec import ServiceSpec
+from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.frame.frame import Asking, NeighbourFace, NodeFace, PeerFace, ServiceFace, Square
 from tui.frame.moment import Moment, View
+from tui.frame.scene import Scene
 from tui.systems import usual
 from tui.widgets.service_pane import ServicePane
 
@@ -106,6 +108,8 @@ class Pane:
     deeds: Mapping[str, Deed] = field(default_factory=dict)
     """The system's meaning for the keys in `tui.input.key_commands.DEEDS`, by action."""
     seam: int = SEAM
+    tile: Callable[[Canvas, Scene], None] = usual.tile
+    """Draws the picture in its tile. The dashboard adds the border, the sentence and the clients' strip."""
 
     @property
     def kinds(self) -> tuple[Kind, ...]:

@@ -14,12 +14,15 @@ from textual.geometry import Size
 
 from algorithms.machine import Record
 from playground.spec import ServiceSpec
+from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import Paper, clip
 from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.frame.frame import Asking, CardFace, Frame, NodeFace, ServiceFace, Square
 from tui.frame.moment import Moment, timer_of
+from tui.frame.scene import Scene
+from tui.tiles.table import draw_facts
 from tui.widgets.lines import Line, Piece, Spot, draw_lines
 from tui.widgets.service_pane import ServicePane, tabbed_panel
 
@@ -136,6 +139,11 @@ def _lines(frame: Frame, row: Row, names: int, width: int, look: Look) -> list[L
         ]
         used += length
     return [Line(tuple(pieces), ground if selected else "") for pieces in lines]
+
+
+def tile(canvas: Canvas, scene: Scene) -> None:
+    """The servers with the messages between them, above the first facts of each."""
+    draw_facts(canvas, scene, {row.node: row.facts for row in scene.recent(table_frame).servers})
 
 
 # ---------------------------------------------------------------- at the top, on the map, in the overview

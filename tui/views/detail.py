@@ -167,6 +167,7 @@ class DetailView(View):
         """If the pane of another service has the focus, it moves to that of the selected one."""
         if self.controls.views.name != DETAIL:
             return
+        self.controls.run.watched = (self.selection.service,)
         system = self.selection.system
         if self.pane in self.systems and self.pane != system and self.screen.focused is self.panes[self.pane]:
             self.go_to(system)
@@ -199,7 +200,9 @@ class DetailView(View):
 
     def action_overview(self) -> None:
         """Show the overview and focus it; if it has the focus, hide it."""
-        if "overview" in self.panes:
+        if self.pane == "overview" and self.controls.views.is_detour:
+            self.action_out()
+        elif "overview" in self.panes:
             self.go_to("map" if self.pane == "overview" else "overview")
         else:
             name = self.selection.service
@@ -208,6 +211,9 @@ class DetailView(View):
     def action_events(self) -> None:
         """Give the events the whole screen, or go back to the map."""
         leaving = self.pane == "events" and self.screen.has_class("full")
+        if leaving and self.controls.views.is_detour:
+            self.action_out()
+            return
         self.screen.set_class(not leaving, "full")
         self.go_to("map" if leaving else "events")
 
@@ -217,15 +223,16 @@ class DetailView(View):
         self.screen.call_after_refresh(self.controls.voice.paint)
 
     def action_out(self) -> None:
-        """Go back one step: from a full pane, to the map, then to the first view or away from the coach."""
-        views, is_at_map = self.controls.views, self.pane == "map"
-        if self.screen.has_class("full"):
+        """Go back one step: from a full pane, to the map, then to the first view or out of the tour."""
+        views = self.controls.views
+        is_at_map = self.pane == "map" or views.is_detour
+        if self.screen.has_class("full") and not views.is_detour:
             self.action_zoom()
             return
         self._events.action_newest()
         self.go_to("map")
         if is_at_map and views.home == DETAIL:
-            self.controls.coaching.dismiss()
+            self.controls.touring.end()
         elif is_at_map:
             views.show(views.home)
 

@@ -109,7 +109,10 @@ class CellWidget(Widget):
         size = self.size
         if self._frame is None or not size.area or not self.is_attached:
             return
-        page = self.paint(self._frame, size, self.look) if size.width >= MIN_WIDTH else self._blank(size)
+        self.display_page(self.paint(self._frame, size, self.look) if size.width >= MIN_WIDTH else self._blank(size))
+
+    def display_page(self, page: Paper) -> None:
+        """Show a page of the widget's size."""
         if self.glyphs is not UNICODE:
             page.chars = [row if "".join(row).isascii() else list(map(in_ascii, row)) for row in page.chars]
         self._put(page)
@@ -121,7 +124,7 @@ class CellWidget(Widget):
     @property
     def look(self) -> Look:
         """The current palette and glyphs."""
-        return Look(palette_of(self.app.current_theme), self.glyphs, self.has_focus)
+        return Look(palette_of(self.app.current_theme), self.glyphs, self.has_focus, self.app.no_color)
 
     def _put(self, page: Paper) -> None:
         if len(self._strips) != page.height or (self._rows and len(self._rows[0][0]) != page.width):

@@ -21,6 +21,8 @@ class StatusLine(Widget):
         super().__init__(id=id)
         self._said = Content("")
         self._pace = Content("")
+        self.times_said = 0
+        self.is_warning = False
 
     @property
     def plain(self) -> str:
@@ -30,6 +32,7 @@ class StatusLine(Widget):
     def say(self, text: str, style: str = "$text") -> None:
         """Show a message, or why a key cannot act."""
         self._said = Content.styled(text, style)
+        self.times_said, self.is_warning = self.times_said + 1, style in ("$text-warning", "$text-error")
         self.refresh()
 
     def show_pace(self, text: str, style: str = "$text-muted") -> None:
@@ -48,7 +51,7 @@ class StatusLine(Widget):
 
 
 class CoachLine(Widget):
-    """The coach's advice."""
+    """The tour's present step."""
 
     plain = ""
 

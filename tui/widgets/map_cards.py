@@ -77,11 +77,11 @@ def _words_style(node: NodeFace, card: CardFace, ground: str, look: Look) -> Sty
 
 def _mark(page: Paper, x: int, y: int, card: CardFace, look: Look) -> int:
     """The server's mark, as in the service's pane."""
-    return page.text(x, y, card.mark, ink(look.palette.ink, look.hue(card.hue))) + 1
+    return page.text(x, y, card.mark, ink(look.palette.ink, look.node_hue(card.hue))) + 1
 
 
 def _gauge(width: int, node: NodeFace, gauge: Gauge, ground: str, look: Look) -> tuple[Span, Span, Span]:
-    return bar(width, gauge.share, look.node(node) if gauge.hue is None else look.hue(gauge.hue), ground, look)
+    return bar(width, gauge.share, look.node(node) if gauge.hue is None else look.node_hue(gauge.hue), ground, look)
 
 
 def _log_squares(page: Paper, x: int, y: int, end: int, node: NodeFace, ground: str, look: Look) -> None:

@@ -6,9 +6,10 @@ from collections import deque
 from dataclasses import dataclass
 
 from algorithms.machine import Record, Save
+from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.commands import Delete, Read, Write
-from algorithms.ring.messages import ChangeRequest, ReadRequest, RingResponse, WriteRequest
+from algorithms.ring.messages import ChangeRequest, Fetched, ReadRequest, RingResponse, WriteRequest
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Versions
 from nodes.observation import Turn
@@ -17,6 +18,7 @@ from playground.events.service_log import ServiceLog
 
 MAX_WRITES = 300
 MAX_KEYS = 200
+MAX_TABLES = 4
 
 KEY_CELL = "key/"
 """The prefix of the cells with keys (algorithms/ring/state.py)."""
@@ -24,7 +26,7 @@ KEY_CELL = "key/"
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """A node has written a key to its disk."""
+    """A node has written a key to its disk, or has read it."""
 
     at: int
     node: str
@@ -43,7 +45,11 @@ class RingLog(ServiceLog):
         self.writes: deque[Written] = deque(maxlen=MAX_WRITES)
         self.keys: dict[str, None] = {}
         """Keys that were written, the latest last."""
+        self.reads: deque[Written] = deque(maxlen=MAX_WRITES)
+        self.tables: deque[tuple[Member, ...]] = deque(maxlen=MAX_TABLES)
+        """The members of the latest epochs after the first, the newest last."""
         self._newest = (1, "")
+        self.on_send = {Fetched: self.read}
         self.on_save = {Versions: self.saved, Ring: self.epoch}
 
     def saved(self, turn: Turn, save: Save) -> None:
@@ -55,6 +61,10 @@ class RingLog(ServiceLog):
             self.keys[key] = None
             if len(self.keys) > MAX_KEYS:
                 del self.keys[next(iter(self.keys))]
+
+    def read(self, turn: Turn, _: str, answer: Fetched) -> None:
+        """A replica answers a read."""
+        self.reads.append(Written(turn.at, turn.node, answer.key))
 
     def asks(self, command: Record) -> None:
         """The user reads or changes a key."""
@@ -70,4 +80,5 @@ class RingLog(ServiceLog):
         if name <= self._newest:
             return None
         self._newest = name
+        self.tables.append(ring.members)
         return Sort.MOVE if ring.coming else Sort.EPOCH

@@ -4,102 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from msgspec import Struct
-from msgspec.structs import replace
 from textual.geometry import Size
 
 from algorithms.balancer.messages import Busy, Finished, Healthy, Job, Pool, Probe, Request, Response
-from algorithms.balancer.view import BalancerView, WorkerView
+from algorithms.balancer.view import BalancerView
 from algorithms.machine import Record
-from playground.runs.statistics import percentile
-from playground.spec import ServiceSpec
-from playground.systems.balancer.ledger import imbalance
 from tui.drawing.glyphs import Kind, Role
 from tui.drawing.paper import Paper, clip
 from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.frame.frame import Frame, ServiceFace
-from tui.frame.moment import Moment
 from tui.systems import usual
+from tui.systems.balancer.frame import SCALE, PoolFrame, Queue, pool_frame
+from tui.systems.balancer.tile import draw_tile
 from tui.systems.pane import Inspection, Label, Pane
 from tui.widgets.cells import bar
 from tui.widgets.lines import Line, Piece, Spot, draw_lines
 from tui.widgets.service_pane import ServicePane, tabbed_panel
-
-SCALE = 10
-"""The jobs of a full bar, until a queue is longer."""
-
-
-class Queue(Struct, frozen=True):
-    """One worker, or a node that is down."""
-
-    node: str
-    role: Role
-    jobs: int = 0
-    served: int = 0
-    slow: bool = False
-
-
-class PoolFrame(Struct, frozen=True):
-    """One service. `scores` compares it with the others: name, p50, p99, max/mean, failures, policy."""
-
-    service: str
-    table: usual.TableFrame
-    queues: tuple[Queue, ...]
-    scores: tuple[tuple[str, ...], ...]
-    policy: str
-    """Empty if no balancer is up."""
-
-
-def pool_frame(moment: Moment, spec: ServiceSpec) -> PoolFrame:
-    """Take the views of this service, and of the balancers and workers of the others."""
-    queues = {each.node: each for each in _queues(moment, spec.name)}
-    table = usual.table_frame(moment, spec)
-    rows = tuple(
-        usual.Row(row.node, queues[row.node].role if row.node in queues else Role.ROUTING, _figures(row.facts))
-        for row in table.servers
-    )
-    scores = tuple(_score(moment, each.name) for each in moment.aim.services if each.kind == spec.kind)
-    return PoolFrame(
-        spec.name, replace(table, servers=rows), tuple(queues.values()), scores, _policy(moment, spec.name)
-    )
-
-
-def _figures(facts: usual.Facts) -> usual.Facts:
-    """What cards and the overview have room for."""
-    return tuple(fact for fact in facts if fact[0] in ("pending", "retries", "queue", "served"))
-
-
-def _balancers(moment: Moment, service: str) -> list[BalancerView]:
-    return [view for view in moment.views(service).values() if isinstance(view, BalancerView)]
-
-
-def _policy(moment: Moment, service: str) -> str:
-    return next((view.policy.replace("_", " ") for view in _balancers(moment, service)), "")
-
-
-def _queues(moment: Moment, service: str) -> Iterator[Queue]:
-    backends = [each for view in _balancers(moment, service) for each in view.pool]
-    for node in moment.servers:
-        view = moment.view(node, service)
-        if view is None:
-            yield Queue(node, Role.DOWN)
-        elif isinstance(view, WorkerView):
-            opinions = [each.healthy for each in backends if each.name == node]
-            role = Role.WORKER if any(opinions) else Role.UNHEALTHY if opinions else Role.SPARE
-            yield Queue(node, role, view.queue, view.served, view.slow)
-
-
-def _score(moment: Moment, service: str) -> tuple[str, ...]:
-    balancers = _balancers(moment, service)
-    took = sorted(each for view in balancers for each in view.latencies)
-    p50, p99 = (f"{percentile(took, percent) / 1_000:.0f}" if took else "-" for percent in (50, 99))
-    uneven = imbalance([each.served + each.jobs for each in _queues(moment, service) if each.role is Role.WORKER])
-    failed = sum(view.failed for view in balancers)
-    return service, p50, p99, f"{uneven / 100:.2f}" if uneven else "-", str(failed), _policy(moment, service)
-
-
-# ---------------------------------------------------------------- drawing
 
 
 class PoolPane(ServicePane):
@@ -182,6 +103,7 @@ PANE = Pane(
     help="The queue of each worker. Below, for each service: the latency of its latest successful requests, the jobs "
     "of its busiest worker over the mean, and the requests that it gave up.",
     widget=PoolPane,
+    tile=draw_tile,
     frame=pool_frame,
     summary=summary,
     faces=lambda moment, pool: usual.faces(moment, pool.table),

@@ -19,6 +19,7 @@ from tui.systems.broker.frame import BrokerFrame, PartitionFace, ReplicaFace
 from tui.systems.broker.grid import grid_lines, shape_of, words_of
 from tui.systems.broker.groups import reader_lines
 from tui.systems.broker.messages import LEGEND
+from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.words import MESSAGES, offset_words, outcome_words
 from tui.systems.pane import Pane
 from tui.widgets.lines import Line, Piece, Spot, draw_lines
@@ -209,6 +210,7 @@ PANE = Pane(
     figures="partitions",
     on_cards="partitions led",
     widget=BrokerPane,
+    tile=draw_tile,
     frame=take_broker,
     summary=broker_in_words,
     led=True,

@@ -24,6 +24,7 @@ from tui.systems.keeper.frame import KeeperFrame
 from tui.systems.keeper.messages import LEGEND
 from tui.systems.keeper.sentences import role_sentence
 from tui.systems.keeper.servers import client_lines, proposal_lines, queue_lines, server_lines, session_lines
+from tui.systems.keeper.tile import draw_tile
 from tui.systems.keeper.tree import stat_lines, tree_legend, tree_lines
 from tui.systems.keeper.words import MESSAGES, zxid_words
 from tui.systems.pane import Pane
@@ -189,6 +190,7 @@ PANE = Pane(
     figures="zxid=epoch_n",
     on_cards="cards: zxid",
     widget=KeeperPane,
+    tile=draw_tile,
     frame=take_keeper,
     view=light_view,
     summary=keeper_in_words,

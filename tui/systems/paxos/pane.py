@@ -17,6 +17,7 @@ from tui.systems.paxos.details import inspect
 from tui.systems.paxos.frame import LogClientFace, PaxosFrame, paxos_faces, paxos_in_words, paxos_squares, take_paxos
 from tui.systems.paxos.messages import LEGEND, MESSAGES
 from tui.systems.paxos.slots import server_lines, slot_legend, slot_lines
+from tui.systems.paxos.tile import draw_tile
 from tui.systems.paxos.words import missing_sentence, role_sentence
 from tui.systems.replicated import heir
 from tui.widgets.lines import Line, Piece, Spot, draw_lines, wrapped
@@ -129,6 +130,7 @@ PANE = Pane(
     figures="ballot, slot",
     on_cards="cards: ballot",
     widget=PaxosPane,
+    tile=draw_tile,
     frame=take_paxos,
     summary=paxos_in_words,
     led=True,

@@ -14,6 +14,7 @@ from tui.frame.frame import ServiceFace
 from tui.frame.moment import Moment
 from tui.systems import replicated
 from tui.systems.pane import NOTHING, Inspection, Label, Pane
+from tui.systems.primary_backup.tile import draw_tile
 from tui.systems.usual import Facts, Row, TableFrame, table_frame
 
 ROLES = {"primary": Role.LEADER, "backup": Role.FOLLOWER}
@@ -73,6 +74,7 @@ PANE = Pane(
     name="primary_backup",
     title="primary and backups",
     help="What each server holds. A primary also shows how far its backups are, and which of them it has given up.",
+    tile=draw_tile,
     frame=frame,
     summary=summary,
     led=True,

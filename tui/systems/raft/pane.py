@@ -16,6 +16,7 @@ from tui.frame.frame import Frame
 from tui.systems.pane import NOTHING, Inspection, Pane
 from tui.systems.raft.frame import LogRow, RaftFrame, inspect_server, raft_faces, raft_frame, raft_squares, raft_summary
 from tui.systems.raft.messages import LEGEND, MESSAGES
+from tui.systems.raft.tile import draw_tile
 from tui.systems.replicated import heir, inspect_client
 from tui.widgets.lines import Spot
 from tui.widgets.service_pane import ServicePane, tabbed_panel
@@ -180,6 +181,7 @@ PANE = Pane(
     on_cards="T: term, bar: timer",
     widget=LogsPane,
     compact=True,
+    tile=draw_tile,
     frame=raft_frame,
     summary=raft_summary,
     led=True,

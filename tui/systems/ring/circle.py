@@ -45,7 +45,7 @@ def hues_of(frame: Frame, ring: RingFrame, look: Look) -> Hues:
     colors = {}
     for row in ring.loads:
         strength = 0.4 if not row.up else 1.0 if row.node == frame.selected else QUIETER
-        colors[row.node] = mix(look.palette.panel, look.hue(row.ring.hue), strength)
+        colors[row.node] = mix(look.palette.panel, look.node_hue(row.ring.hue), strength)
     return Hues({row.node: row.ring.mark for row in ring.loads}, colors)
 
 

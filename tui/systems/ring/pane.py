@@ -26,6 +26,7 @@ from tui.systems.ring.frame import RingFrame
 from tui.systems.ring.geometry import round_of
 from tui.systems.ring.lines import lines_of
 from tui.systems.ring.messages import LEGEND, MESSAGES
+from tui.systems.ring.tile import draw_tile
 from tui.systems.ring.words import result_words
 from tui.widgets.lines import Spot, draw_lines
 from tui.widgets.service_pane import CHOOSING, ServicePane, tabbed_panel
@@ -161,6 +162,7 @@ PANE = Pane(
     on_cards="cards: keys held",
     widget=RingPane,
     compact=True,
+    tile=draw_tile,
     frame=take_ring,
     summary=ring_in_words,
     faces=ring_faces,

@@ -1,0 +1,56 @@
+"""The keys that add a machine, add or remove a consumer, and change the load."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from textual.actions import SkipAction
+
+from playground.session import Session
+from tui.control.playback import Playback
+from tui.control.selection import Selection
+from tui.control.voice import Voice
+from tui.input import actions
+from tui.input.key_commands import CannotNow
+
+
+class Growth:
+    """Each key gives commands of the language, so it is recorded and can be typed."""
+
+    def __init__(self, playback: Playback, selection: Selection, voice: Voice) -> None:
+        self._playback, self._selection, self._voice = playback, selection, voice
+
+    def action_grow(self) -> None:
+        """Add a machine to every service that can hand it a share. Otherwise the system's own key decides."""
+        run = self._playback.run
+        try:
+            machine = actions.add_machine(run.session)
+        except CannotNow:
+            raise SkipAction from None
+
+        def add() -> None:
+            done = [run.do(command, "key").text for command in machine.commands]
+            self._voice.say(done[0] if len(done) == 1 else f"Added {machine.name}.")
+
+        self._voice.attempt(add)
+
+    def action_add_consumer(self) -> None:
+        """Let another consumer join the group."""
+        self._do(actions.add_consumer)
+
+    def action_remove_consumer(self) -> None:
+        """Let the selected consumer leave its group, or else the last one."""
+        session, node = self._playback.run.session, self._selection.node
+        name = node if any(each.name == node for each in actions.consumers(session)) else ""
+        self._do(lambda session: actions.remove_consumer(session, name))
+
+    def action_more_load(self) -> None:
+        """Raise the rate of all workloads."""
+        self._do(lambda session: actions.change_load(session, up=True))
+
+    def action_less_load(self) -> None:
+        """Lower the rate of all workloads."""
+        self._do(lambda session: actions.change_load(session, up=False))
+
+    def _do(self, command: Callable[[Session], str]) -> None:
+        self._voice.attempt(lambda: self._playback.act(command(self._playback.run.session)))

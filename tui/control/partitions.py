@@ -1,0 +1,51 @@
+"""The key that partitions the network."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from textual.dom import DOMNode
+
+from tui.config import Config
+from tui.control.playback import Playback
+from tui.control.selection import Selection
+from tui.control.touring import Touring
+from tui.drawing.glyphs import SETS
+from tui.input.key_commands import Choice
+
+
+class Partitions:
+    """`type_in` opens the console with the beginning of a command."""
+
+    def __init__(
+        self, screen: DOMNode, playback: Playback, selection: Selection, touring: Touring, config: Config,
+        type_in: Callable[[str], None],
+    ) -> None:  # fmt: skip
+        self._screen, self._playback, self._selection, self._touring = screen, playback, selection, touring
+        self._glyphs, self._type_in = SETS[config.glyphs], type_in
+
+    def action_partition(self) -> None:
+        """Open the choice of a partition. In the tour, the leader already stands in the minority."""
+        from tui.dashboard.picture import machines_of
+        from tui.dashboard.sides import Sides, classic_choices, leader_minority
+        from tui.screens.partition import PartitionWindow
+
+        session, service = self._playback.run.session, self._selection.able("elect") or self._selection.service
+        machines, leader = machines_of(session), self._playback.run.log.services[service].leader
+        servers, clients = (tuple(n for n in machines if (n in session.spec.clients) == each) for each in (False, True))
+        sides = Sides(servers, clients, classic_choices(session, self._selection.node, leader))
+        self._touring.acted("partition")
+        if self._touring.tour is not None and self._touring.tour.action == "cut":
+            sides.across = leader_minority(session, leader or servers[0])
+            self._touring.follow()
+        window = PartitionWindow(sides, machines, self._glyphs, partial(sides.command, session), self._picked)
+        self._screen.app.push_screen(window)
+
+    def _picked(self, choice: Choice | None) -> None:
+        if choice is not None and choice.command:
+            self._playback.act(choice.command)
+        if self._touring.tour is not None:
+            self._touring.tour.cancelled()
+        if choice is not None and not choice.command:
+            self._type_in("partition ")

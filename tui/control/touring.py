@@ -1,0 +1,87 @@
+"""Leads through the tour. It learns what the user did from the recorded commands, so keys and console both count."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from textual.actions import SkipAction
+from textual.dom import DOMNode
+
+from tui.control.playback import Playback
+from tui.control.selection import Selection
+from tui.control.voice import Voice
+from tui.dashboard.tour import Tour, action_of
+from tui.input.actions import consumers
+from tui.live.live import LiveRun
+from tui.widgets.keybar import CoachLine
+
+
+class Touring:
+    """Its `line` is in sight while there is a `tour`."""
+
+    def __init__(
+        self, screen: DOMNode, playback: Playback, selection: Selection, voice: Voice, keys: Mapping[str, str]
+    ) -> None:
+        self._screen, self._playback, self._selection = screen, playback, selection
+        self._voice, self._keys = voice, keys
+        self.line = CoachLine(id="coach")
+        self.tour: Tour | None = None
+        self._commands = 0
+        self._subject = ""
+        playback.before_new_run.append(self._went_elsewhere)
+
+    def begin(self) -> bool:
+        """Start the tour. Returns False if this cluster lacks something that it shows."""
+        run, service = self._playback.run, self._selection.able("elect")
+        if not (service and self._selection.able("grow") and consumers(run.session)):
+            return False
+        self.tour, self._commands, self._subject = Tour(service, self._keys), len(run.session.interventions), ""
+        self._screen.add_class("coached")
+        return True
+
+    def end(self) -> None:
+        """Leave the tour."""
+        self.tour = None
+        self._screen.remove_class("coached")
+
+    def action_tutor(self) -> None:
+        """Leave the tour, or start it anew."""
+        if self.tour is not None:
+            self.end()
+        elif not self.begin():
+            self._voice.warn(f"The tour needs the default cluster. Press {self._keys['library']} for the lessons.")
+        self._voice.paint()
+
+    def action_library(self) -> None:
+        """The list of scenarios and lessons is the tour's end."""
+        self.acted("library")
+        self._voice.paint()
+        raise SkipAction
+
+    def acted(self, action: str) -> None:
+        """The user has done something that is no command."""
+        if self.tour is not None:
+            self.tour.acted(action, self._playback.run)
+
+    def follow(self) -> None:
+        """Catch up with the run, select the node that a new step is about, and show the step."""
+        tour, run = self.tour, self._playback.run
+        if tour is None:
+            return
+        done = run.session.interventions
+        for each in done[self._commands :]:
+            tour.acted(action_of(each.text), run, each.text.split()[1] if each.text.startswith("kill ") else "")
+        self._commands = len(done)
+        tour.follow(run)
+        subject = tour.subject(run)
+        if subject and subject != self._subject:
+            self._selection.node = subject
+        self._subject = subject
+        if tour.is_over:
+            self.end()
+        else:
+            self.line.show(f"Tour {tour.progress}: {tour.text(run, self._selection.node)}")
+
+    def _went_elsewhere(self, run: LiveRun) -> None:
+        self._commands = len(run.session.interventions)
+        self.acted("jump_back")

@@ -1,0 +1,105 @@
+"""Takes pictures of a run, and paints the parts of the dashboard from them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from textual.geometry import Size
+
+from tui.dashboard import layout
+from tui.dashboard.about import draw_about
+from tui.dashboard.header import draw_header
+from tui.dashboard.lanes import draw_lanes
+from tui.dashboard.machines import draw_machines
+from tui.dashboard.picture import Picture, Viewpoint, machines_of
+from tui.dashboard.story import draw_story
+from tui.dashboard.tile import draw_tile
+from tui.drawing.canvas import Canvas
+from tui.drawing.paper import Paper
+from tui.drawing.style import Look
+from tui.frame.moment import Aim, Moment
+from tui.frame.scene import Flight, Memory, Scene
+from tui.frame.screen_time import ScreenTime
+from tui.frame.topology import topology_of
+from tui.live.live import LiveRun
+
+LOSS = 0.6
+"""Seconds for which a lost message is shown: half of them on its way, half where it ended."""
+
+PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
+    layout.HEADER: draw_header,
+    layout.ABOUT: draw_about,
+    layout.MACHINES: draw_machines,
+    layout.STORY: draw_story,
+    layout.LANES: draw_lanes,
+}
+
+
+class Board:
+    """Keeps what animations need from one picture to the next."""
+
+    def __init__(self) -> None:
+        self._time = ScreenTime()
+        self._memories: dict[str, Memory] = {}
+        self._run: LiveRun | None = None
+
+    def take(self, run: LiveRun, view: Viewpoint, seconds: float | None = None) -> Picture:
+        """A picture of the run as it is now, `seconds` after the last one; None for a still picture."""
+        if run is not self._run:
+            self._run, self._memories, self._time = run, {}, ScreenTime()
+        spec, world, log = run.session.spec, run.session.world, run.log
+        self._time.advance(world.now, seconds)
+        aim = Aim(
+            view.service, view.node, spec.clients, spec.services, spec.nodes, view.chosen, everything=view.everything
+        )
+        moment = Moment(world, aim, log.services, {name: pane.view for name, pane in log.panes.items()}, 1, None)
+        machines = machines_of(run.session)
+        clients = tuple(name for name in machines if name in spec.clients)
+        topology, specs = topology_of(world, moment.servers, clients), {each.name: each for each in spec.services}
+
+        def scene(service: str) -> Scene:
+            memory = self._memories.get(service) or self._memories.setdefault(service, Memory())
+            return Scene(moment, specs[service], topology, self._time, memory, partial(self._flights, run, service))
+
+        return Picture(run, view, machines, topology, scene, self._time.age)
+
+    def _flights(self, run: LiveRun, service: str) -> list[Flight]:
+        world, kind = run.session.world, run.log.panes[service].kind
+        flights = [
+            Flight(each.source, each.target, kind(each.message), (world.now - each.sent) / (due - each.sent or 1))
+            for due, each in world.in_flight()
+            if each.service == service and each.source != each.target
+        ]
+        for lost in reversed(run.log.lost):
+            age = self._time.age(lost.at) / LOSS
+            if age >= 1:
+                break
+            if lost.service == service and world.network.blocked(lost.source, lost.target):
+                flights.append(Flight(lost.source, lost.target, kind(lost.message), min(1.0, 2 * age), lost=True))
+        return flights
+
+
+def paint_part(name: str, picture: Picture, size: Size, look: Look) -> Canvas:
+    """One part, by its name in the layout."""
+    grounds = {layout.HEADER: look.palette.bar, layout.LANES: look.palette.ground}
+    canvas = Canvas.blank(size.width, size.height, look, picture.machines, grounds.get(name, ""))
+    if name in PAINTERS:
+        PAINTERS[name](canvas, picture)
+    elif service := service_in(name, picture.view):
+        draw_tile(canvas, picture, service)
+    return canvas
+
+
+def service_in(name: str, view: Viewpoint) -> str:
+    """The service that this part shows; empty if it is no tile."""
+    return next((each for place, each in enumerate(view.tiles) if layout.tile_id(place) == name), "")
+
+
+def paint_board(picture: Picture, size: Size, look: Look) -> Paper:
+    """All parts on one page."""
+    view = picture.view
+    page = Canvas.blank(size.width, size.height, look, {}, look.palette.ground).page
+    for name, region in layout.arrange(size.width, size.height, len(view.tiles), len(view.description)).items():
+        page.paste(paint_part(name, picture, region.size, look).page, region.x, region.y)
+    return page

@@ -1,0 +1,69 @@
+"""The timeline: a lane of each tile's health from the start of the run, with the faults."""
+
+from __future__ import annotations
+
+from itertools import dropwhile, groupby, pairwise
+
+from playground.events.happening import Sort
+from playground.status.values import Health
+from tui.dashboard.picture import Picture, health_color
+from tui.drawing.canvas import Canvas
+
+SHORTEST = 4_000_000
+"""The time that a lane spans at first (us). It doubles whenever the run reaches its end."""
+
+LINES = {Health.OK: ("─", "healthy"), Health.DEGRADED: ("╍", "degraded"), Health.DOWN: ("▄", "down")}
+
+FAULTS = {
+    Sort.DOWN: ("✕", "a machine went down"),
+    Sort.TROUBLE: ("╳", "the network or a machine was disturbed"),
+    Sort.UP: ("↑", "a machine started"),
+    Sort.HEALED: ("↺", "the network was healed"),
+}
+
+
+def draw_lanes(canvas: Canvas, picture: Picture) -> None:
+    """A row for each tile; in a single row, the lanes stand side by side below their tiles."""
+    tiles, span = picture.view.tiles, SHORTEST
+    color = canvas.colors.bright if picture.view.focus == "time" else ""
+    while span < picture.run.end * 1.02:
+        span *= 2
+    if canvas.height < len(tiles):
+        width = canvas.width // len(tiles)
+        for place, service in enumerate(tiles):
+            lane = canvas.part(place * width + 1, 0, width - 2, 1)
+            x = lane.text(0, 0, picture.called(service)[:8], color, bool(color)) + 1
+            _lane(lane.part(x, 0, lane.width, 1), picture, service, span)
+        return
+    names, end = max(len(picture.called(each)) for each in tiles) + 3, f" {span // 1_000_000} s "
+    canvas.right(canvas.height - 1, end)
+    for y, service in enumerate(tiles):
+        canvas.text(2, y, picture.called(service), color, bool(color))
+        _lane(canvas.part(names, y, canvas.width - names - len(end), 1), picture, service, span)
+
+
+def _lane(lane: Canvas, picture: Picture, service: str, span: int) -> None:
+    run, width, colors = picture.run, lane.width, lane.colors
+    if width < 2:
+        return
+    cells: list[Health | None] = [None] * width
+    first_fault = next((at for at, _ in run.log.faults if at > 0), run.now)
+    # Until its first election no service works, and that is no outage.
+    changes = dropwhile(lambda each: each[1] is not Health.OK and each[0] < first_fault, run.monitor.lane(service))
+    for (begin, health), (end, _) in pairwise((*changes, (run.now, Health.OK))):
+        for x in range(begin * width // span, min(width - 1, end * width // span) + 1):
+            shown = cells[x]  # A short outage must not vanish in a cell that was mostly healthy.
+            cells[x] = health if shown is None or health.is_worse_than(shown) else shown
+    x = 0
+    for found, same in groupby(cells):
+        count = len(list(same))
+        if found is None:
+            x = lane.text(x, 0, "·" * count, colors.line)
+        else:
+            lane.explain(LINES[found][0] * 2, health_color(lane, found), f"on the timeline: {LINES[found][1]}")
+            x = lane.text(x, 0, LINES[found][0] * count, health_color(lane, found))
+    for at, sort in run.log.faults:
+        if sort in FAULTS and at > 0:
+            lane.sign(at * width // span, 0, FAULTS[sort][0], colors.bright, f"on the timeline: {FAULTS[sort][1]}")
+    lane.sign(run.now * width // span, 0, lane.look.glyphs.head, colors.bright, "on the timeline: the moment shown")
+    lane.target(0, 0, width, "instant", str(span))

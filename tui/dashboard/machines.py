@@ -1,0 +1,156 @@
+"""The strip of machines. In a partition its sides move apart behind a wall, each with its clients."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from playground.status.words import listed
+from tui.dashboard.picture import Picture, draw_box
+from tui.drawing.canvas import Canvas
+from tui.drawing.theme import ink
+from tui.frame.topology import Cut, Side
+from tui.tiles.member import WALL
+
+WIDEST = 15
+"""Columns for one server."""
+
+
+LEADS = ("leader", "leading", "primary")
+"""The roles that are named below a machine. A broker cluster's controller is of little interest to its clients."""
+
+
+class Group(NamedTuple):
+    """Machines that stand together. `label` is written above them, and `note` below the clients."""
+
+    side: Side
+    label: str = ""
+    note: str = "clients"
+
+
+def draw_machines(canvas: Canvas, picture: Picture) -> None:
+    """Two rows in a border: the machines, and a word about each."""
+    topology, colors = picture.topology, canvas.colors
+    is_troubled = topology.is_split or bool(topology.cuts or topology.stranded)
+    draw_box(canvas, "" if topology.is_split else "machines", colors.vermilion if is_troubled else "")
+    groups = _groups(picture)
+    walls = len(topology.sides) - 1
+    clients = sum(_width_of_clients(group) for group in groups)
+    servers, room = sum(len(group.side.servers) for group in groups), canvas.width - 3 - clients
+    wall = 25 if (room - 25 * walls) // servers >= 11 else 5
+    slot = max(0, min(WIDEST, (room - wall * walls) // servers))
+    x = 1 + max(0, room - wall * walls - slot * servers) // (2 if topology.is_split else 4)
+    inner = canvas.part(0, 0, canvas.width - 1, canvas.height)
+    for place, group in enumerate(groups):
+        if 0 < place <= walls:
+            x = _wall(inner, x, wall)
+        x = _group(inner, x, slot, group, picture)
+    _remarks(canvas, picture)
+
+
+def _groups(picture: Picture) -> list[Group]:
+    topology = picture.topology
+    whole = sum(len(side.servers) for side in topology.sides)
+    labels = [f"{topology.label(side)}: {len(side.servers)} of {whole}" for side in topology.sides]
+    groups = [Group(side, label * topology.is_split) for side, label in zip(topology.sides, labels, strict=True)]
+    groups.append(Group(Side((), topology.shared), note="reach both" if len(labels) == 2 else "in between"))
+    groups.append(Group(Side((), topology.stranded), note="cut off"))
+    return [group for group in groups if group.side.servers or group.side.clients]
+
+
+def _width_of_clients(group: Group) -> int:
+    clients = group.side.clients
+    return max(len(group.note), sum(len(name) + 1 for name in clients) - 1) + 3 if clients else 0
+
+
+def _wall(canvas: Canvas, x: int, width: int) -> int:
+    color = canvas.colors.vermilion
+    canvas.explain("╳", color, WALL)
+    for y, words in enumerate(("network partition", "nothing crosses"), 1):
+        canvas.text(x + 1, y, "╳" * (width - 2), color, bold=True)
+        if width > len(words) + 3:
+            canvas.centred(x + width // 2, y, words.center(19), color, bold=y == 1)
+    return x + width
+
+
+def _group(canvas: Canvas, left: int, slot: int, group: Group, picture: Picture) -> int:
+    """Draw the servers, then the clients. Returns the column after them."""
+    x, colors = left, canvas.colors
+    for name in group.side.servers:
+        tight = slot < len(name) + 4
+        start = x + max(1, (slot - len(name) - 2) // 2)
+        end = canvas.chip(start, 1, name, end="" if tight else " ")
+        words, color = _caption(canvas, picture, name, slot - 1)
+        canvas.centred((start + end) // 2, 2, words, color, bold=color == colors.vermilion)
+        _pointer(canvas, start, end, name == picture.view.node)
+        x = max(x + slot, end)
+    if group.side.clients:
+        canvas.text(x + 2, 2, group.note, colors.vermilion if group.note == "cut off" else colors.dim)
+        start = x + 2
+        for name in group.side.clients:
+            end = canvas.name(start, 1, name)
+            if name == picture.view.node:
+                canvas.put(
+                    start, 1, name, ink(colors.ink, canvas.color_of(name), bold=True, strike=not canvas.is_up(name))
+                )
+            start = end + 1
+        x += _width_of_clients(group)
+    if group.label:
+        label = group.label if len(group.label) + 2 <= x - left + 4 else group.label.partition(":")[0]
+        color = colors.bright if label.startswith("majority") else colors.vermilion
+        canvas.centred((left + x) // 2, 0, f" {label} ", color, bold=True)
+    return x
+
+
+def _pointer(canvas: Canvas, start: int, end: int, is_selected: bool) -> None:
+    if is_selected:
+        canvas.sign(start - 1, 1, canvas.look.glyphs.pointer, canvas.colors.bright, "the machine that keys act on")
+        canvas.text(end, 1, "◂", canvas.colors.bright, bold=True)
+
+
+def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[str, str]:
+    """The most important thing about a server, in as many words as fit, and its colour."""
+    run, machine, colors = picture.run, picture.machines[name], canvas.colors
+    options, color = [""], colors.dim
+    led = [each for each in picture.view.tiles if _leads(picture, name, each)]
+    if not machine.up:
+        options, color = (
+            ["killed" if "kill" in run.session.world.node(name).down_reason else "down", "down"],
+            colors.vermilion,
+        )
+    elif machine.paused:
+        options, color = ["paused"], colors.vermilion
+    elif cut := next((each for each in picture.topology.cuts if name in each.sources), None):
+        options, color = [f"{'→╳' if cut.one_way else '╳'} {' '.join(cut.targets)}", "╳"], colors.vermilion
+    elif cut := next((each for each in picture.topology.cuts if name in each.targets and not each.one_way), None):
+        options, color = [f"╳ {' '.join(cut.sources)}", "╳"], colors.vermilion
+    elif led:
+        called = picture.called(led[0])
+        options = [f"leads {listed([picture.called(each) for each in led])}", f"leads {called}", f"♛ {called}", "♛"]
+    elif name not in run.session.spec.nodes:
+        options, color = ["new machine", "new"], canvas.color_of(name)
+    return next((each for each in options if len(each) <= room), ""), color
+
+
+def _leads(picture: Picture, name: str, service: str) -> bool:
+    session = picture.run.session
+    is_newest = picture.run.log.services[service].leader == name
+    return is_newest and session.system(service).role(session.world, service, name) in LEADS
+
+
+def _remarks(canvas: Canvas, picture: Picture) -> None:
+    """Cuts that separate no sides, and other trouble of links, are spelt out in the lower border."""
+    network = picture.run.session.world.network
+    remarks = [_cut(each) for each in picture.topology.cuts]
+    links = (link for each in network.links_from.values() for link in each.values())
+    if disturbed := sum(not link.plain and not link.blocked and link.latency is link.usual for link in links):
+        remarks.append(f"{disturbed} one-way link{' is' if disturbed == 1 else 's are'} slow or lossy")
+    if remarks:
+        row = canvas.part(2, canvas.height - 1, canvas.width - 4, 1)
+        row.fitted(0, 0, f" {'; '.join(remarks)} ", canvas.colors.vermilion, bold=True)
+
+
+def _cut(cut: Cut) -> str:
+    sources, targets = " ".join(cut.sources), " ".join(cut.targets)
+    if cut.one_way:
+        return f"one-way cut: {sources} ─→╳ {targets} is lost, the way back works"
+    return f"partial cut: {sources} ─╳─ {targets}, other links work"

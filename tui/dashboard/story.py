@@ -1,0 +1,90 @@
+"""What happened: the latest sentences about the services that are shown, and about what was done to them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from itertools import islice
+
+from playground.status.values import Line
+from tui.dashboard.picture import Picture, Viewpoint, draw_box, health_color
+from tui.drawing.canvas import Canvas
+from tui.drawing.paper import clip
+from tui.drawing.theme import ink
+from tui.live.live import LiveRun
+
+NEW = 1.5
+"""Seconds for which a new sentence is bright."""
+
+WORD = re.compile(r"[\w.-]*\w")
+
+
+def lines_of(run: LiveRun, view: Viewpoint) -> Iterator[Line]:
+    """The sentences that the dashboard can show, the latest first."""
+    return (line for line in reversed(run.monitor.story) if not line.service or line.service in view.tiles)
+
+
+def draw_story(canvas: Canvas, picture: Picture) -> None:
+    """The answer to the latest key is in the lower border, or takes the last row where there is no border."""
+    view, colors = picture.view, canvas.colors
+    is_boxed = canvas.height > 3
+    inner = canvas.part(1, 0, canvas.width - 2, canvas.height - bool(view.message))
+    if is_boxed:
+        draw_box(canvas, "what happened", is_selected=view.focus == "story")
+        canvas.part(0, 0, canvas.width - 2, 1).right(0, _hint(view))
+        inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 2)
+    if view.message:
+        row = canvas.part(is_boxed, canvas.height - 1, canvas.width - 2 * is_boxed, 1)
+        row.text(0, 0, f" {clip(view.message, row.width - 2)} ", colors.gold if view.is_refusal else colors.sky, True)
+    lines = _window(picture, inner.height)
+    who = max(3, *(len(picture.called(each)) for each in view.tiles))
+    when = len(f"{picture.run.now / 1e6:.2f} s")
+    for y, line in enumerate(lines):
+        _line(inner.part(0, y, inner.width, 1), picture, line, when, who)
+
+
+def _hint(view: Viewpoint) -> str:
+    keys = view.keys
+    if not keys:
+        return ""
+    if view.line is not None:
+        return f" Up, Down: select  Enter: go there  {keys['why']}: why  Esc: leave "
+    return f" {keys['next_pane']}: select a line  {keys['events']}: all events "
+
+
+def _window(picture: Picture, rows: int) -> list[Line]:
+    """The lines around the selected one. Otherwise the latest, but first what one needs to understand the picture: the
+    latest thing that was done, and each service's latest reaction to it.
+    """
+    view = picture.view
+    latest = list(islice(lines_of(picture.run, view), 200 if view.line is None else None))
+    if view.line in latest:
+        first = max(0, min(latest.index(view.line) - rows // 2, len(latest) - rows))
+        return latest[first : first + rows][::-1]
+    newest: dict[str, int] = {}
+    for place, line in enumerate(latest):
+        newest.setdefault(line.service, place)
+        if not line.service:
+            break
+    wanted = dict.fromkeys(
+        (*([newest[""]] if "" in newest and rows > 1 else []), *newest.values(), *range(len(latest)))
+    )
+    return [latest[place] for place in sorted(islice(wanted, rows), reverse=True)]
+
+
+def _line(row: Canvas, picture: Picture, line: Line, when: int, who: int) -> None:
+    colors, is_selected = row.colors, line == picture.view.line
+    if is_selected:
+        row.ground = row.look.tint(row.ground, colors.sky, 0.22)
+        row.text(0, 0, " " * row.width)
+    x = row.text(0, 0, f"{line.at / 1e6:.2f} s".rjust(when), colors.bright if is_selected else colors.dim, is_selected)
+    row.text(x, 0, row.look.glyphs.pointer if is_selected else "", colors.bright)
+    actor = "you" if picture.run.branches.scenario is None else "step"
+    color = health_color(row, line.health) if line.service else colors.bright
+    x = row.text(x + 1, 0, (picture.called(line.service) if line.service else actor).ljust(who), color, True) + 1
+    text, is_new = clip(line.text, row.width - x), picture.age(line.at) < NEW
+    row.text(x, 0, text, colors.bright if is_new or not line.service else colors.text, bold=not line.service)
+    for word in WORD.finditer(text if text.isascii() else ""):
+        if word[0] in row.machines:
+            row.put(x + word.start(), 0, word[0], ink(row.color_of(word[0]), row.ground, bold=True))
+    row.target(0, 0, row.width, "line", f"{line.at} {line.text}")

@@ -1,0 +1,76 @@
+"""What every tile has around its system's picture: the health, one sentence, and a strip of what clients get."""
+
+from __future__ import annotations
+
+from playground.status.values import Health, Served, Status
+from playground.status.words import lasting
+from tui.dashboard.about import wrapped
+from tui.dashboard.picture import HEALTH_SIGNS, Picture, draw_box, health_color
+from tui.drawing.canvas import Canvas
+from tui.drawing.paper import clip
+
+SLICE = 100_000
+"""Virtual time in one cell of the clients' strip (us)."""
+
+MEANINGS = {
+    Health.OK: "a healthy service",
+    Health.DEGRADED: "a degraded service: some clients wait, or a copy or a vote is missing",
+    Health.DOWN: "a service that is down: no client is served",
+}
+
+
+def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
+    """Draw the tile of one service on the whole canvas."""
+    status, view = picture.run.monitor.status(service), picture.view
+    color, sign = health_color(canvas, status.health), HEALTH_SIGNS[status.health]
+    is_selected = service == view.service and len(view.tiles) > 1
+    end = draw_box(canvas, picture.called(service), "" if status.health is Health.OK else color, is_selected)
+    canvas.part(0, 0, canvas.width - 1, 1).right(
+        0, f" {clip(f'{sign} {status.headline}', canvas.width - end - 3)} ", color, True
+    )
+    canvas.explain(sign, color, MEANINGS[status.health])
+    margin = 1 if canvas.width < 34 else 2
+    inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
+    rows = 1 if inner.width >= 60 or inner.height < 9 else 2 if inner.width >= 34 else 3
+    for y, text in enumerate(wrapped(status.sentence, inner.width, rows), inner.height - rows):
+        inner.text(0, y, text, canvas.colors.text if status.health is Health.OK else canvas.colors.bright, bold=True)
+    _clients(canvas.part(1, canvas.height - 1, canvas.width - 2, 1), picture, service, status)
+    if inner.height - rows >= 3 and inner.width >= 16:
+        picture.run.log.panes[service].tile(inner.part(0, 0, inner.width, inner.height - rows), picture.scene(service))
+
+
+def _clients(canvas: Canvas, picture: Picture, service: str, status: Status) -> None:
+    """The latest requests, from left to right, and the present state in a word."""
+    x = canvas.text(0, 0, " clients ")
+    room = 14 if canvas.width > 34 else 8
+    slices = picture.run.monitor.served(service, max(1, canvas.width - x - room), SLICE)
+    for each in slices:
+        sign, color, meaning = _cell(canvas, each)
+        canvas.explain(sign, color, meaning)
+        x = canvas.text(x, 0, sign, color)
+    words, color = _state(canvas, slices[-5:], status, room > 8)
+    canvas.text(x, 0, f" {words} ", color, bold=bool(status.stalled))
+
+
+def _cell(canvas: Canvas, served: Served) -> tuple[str, str, str]:
+    colors, troubled = canvas.colors, served.slow + served.failed + served.waiting
+    if not troubled and served.ok:
+        return "▆", colors.mint, "clients got their answers in this tenth of a second"
+    if not troubled:
+        return "·", colors.faint, "no request ended in this tenth of a second"
+    if served.ok or served.slow:
+        return "▃", colors.gold, "some requests were slow, failed or are still waiting"
+    return "▁", colors.vermilion, "clients waited or failed, and no request succeeded"
+
+
+def _state(canvas: Canvas, latest: tuple[Served, ...], status: Status, roomy: bool) -> tuple[str, str]:
+    colors = canvas.colors
+    if status.stalled:
+        return f"stuck {lasting(status.stalled)}" if roomy else "stuck", colors.vermilion
+    if any(each.waiting for each in latest[-2:]):
+        return "some wait" if roomy else "wait", colors.gold
+    if any(each.failed for each in latest):
+        return "some fail" if roomy else "fail", colors.gold
+    if any(each.slow for each in latest):
+        return "slow", colors.gold
+    return ("served", colors.mint) if any(each.ok for each in latest) else ("idle", colors.dim)

@@ -1,0 +1,99 @@
+"""Who can reach whom: the sides of a partition, and the cuts that do not separate the servers completely."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import lru_cache
+from typing import NamedTuple
+
+from nodes.world import World
+
+Names = tuple[str, ...]
+
+
+class Side(NamedTuple):
+    """Servers that no message from other servers reaches, with the clients that reach only them."""
+
+    servers: Names
+    clients: Names = ()
+
+
+class Cut(NamedTuple):
+    """No message gets from any of `sources` to any of `targets`, nor back unless the cut is `one_way`."""
+
+    sources: Names
+    targets: Names
+    one_way: bool
+
+
+class Topology(NamedTuple):
+    """A healthy network has one side and no cuts. The largest side comes first."""
+
+    sides: tuple[Side, ...]
+    shared: Names = ()
+    """Clients that reach several sides."""
+    stranded: Names = ()
+    """Clients that reach no server."""
+    cuts: tuple[Cut, ...] = ()
+    """Cuts inside a side."""
+
+    @property
+    def is_split(self) -> bool:
+        """Whether the servers are on several sides."""
+        return len(self.sides) > 1
+
+    def is_cut_off(self, node: str) -> bool:
+        """Whether the node is on another side than the largest."""
+        return any(node in side.servers or node in side.clients for side in self.sides[1:])
+
+    def label(self, side: Side) -> str:
+        """`majority`, `minority` or `half`, counted among all servers."""
+        doubled, whole = 2 * len(side.servers), sum(len(each.servers) for each in self.sides)
+        return "majority" if doubled > whole else "half" if doubled == whole else "minority"
+
+
+def topology_of(world: World, servers: Names, clients: Names) -> Topology:
+    """The topology of the world as it is now."""
+    links = (link for each in world.network.links_from.values() for link in each.values() if not link.plain)
+    return arrange(servers, clients, frozenset((link.source, link.target) for link in links if link.blocked))
+
+
+@lru_cache(maxsize=32)
+def arrange(servers: Names, clients: Names, blocked: frozenset[tuple[str, str]]) -> Topology:
+    """The topology in which the `blocked` links, each from a source to a target, pass nothing."""
+
+    def touch(one: str, other: str) -> bool:
+        return (one, other) not in blocked or (other, one) not in blocked
+
+    groups = sorted(_connected(servers, touch), key=lambda group: -len(group))
+    reached = {each: [group for group in groups if any(touch(each, name) for name in group)] for each in clients}
+    sides = tuple(Side(group, tuple(each for each in clients if reached[each] == [group])) for group in groups)
+    cuts = (cut for side in sides for cut in _cuts(side, blocked))
+    shared = tuple(each for each in clients if len(reached[each]) > 1)
+    return Topology(sides, shared, tuple(each for each in clients if not reached[each]), tuple(cuts))
+
+
+def _connected(servers: Names, touch: Callable[[str, str], bool]) -> list[Names]:
+    """The connected components, each in the order of `servers`."""
+    left, groups = list(servers), []
+    while left:
+        found = [left.pop(0)]
+        for name in found:  # The list grows while it is walked.
+            found += [each for each in left if touch(name, each)]
+            left = [each for each in left if each not in found]
+        groups.append(tuple(each for each in servers if each in found))
+    return groups
+
+
+def _cuts(side: Side, blocked: frozenset[tuple[str, str]]) -> list[Cut]:
+    """Sources that miss the same targets in the same way form one cut."""
+    names = (*side.servers, *side.clients)
+    found: dict[tuple[Names, bool], list[str]] = {}
+    for place, source in enumerate(names):
+        lost = [each for each in names if (source, each) in blocked and not {source, each} <= {*side.clients}]
+        one_way = tuple(each for each in lost if (each, source) not in blocked)
+        both_ways = tuple(each for each in lost if each not in one_way and each in names[place:])
+        for targets, is_one_way in ((both_ways, False), (one_way, True)):
+            if targets:
+                found.setdefault((targets, is_one_way), []).append(source)
+    return [Cut(tuple(sources), targets, one_way) for (targets, one_way), sources in found.items()]

@@ -1,0 +1,107 @@
+"""The figures of the ring's tile: the copies on each node, what a change has moved, and the selected key."""
+
+from __future__ import annotations
+
+from algorithms.ring.table import placement
+from tui.drawing.canvas import Canvas
+from tui.drawing.words import counted
+from tui.frame.scene import Scene
+from tui.systems.ring.frame import Copy
+from tui.systems.ring.keys import key_face
+from tui.systems.ring.spread import Spread
+
+COLUMN = 17
+"""The least columns for one node's share with its bar."""
+
+MOST_ROWS = 6
+
+
+def rows_of_shares(scene: Scene, width: int) -> int:
+    """The height of `draw_shares`."""
+    return min(MOST_ROWS, -(-len(scene.moment.servers) // _columns(width)))
+
+
+def _columns(width: int) -> int:
+    return 2 if width > 2 * COLUMN else 1
+
+
+def draw_shares(canvas: Canvas, scene: Scene, spread: Spread) -> None:
+    """The copies that each node holds. After a change: those that it had, and those that it has in the end."""
+    names, columns = scene.moment.servers, _columns(canvas.width)
+    rows, width = min(canvas.height, -(-len(names) // columns)), (canvas.width + 2) // columns
+    most = max(1, *spread.held.values(), *spread.plan.before.values())
+    for place, name in enumerate(names[: rows * columns]):
+        cell = canvas.part(place // rows * width, place % rows, width - 2, 1)
+        if place == rows * columns - 1 < len(names) - 1:
+            cell.text(0, 0, f"and {len(names) - place} more")
+            break
+        x = cell.name(0, 0, name) + 1
+        words, color = _figure(canvas, scene, spread, name)
+        room = cell.width - x - 8
+        if room >= 3:
+            hue = canvas.color_of(name) if canvas.is_up(name) else canvas.colors.faint
+            full = round(room * spread.held[name] / most)
+            cell.text(cell.text(x, 0, "▆" * full, hue), 0, "▁" * (room - full), canvas.colors.line)
+            cell.explain("▆▆", hue, "the copies of keys that a node holds")
+            x += room + 1
+        cell.fitted(x, 0, words, color)
+
+
+def _figure(canvas: Canvas, scene: Scene, spread: Spread, name: str) -> tuple[str, str]:
+    """The most important fact about a node, and its colour."""
+    colors, plan = canvas.colors, spread.plan
+    if not canvas.is_up(name):
+        return "down", colors.vermilion
+    if scene.topology.is_cut_off(name):
+        return "cut off", colors.vermilion
+    if spread.hints[name]:
+        canvas.explain("hints", colors.gold, "writes that a node keeps for a replica that it cannot reach")
+        return counted(spread.hints[name], "hint"), colors.gold
+    if spread.before != spread.after and not spread.is_sample:
+        canvas.explain("9→7", colors.text, "the copies on a node before and after the latest join or leave")
+        return f"{plan.before.get(name, 0):>3}→{plan.after.get(name, 0)}", colors.text
+    return f"{spread.held[name]:>3,}", colors.dim
+
+
+def draw_moved(canvas: Canvas, scene: Scene, spread: Spread) -> None:
+    """The copies that the latest change moves, beside those that hash mod n would move."""
+    plan, colors = spread.plan, canvas.colors
+    whole, moved = sum(plan.after.values()), len(plan.moves)
+    is_modulo = spread.settings.placement == "modulo"
+    if spread.before == spread.after or not whole:
+        return
+    if canvas.height < 2 or is_modulo:
+        verb = "move" if spread.is_moving else "moved"
+        other = "" if is_modulo else f"; mod n: {plan.moves_of_modulo}"
+        options = (f"{moved} of {whole} copies {verb}{other}", f"{moved} {verb}{other}")
+        text = next((each for each in options if len(each) <= canvas.width), options[-1])
+        canvas.fitted(0, canvas.height - 1, text, colors.text)
+        canvas.explain("mod n", colors.text, "the copies that would move if keys were placed by hash mod n")
+        return
+    rows = (("this ring", moved, colors.mint), ("hash mod n", plan.moves_of_modulo, colors.gold))
+    for y, (label, count, color) in enumerate(rows, canvas.height - 2):
+        figure = f" {count:>{len(str(whole))}} of {whole} copies move"
+        canvas.text(0, y, label, colors.text)
+        canvas.text(canvas.bar(11, y, max(0, canvas.width - 11 - len(figure)), count / whole, color), y, figure)
+
+
+STATES = {Copy.WHOLE: "✓", Copy.DOWN: "✕", Copy.BEHIND: "…", Copy.NOTHING: "…", Copy.STRAY: "→"}
+
+
+def draw_key(canvas: Canvas, scene: Scene, spread: Spread) -> None:
+    """The selected key with its replicas, and the nodes that keep hints of it."""
+    nodes = {name: scene.world.node(name) for name in scene.moment.servers}
+    face = key_face(
+        scene.chosen, nodes, scene.spec.name, spread.settings, placement(spread.after, spread.settings), None
+    )
+    colors, y = canvas.colors, canvas.height - 1
+    x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {face.key[-12:]} ", colors.bright, bold=True)
+    for replica in face.replicas:
+        if replica.copy is Copy.HINT:
+            x = canvas.name(canvas.text(x, y, "hint on ", colors.gold), y, replica.node) + 1
+        else:
+            color = colors.mint if replica.copy is Copy.WHOLE else colors.vermilion
+            meaning = (
+                f"a replica of the selected key that {'is down' if replica.copy is Copy.DOWN else replica.copy.value}"
+            )
+            x = canvas.sign(canvas.name(x, y, replica.node), y, STATES[replica.copy], color, meaning) + 1

@@ -1,0 +1,114 @@
+"""How the keys of a ring store are spread over its nodes, before and after the latest change of members."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from functools import lru_cache
+from itertools import islice
+from typing import NamedTuple
+
+from algorithms.placement.ring import Member
+from algorithms.ring.machine import RingMachine
+from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import Ring, first_ring, owners_at, placement, position_of
+from playground.spec import ServiceSpec
+from playground.systems.ring.log import KEY_CELL, RingLog
+from playground.systems.ring.movement import movement
+from tui.frame.moment import Moment
+from tui.systems.ring.builder import newest
+from tui.systems.ring.keys import HINT_CELL, TOP, Cells
+
+MOST_KEYS = 3_000
+"""Of a larger store the tile shows a sample, and says so."""
+
+Members = tuple[Member, ...]
+
+
+class Key(NamedTuple):
+    """A key, its place as a fraction of a turn, and its replicas before and after the change."""
+
+    name: str
+    place: float
+    before: tuple[str, ...]
+    after: tuple[str, ...]
+
+
+class Plan(NamedTuple):
+    """Where the keys belong. `moves` has the copies that the change makes, each with the node that receives it."""
+
+    keys: Mapping[str, Key]
+    before: Mapping[str, int]
+    after: Mapping[str, int]
+    moves: tuple[tuple[Key, str], ...]
+    moves_of_modulo: int
+    """The copies that the same change would make if a key's replicas began at node hash mod n."""
+
+
+class Spread(NamedTuple):
+    """One ring store at one moment. Without a change so far, `before` is `after`."""
+
+    settings: RingSettings
+    ring: Ring
+    before: Members
+    after: Members
+    plan: Plan
+    held: Mapping[str, int]
+    hints: Mapping[str, int]
+    arrived: frozenset[tuple[str, str]]
+    """The moves that are done: the key and the node."""
+    is_sample: bool
+
+    @property
+    def is_moving(self) -> bool:
+        """Whether the change is still under way."""
+        return bool(self.ring.coming)
+
+    @property
+    def changed(self) -> tuple[str, bool]:
+        """The node that the change is about, and whether it joins; an empty name if it only changes weights."""
+        old, new = ([each.name for each in members] for members in (self.before, self.after))
+        joined = next((name for name in new if name not in old), "")
+        return (joined, True) if joined else (next((name for name in old if name not in new), ""), False)
+
+
+def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
+    """Read the machines, and the disks of those that are down."""
+    settings, log = spec.settings, moment.logs[spec.name]
+    assert isinstance(settings, RingSettings), f"{spec.name} is a ring store with the settings of another kind."
+    assert isinstance(log, RingLog), f"{spec.name} is a ring store with the log of another kind."
+    stored: dict[str, Collection[str]] = {}
+    hints, rings = {}, {}
+    for name in moment.servers:
+        machine = moment.world.machine(name, spec.name)
+        if isinstance(machine, RingMachine):
+            stored[name], rings[name] = machine.state.storage.keys, machine.state.ring
+            hints[name] = sum(each.count for each in machine.view().hints)
+        else:
+            cells = list(Cells(moment.world.node(name), spec.name).names())
+            stored[name] = {each.removeprefix(KEY_CELL): None for each in cells if each.startswith(KEY_CELL)}
+            hints[name] = sum(each.startswith(HINT_CELL) for each in cells)
+    first = first_ring(moment.aim.nodes, settings)
+    ring = newest(rings, moment.aim.selected) or first
+    earlier = (members for members in (*reversed(log.tables), first.members) if members != ring.members)
+    before = ring.members if ring.coming else next(earlier, ring.members)
+    keys = frozenset(key for each in stored.values() for key in islice(each, MOST_KEYS // len(stored)))
+    plan = plan_of(keys, before, ring.goal, settings)
+    arrived = frozenset((key.name, node) for key, node in plan.moves if key.name in stored.get(node, ()))
+    held = {name: len(each) for name, each in stored.items()}
+    is_sample = any(count > MOST_KEYS // len(stored) for count in held.values())
+    return Spread(settings, ring, before, ring.goal, plan, held, hints, arrived, is_sample)
+
+
+@lru_cache(maxsize=4)
+def plan_of(names: frozenset[str], before: Members, after: Members, settings: RingSettings) -> Plan:
+    """The plan for these keys. It is one object as long as they and the members stay the same."""
+    old, new, position = placement(before, settings), placement(after, settings), position_of(settings)
+    positions = {name: position(name) for name in sorted(names)}
+    keys = {
+        name: Key(name, at / TOP, owners_at(old, at, settings.n), owners_at(new, at, settings.n))
+        for name, at in positions.items()
+    }
+    moves = tuple((key, node) for key in keys.values() for node in key.after if node not in key.before)
+    moved = movement(keys, before, after, settings)
+    counts = [{each.node: getattr(each, when) for each in moved.shares} for when in ("before", "after")]
+    return Plan(keys, counts[0], counts[1], moves, moved.by_modulo)
