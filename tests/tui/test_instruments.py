@@ -6,7 +6,7 @@ import asyncio
 from pathlib import Path
 
 import pytest
-from helpers.screen.piloting import answer, let_pass, newcomer, opened, shown, texts
+from helpers.screen.piloting import answer, let_pass, opened, shown, texts, zoomed_in
 
 from playground.recording import save
 from playground.spec import Spec
@@ -85,7 +85,7 @@ async def test_a_configured_key_beats_the_default_of_another_action() -> None:
 
 
 async def test_every_key_changes_what_is_on_the_screen() -> None:
-    app = newcomer()
+    app = zoomed_in()
     async with app.run_test(size=(80, 24)) as pilot:
         # These change nothing here, or leave, or let time pass; other tests press them.
         for key in (each for each in KEYS if each.action not in ("out", "leave", "app.suspend_process", "pause")):

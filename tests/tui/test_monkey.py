@@ -70,7 +70,7 @@ class Window:
 def test_bytes_that_no_keyboard_sends_break_no_terminal(seed: int, tmp_path: Path) -> None:
     dice, window = Random(seed), Window(tmp_path)
     before = termios.tcgetattr(window.master)
-    window.read(until=b"cluster map")
+    window.read(until=b"what happened")
     for _ in range(150):
         os.write(window.master, noise(dice))
         if dice.random() < 0.1:

@@ -22,6 +22,7 @@ from playground.serving.ports import Binding
 from playground.spec import Spec
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
+from tui.input.actions import add_machine
 from tui.live.pace import Pace
 from tui.live.runs import fresh, staged
 from tui.live.served import ServedRun
@@ -45,10 +46,22 @@ def paused() -> PlaygroundApp:
 
 
 def after_the_first_kill(microseconds: int) -> PlaygroundApp:
-    """Five systems, this long after a newcomer has done as the coach said."""
+    """The default cluster, this long after the first step of the tour."""
     app = newcomer()
     app.main.run.do(f"kill {app.main.selection.node}")
     app.main.run.run_to(app.main.run.now + microseconds)
+    return app
+
+
+def partitioned_while_a_node_joins() -> PlaygroundApp:
+    """The ring is moving keys, and Raft's leader has just been cut off."""
+    app = newcomer()
+    run = app.main.run
+    for line in add_machine(run.session).commands:
+        run.do(line)
+    run.run_to(run.now + 500_000)
+    run.do("partition n3 n5 app2 | n1 n2 n4 n6 app1 c1 c2")
+    run.run_to(run.now + 400_000)
     return app
 
 
@@ -78,9 +91,11 @@ def serving() -> PlaygroundApp:
 
 
 SCREENS: dict[str, tuple[Callable[[], PlaygroundApp], tuple[str, ...]]] = {
-    "coach": (lambda: after_the_first_kill(127_700), ()),
-    "overview": (lambda: after_the_first_kill(1_400_000), ("o",)),
+    "dashboard": (lambda: after_the_first_kill(115_500), ()),
+    "partition": (partitioned_while_a_node_joins, ("escape",)),
     "map": (paused, ()),
+    "overview": (lambda: after_the_first_kill(1_400_000), ("o",)),
+    "sides": (newcomer, ("p",)),
     "lesson": (after_a_stale_read, ("1",)),
     "events": (paused, ("E", "up")),
     "inspector": (paused, ("I",)),

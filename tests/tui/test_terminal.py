@@ -75,8 +75,8 @@ def terminal(tmp_path: Path) -> Iterator[Terminal]:
 
 
 def leading(screen: str) -> str:
-    """The leader according to the top line."""
-    found = re.search(r"(n\d) leads", screen)
+    """Raft's leader according to its tile."""
+    found = re.search(r"(n\d) leads term", screen)
     return found.group(1) if found else ""
 
 
@@ -84,34 +84,24 @@ def test_a_leader_is_killed_in_a_real_terminal_which_is_as_it_was_afterwards(ter
     terminal.type(f"{shlex.join(PLAY)} --speed 0.5; echo left with $?", "Enter")
     old = leading(terminal.wait(leading))
     assert terminal.alternate
-    while f"inspect {old}" not in terminal.screen:
-        before = inspected(terminal.screen)
-        terminal.type("Tab")
-        terminal.wait(lambda screen, before=before: inspected(screen) != before)  # type: ignore[misc]
-    terminal.type("x")
+    terminal.type(old[1], "x")
     new = leading(terminal.wait(lambda screen: leading(screen) not in ("", old)))
     assert new != old
     terminal.type("q")
     left = terminal.wait(LEFT.search)
     assert "left with 0" in left
     assert left.rstrip().endswith("ready>")
-    assert "cluster map" not in left
+    assert "what happened" not in left
     assert not terminal.alternate
 
 
-def test_the_coach_leads_a_newcomer_through_an_election_in_a_real_terminal(terminal: Terminal) -> None:
+def test_the_tour_leads_a_newcomer_through_an_election_in_a_real_terminal(terminal: Terminal) -> None:
     terminal.type(shlex.join(PLAY[:3]), "Enter")
-    old = leading(terminal.wait(lambda screen: "Press x to kill it" in screen and "50 times slower" in screen))
+    old = leading(terminal.wait(lambda screen: "Press x to kill it" in screen and leading(screen)))
     terminal.type("Space", "x", "B", "l")
-    terminal.wait(lambda screen: f"{old} is down. Nobody sends heartbeats" in screen)
+    terminal.wait(lambda screen: f"Killed {old}." in screen and "Watch Raft's timers" in screen)
     terminal.type("r")
-    terminal.wait(lambda screen: "by breakpoint 1" in screen and "without a leader" in screen)
-
-
-def inspected(screen: str) -> str:
-    """The node that the inspector shows."""
-    found = re.search(r"inspect (\w+)", screen)
-    return found.group(1) if found else ""
+    terminal.wait(lambda screen: "by breakpoint 1" in screen and "wins term 2" in screen)
 
 
 def test_a_bug_in_a_machine_is_a_sentence_and_the_terminal_is_as_it_was(terminal: Terminal) -> None:
@@ -207,7 +197,7 @@ def test_ctrl_z_goes_to_the_shell_and_fg_comes_back(terminal: Terminal) -> None:
         terminal.type("echo a shell", "Enter")
         terminal.wait(lambda screen: "\na shell" in screen)
         terminal.type("clear; fg", "Enter")
-        terminal.wait(lambda screen: leading(screen) and "cluster map" in screen and "ready>" not in screen)
+        terminal.wait(lambda screen: leading(screen) and "what happened" in screen and "ready>" not in screen)
         assert terminal.alternate
     terminal.type("q")
     terminal.wait(lambda screen: screen.rstrip().endswith("ready>"))

@@ -10,6 +10,7 @@ from textual.dom import DOMNode
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
+from tui.dashboard.narrative import as_typed
 from tui.dashboard.tour import Tour, action_of
 from tui.input.actions import consumers
 from tui.live.live import LiveRun
@@ -69,8 +70,9 @@ class Touring:
         if tour is None:
             return
         done = run.session.interventions
-        for each in done[self._commands :]:
-            tour.acted(action_of(each.text), run, each.text.split()[1] if each.text.startswith("kill ") else "")
+        for number in range(self._commands, len(done)):
+            verb, *nodes = done[number].text.split()
+            tour.acted(action_of(as_typed(run, number)), run, nodes[0] if verb == "kill" else "")
         self._commands = len(done)
         tour.follow(run)
         subject = tour.subject(run)

@@ -59,7 +59,8 @@ def arrange(width: int, height: int, tiles: int, about: int = 0) -> dict[str, Re
     if beside:
         regions[ABOUT], room = room.split_vertical(min(50, width // max(3, tiles + 1)))
     regions |= {tile_id(place): region for place, region in enumerate(_grid(room, tiles))}
-    return {name: region for name, region in regions.items() if region.area}
+    visible = {name: region.intersection(Region(0, 0, width, height)) for name, region in regions.items()}
+    return {name: region for name, region in visible.items() if region.area}
 
 
 def _grid(room: Region, tiles: int) -> Iterator[Region]:

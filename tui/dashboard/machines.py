@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from playground.histories.load import load_of
 from playground.status.words import listed
 from tui.dashboard.picture import Picture, draw_box
 from tui.drawing.canvas import Canvas
@@ -51,7 +52,9 @@ def _groups(picture: Picture) -> list[Group]:
     topology = picture.topology
     whole = sum(len(side.servers) for side in topology.sides)
     labels = [f"{topology.label(side)}: {len(side.servers)} of {whole}" for side in topology.sides]
-    groups = [Group(side, label * topology.is_split) for side, label in zip(topology.sides, labels, strict=True)]
+    load = load_of(picture.run.session.world, picture.run.session.spec)
+    note = "clients" if load == 1 or topology.is_split else f"clients, load {load:g}x"
+    groups = [Group(side, label * topology.is_split, note) for side, label in zip(topology.sides, labels, strict=True)]
     groups.append(Group(Side((), topology.shared), note="reach both" if len(labels) == 2 else "in between"))
     groups.append(Group(Side((), topology.stranded), note="cut off"))
     return [group for group in groups if group.side.servers or group.side.clients]

@@ -3,25 +3,19 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from itertools import islice
 
 from playground.status.values import Line
+from tui.dashboard.narrative import lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, health_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
-from tui.live.live import LiveRun
 
 NEW = 1.5
 """Seconds for which a new sentence is bright."""
 
 WORD = re.compile(r"[\w.-]*\w")
-
-
-def lines_of(run: LiveRun, view: Viewpoint) -> Iterator[Line]:
-    """The sentences that the dashboard can show, the latest first."""
-    return (line for line in reversed(run.monitor.story) if not line.service or line.service in view.tiles)
 
 
 def draw_story(canvas: Canvas, picture: Picture) -> None:
@@ -57,7 +51,7 @@ def _window(picture: Picture, rows: int) -> list[Line]:
     latest thing that was done, and each service's latest reaction to it.
     """
     view = picture.view
-    latest = list(islice(lines_of(picture.run, view), 200 if view.line is None else None))
+    latest = list(islice(lines_of(picture.run, view.tiles), 200 if view.line is None else None))
     if view.line in latest:
         first = max(0, min(latest.index(view.line) - rows // 2, len(latest) - rows))
         return latest[first : first + rows][::-1]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
+from rich.style import Style
 from textual import events
 from textual.geometry import NULL_OFFSET, NULL_SPACING, Region, Size
 from textual.layout import ArrangeResult, Layout, WidgetPlacement
@@ -43,7 +44,7 @@ class Part(CellWidget):
         self.marks = Marks() if canvas is None else canvas.marks
         self.display_page(self._blank(size) if canvas is None else canvas.page)
 
-    def legend(self) -> Sequence[tuple[str, str, str]]:
+    def legend(self) -> Sequence[tuple[str, Style, str]]:
         """The signs that the part shows now."""
         return [(sign, style, meaning) for meaning, (sign, style) in self.marks.legend.items()]
 

@@ -15,8 +15,8 @@ from tui.control.controls import Controls
 from tui.control.views import DETAIL, About, View
 from tui.dashboard import layout
 from tui.dashboard.board import PAINTERS, Board, paint_part, service_in
+from tui.dashboard.narrative import lines_of
 from tui.dashboard.picture import Picture, Viewpoint
-from tui.dashboard.story import lines_of
 from tui.dashboard.widgets import Part, PartClicked, Parts
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import SETS
@@ -61,14 +61,13 @@ class DashboardView(View):
         scenario = run.branches.scenario
         description = " ".join((scenario.story or scenario.title).split()) if scenario is not None else ""
         self.viewpoint = Viewpoint((), title=controls.camera.heading, description=description, keys=controls.key_names)
-        self._board, self._picture = Board(), None
+        self._board = Board()
+        self._picture: Picture | None = None
         self._shown_at, self._said = perf_counter(), (0, 0.0)
         names = (*PAINTERS, *map(layout.tile_id, range(len(self._services))))
         self.parts = {name: Part(name, self._paint, glyphs) for name in names}
         self._container = Parts(tuple(self.parts.values()), self._regions)
         self._footer = _footer(controls.keys)
-
-    _picture: Picture | None
 
     def build(self) -> Iterable[Widget]:
         yield self._container
@@ -97,7 +96,9 @@ class DashboardView(View):
 
     def picked_event(self) -> Happening | None:
         line = self.viewpoint.line
-        return line and Happening(0, line.at, Sort.NOTE, "".join(line.nodes[:1]), line.text, service=line.service)
+        if line is None:
+            return None
+        return Happening(0, line.at, Sort.NOTE, "".join(line.nodes[:1]), line.text, service=line.service)
 
     # ------------------------------------------------------------ showing
 
@@ -183,7 +184,7 @@ class DashboardView(View):
 
     def _focus(self, pane: str) -> None:
         self.pane = pane
-        self.viewpoint.line = next(lines_of(self._controls.run, self.viewpoint), None) if pane == STORY else None
+        self.viewpoint.line = next(lines_of(self._controls.run, self.viewpoint.tiles), None) if pane == STORY else None
         self._voice.paint()
 
     def action_select_next(self) -> None:
@@ -197,7 +198,7 @@ class DashboardView(View):
     def _move_line(self, back: int) -> None:
         if self.pane != STORY:
             raise SkipAction
-        view, lines = self.viewpoint, list(lines_of(self._controls.run, self.viewpoint))
+        view, lines = self.viewpoint, list(lines_of(self._controls.run, self.viewpoint.tiles))
         if lines:
             place = lines.index(view.line) + back if view.line in lines else 0
             view.line = lines[max(0, min(len(lines) - 1, place))]
@@ -270,7 +271,7 @@ class DashboardView(View):
         elif kind == "item":
             self._choose(service, value)
         elif kind == "line":
-            lines = lines_of(self._controls.run, view)
+            lines = lines_of(self._controls.run, view.tiles)
             self.pane, view.line = STORY, next((each for each in lines if f"{each.at} {each.text}" == value), None)
         elif kind == "instant" and target is not None:
             at = min(self._controls.run.end, int(value) * (event.x - target.x) // target.width)

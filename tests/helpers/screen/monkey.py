@@ -21,14 +21,14 @@ from playground.lessons.library import Course
 from playground.lessons.progress import Sitting
 from playground.scenario import built_in
 from playground.scenario import load as load_scenario
-from playground.side_by_side import working
+from playground.side_by_side import showcase
 from playground.spec import Spec
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
 from tui.dialogs.waiting import Waiting
 from tui.input.completion import FORMS
 from tui.input.keys import KEYS
-from tui.live.pace import LADDER, Pace
+from tui.live.pace import AUTOMATIC, LADDER, Pace
 from tui.live.runs import fresh, staged
 from tui.screens.main import MainScreen
 
@@ -64,7 +64,7 @@ def screen(seed: int) -> MainScreen:
     config = Config(glyphs=dice.choice(("unicode", "ascii")), paused=dice.random() < 0.2)
     match seed % 4:
         case 0:
-            main = MainScreen(fresh(working(), seed, pace, config.paused), config)
+            main = MainScreen(fresh(showcase(), seed, AUTOMATIC if seed % 8 == 0 else pace, config.paused), config)
             if seed % 8 == 0:
                 main.start_when_ready(coached=True)
             return main

@@ -9,13 +9,13 @@ from math import inf
 
 from textual.pilot import Pilot
 
-from playground.side_by_side import working
+from playground.side_by_side import showcase, working
 from playground.spec import Spec
 from tui.app import STEADY, PlaygroundApp, pace
 from tui.config import Config
-from tui.control.views import DETAIL
+from tui.control.views import DASHBOARD, DETAIL
 from tui.live.live import LiveRun
-from tui.live.pace import Pace
+from tui.live.pace import AUTOMATIC, Pace
 from tui.live.runs import fresh
 from tui.live.served import ServedRun
 from tui.screens.main import MainScreen
@@ -47,13 +47,19 @@ async def opened(
         yield app, pilot
 
 
-def newcomer() -> PlaygroundApp:
+def newcomer(spec: Spec | None = None, home: str = DASHBOARD) -> PlaygroundApp:
     """The app as `playground` opens it, but paused."""
-    spec = working()
-    main = main_screen(fresh(spec, 1, pace(spec, STEADY), paused=True), STEADY)
+    spec = spec or showcase()
+    speed = AUTOMATIC if home == DASHBOARD else pace(spec, STEADY)
+    main = main_screen(fresh(spec, 1, speed, paused=True), STEADY, home=home)
     main.start_when_ready(coached=True)
     main.run.patience = inf
     return PlaygroundApp(main)
+
+
+def zoomed_in() -> PlaygroundApp:
+    """Five systems that have just begun to work, in the detail view."""
+    return newcomer(working(), DETAIL)
 
 
 async def press(pilot: Pilot[int], *keys: str) -> None:

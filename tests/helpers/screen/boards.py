@@ -1,0 +1,54 @@
+"""The dashboard as text, without an application."""
+
+from __future__ import annotations
+
+from textual.geometry import Size
+
+from playground.side_by_side import showcase
+from playground.spec import Spec
+from tui.dashboard.board import Board, paint_board, paint_part
+from tui.dashboard.layout import tile_id
+from tui.dashboard.picture import Viewpoint
+from tui.drawing.canvas import Canvas
+from tui.drawing.style import Look
+from tui.live.live import LiveRun
+from tui.live.pace import AUTOMATIC
+from tui.live.runs import fresh, go_to_work
+
+LOOK = Look()
+
+
+class Watched:
+    """A run with its dashboard. Close it."""
+
+    def __init__(self, spec: Spec | None = None, run: LiveRun | None = None) -> None:
+        self.run = run or fresh(spec or showcase(), 1, AUTOMATIC, paused=True)
+        if run is None:
+            go_to_work(self.run)
+        services = tuple(each.name for each in self.run.session.spec.services)
+        self.view = Viewpoint(services[:3], self.run.session.spec.nodes[0], services[0])
+        self._board = Board()
+
+    def do(self, *commands: str, then: int = 0) -> None:
+        """Give the commands, and let `then` microseconds pass."""
+        for command in commands:
+            self.run.do(command)
+        self.run.run_to(self.run.now + then)
+
+    def canvas(self, name: str, size: tuple[int, int] = (40, 20), look: Look = LOOK) -> Canvas:
+        """A part of the dashboard, or the tile of a service."""
+        if name in self.run.log.panes and name not in self.view.tiles:
+            self.view.tiles = (*self.view.tiles, name)
+        part = tile_id(self.view.tiles.index(name)) if name in self.view.tiles else name
+        return paint_part(part, self._board.take(self.run, self.view), Size(*size), look)
+
+    def text(self, name: str, size: tuple[int, int] = (40, 20), look: Look = LOOK) -> str:
+        """As `canvas`, with the words alone."""
+        return self.canvas(name, size, look).page.plain()
+
+    def whole(self, size: tuple[int, int], look: Look = LOOK) -> str:
+        """All parts."""
+        return paint_board(self._board.take(self.run, self.view), Size(*size), look).plain()
+
+    def close(self) -> None:
+        self.run.close()

@@ -1,0 +1,110 @@
+"""The dashboard under keys and mouse, from the first picture through the tour."""
+
+import pytest
+from helpers.screen.piloting import let_pass, newcomer, press, shown, texts
+
+from tui.control.views import DASHBOARD, DETAIL
+from tui.dashboard.widgets import Part
+from tui.screens.causes import Causes
+
+SECOND = 1_000_000
+
+
+async def click(pilot, part, kind, value=None):
+    target = next(each for each in part.marks.targets if each.kind == kind and value in (None, each.value))
+    await pilot.click(part, offset=(target.x, target.y))
+    await pilot.pause()
+    return target
+
+
+@pytest.mark.parametrize(("size", "tiles"), [((80, 24), 3), ((120, 36), 3), ((200, 60), 5)])
+async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, tiles):
+    app = newcomer()
+    async with app.run_test(size=size) as pilot:
+        await press(pilot, "x")
+        screen = shown(app)
+        assert screen.count(" clients ") == tiles + 1, "Each tile has a strip, and the machines have a caption."
+        assert all(words in screen for words in (" ring ", " Raft ", " broker ", "240", "orders", "billing"))
+        footer = screen.splitlines()[-1]
+        assert all(words in footer for words in ("x Restart", "p Partition", "H Heal", "n Add node", "m Add consumer"))
+
+
+async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await pilot.pause()
+        line = app.main.controls.touring.line
+        steps = (("x", "x to kill"), ("x", "x to restart"), ("p", "Press p"), ("enter", "Press Enter"),
+                 ("H", "Press H"), ("n", "Press n"), ("m", "Press m"), ("<", "Press <"))  # fmt: skip
+        for key, asked in steps:
+            for _ in range(14):
+                if asked not in line.plain:
+                    await let_pass(app, pilot, SECOND // 2)
+            assert asked in line.plain
+            commands = texts(app)
+            await press(pilot, key)
+            assert ("Press" in line.plain) == (key in "p<"), "After a fault there is something to watch."
+        assert [each.split(": ")[-1].split()[0] for each in commands if "reassign" not in each] == [
+            "kill", "restart", "partition", "heal", "add", "consume",
+        ]  # fmt: skip
+        assert app.main.run.is_past
+        await press(pilot, "L")
+        assert app.main.controls.touring.tour is None
+        assert "raft-leader-crash" in shown(app)
+
+
+async def test_digits_and_clicks_put_machines_on_sides_and_the_old_letters_still_work():
+    app = newcomer()
+    async with app.run_test(size=(80, 24)) as pilot:
+        await press(pilot, "escape", "p", "2", "4", "5", "4")
+        await click(pilot, app.screen.query_one(Part), "node", "app2")
+        assert "minority: 2 of 5" in shown(app)
+        await press(pilot, "enter", "H", "4", "p", "i", "p", "h", "p", "l", "H", "p", "b")
+        assert texts(app) == [
+            "partition n2 n5 app2 | n1 n3 n4 app1 c1 c2 c3 c4 c5 c6", "heal", "cut n4 -- n1 n2 n3 n5", "heal",
+            "cut n3 -- n1 n2 n4 n5", "heal", "cut n1 n2 -- n3 n5",
+        ]  # fmt: skip
+
+
+async def test_enter_zooms_into_the_selected_tile_and_escape_returns():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "v", "enter")
+        assert (app.main.views.name, app.main.run.watched) == (DETAIL, ("broker",))
+        assert "cluster map · broker" in shown(app)
+        await press(pilot, "escape")
+        assert (app.main.views.name, app.main.run.watched) == (DASHBOARD, ("ring", "raft", "broker"))
+        for key, back in (("E", "E"), ("o", "escape")):
+            await press(pilot, key)
+            assert app.main.views.name == DETAIL
+            await press(pilot, back)
+            assert app.main.views.name == DASHBOARD
+
+
+async def test_the_user_chooses_tiles_a_consumer_to_kill_the_load_and_a_key():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await pilot.pause()
+        view = app.main.views.current
+        await click(pilot, view.parts["tile-2"], "node", "c2")
+        await press(pilot, "x", "u", "M", "K")
+        assert texts(app)[:2] == ["kill c2", "load 3"]
+        assert "c2 is down, so it cannot say goodbye" in shown(app)
+        assert f"◉ {app.main.selection.chosen['ring']} " in shown(app)
+        await press(pilot, "O", "1", "O", "5")
+        assert view.viewpoint.tiles == ("raft", "broker", "keeper")
+        assert " keeper " in shown(app).splitlines()[5]
+
+
+async def test_a_sentence_leads_to_its_moment_and_to_its_cause():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await press(pilot, "x")
+        await let_pass(app, pilot, 300_000)
+        await press(pilot, "]", "up")
+        line = app.main.views.current.viewpoint.line
+        assert line == [each for each in app.main.run.monitor.story if each.service in ("ring", "raft", "broker")][-2]
+        await press(pilot, "w")
+        assert isinstance(app.screen, Causes)
+        await press(pilot, "escape", "enter")
+        assert (app.main.run.now, app.main.run.is_past) == (line.at, True)

@@ -1,0 +1,169 @@
+"""What the tiles show of a cluster under faults."""
+
+import re
+from contextlib import closing
+
+import pytest
+from helpers.screen.boards import LOOK, Watched
+
+from algorithms.ring.machine import RingMachine
+from playground.scenario import load
+from tui.drawing.glyphs import ASCII, in_ascii
+from tui.drawing.style import Look
+from tui.input.actions import add_machine
+from tui.live.pace import AUTOMATIC
+from tui.live.runs import staged
+
+MS = 1_000
+
+
+@pytest.fixture
+def board():
+    with closing(Watched()) as watched:
+        watched.do(then=100 * MS)
+        yield watched
+
+
+def held(board, node):
+    machine = board.run.session.world.machine(node, "ring")
+    assert isinstance(machine, RingMachine)
+    return len(machine.state.storage)
+
+
+def row(text, start):
+    return next(line for line in text.splitlines() if line[1:].lstrip().startswith(start))
+
+
+def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_move(board):
+    assert "240 keys" in board.text("ring")
+    before = held(board, "n2")
+    board.do(*add_machine(board.run.session).commands, then=400 * MS)
+    assert 0 < held(board, "n6") < 109
+    assert f"{held(board, 'n6')} of 109" in board.text("ring")
+    board.do(then=3_000 * MS)
+    after = board.text("ring")
+    assert f"{before}→{held(board, 'n2')}" in after
+    assert "0→109" in after
+    position = board.run.session.world.machine("n1", "ring").state.storage.position
+    homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
+    assert f"109 of 720 copies moved; mod n: {sum(len(new - old) for old, new in homes)}" in after
+    assert f"{before}→{held(board, 'n2')}" in board.text("ring", (27, 14)), "A figure is never cut short."
+
+
+def test_a_selected_key_shows_its_replicas_and_who_keeps_a_hint(board):
+    homes = board.run.session.world.machine("n1", "ring").state.homes("k7")
+    board.do(f"kill {homes[1]}", then=1_200 * MS)
+    board.do("ring: put k7 new", then=600 * MS)
+    board.view.chosen = {"ring": "k7"}
+    assert re.search(f"k7 {homes[0]}✓ {homes[1]}✕ {homes[2]}✓ hint on n\\d", board.text("ring"))
+
+
+def test_an_election_shows_the_tally_and_then_the_new_term_in_the_logs(board):
+    old = board.run.session.leader("raft")
+    board.do(f"kill {old}")
+    tallies = []
+    while not board.run.log.services["raft"].leader:
+        board.run.step()
+        if "candidate" in [board.run.session.world.view(n, "raft").role for n in ("n1", "n2", "n4", "n5")]:
+            tallies += re.findall(r"votes (\d/\d)", board.text("raft"))
+    assert list(dict.fromkeys(tallies)) == ["1/3", "2/3"]
+    board.do(then=300 * MS)
+    text = board.text("raft")
+    assert f"♛{board.run.session.leader('raft')}" in text
+    assert re.search(r"1+2+", row(text, "n1 1"))
+    assert "2" not in row(text, f"{old} 1").split()[2]
+
+
+def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_are_dropped(board):
+    board.do(f"partition {board.run.session.leader('raft')} app1 app2 | rest", then=900 * MS)
+    assert "uncommitted" in row(board.text("raft"), "n3 1")
+    board.do("heal", then=1_500 * MS)
+    assert "uncommitted" not in board.text("raft")
+
+
+def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board):
+    def readers():
+        return re.findall(r"^.p\d.*?(c\d|\?)\s*.$", board.text("broker", (27, 14)), re.MULTILINE)
+
+    assert readers() == ["c1"] * 3 + ["c2"] * 3
+    board.do("add consumer")
+    seen = []
+    for _ in range(400):
+        board.do(then=2 * MS)
+        seen.append(readers())
+    assert any("?" in each for each in seen)
+    assert seen[-1] == ["c1", "c1", "c2", "c2", "c3", "c3"]
+
+
+def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
+    board.do(then=400 * MS)
+    board.do("kill c2", then=900 * MS)
+    text = board.text("broker")
+    assert "✕c2" in text
+    assert int(re.search(r"(\d+) ─", row(text, "p5"))[1]) >= 2
+    board.do(then=1_500 * MS)
+    assert "c2" not in "".join(board.text("broker").splitlines()[:13])
+
+
+def test_a_partition_whose_leader_is_dead_says_so_and_internal_topics_are_hidden(board):
+    board.do("kill partition-leader(orders/2)", then=100 * MS)
+    assert "no leader" in row(board.text("broker"), "p2")
+    assert "__cons" not in board.text("broker")
+    board.view.everything = True
+    assert "__cons" in board.text("broker")
+
+
+@pytest.mark.parametrize("fault", ["kill n1 n2 n3", "partition app1 app2 | n1 n2 n3 n4 n5", "pause n1 n2 n3 n4 n5"])
+def test_no_tile_is_green_while_its_clients_are_stuck(board, fault):
+    board.do(fault, then=1_500 * MS)
+    for service in ("ring", "raft", "broker", "paxos", "keeper"):
+        page = board.canvas(service).page
+        border = {style.color.name for style in (*page.styles[0], *page.styles[-1][-12:])}
+        assert LOOK.palette.mint not in border, service
+    assert "healthy" not in board.text("header", (120, 1))
+
+
+def test_the_sides_of_a_partition_are_labelled_and_have_their_clients(board):
+    board.do("partition n2 n5 app2 | n1 n3 n4 app1 c1")
+    top, names, notes, _ = board.text("machines", (120, 4)).splitlines()
+    assert re.findall(r"n\d|app\d|c\d|partition", names) == [
+        "n1", "n3", "n4", "app1", "c1", "partition", "n2", "n5", "app2", "c2",
+    ]  # fmt: skip
+    assert top.index("majority: 3 of 5") < names.index("╳") < top.index("minority: 2 of 5")
+    assert notes.index("reach both") == names.index("c2")
+
+
+def test_one_way_and_partial_cuts_look_different_from_each_other_and_from_a_partition(board):
+    board.do("cut n1 -> n4")
+    one_way = board.text("machines", (120, 4))
+    board.do("heal", "cut n1 n2 -- n4 n5")
+    bridge = board.text("machines", (120, 4))
+    assert "one-way cut: n1 ─→╳ n4" in one_way
+    assert "partial cut: n1 n2 ─╳─ n4 n5" in bridge
+    assert "minority" not in one_way + bridge
+
+
+def test_what_happened_keeps_the_fault_and_each_systems_latest_reaction(board):
+    board.do("kill n3", then=1_500 * MS)
+    who = [line.split()[3] for line in board.text("story", (120, 6)).splitlines()[1:-1]]
+    assert who[0] == "you"
+    assert sorted(who[1:]) == ["Raft", "broker", "ring"]
+
+
+SCENARIOS = (
+    "raft-leader-crash", "paxos-leader-crash", "keeper-expired-lock-holder", "broker-acks-1-loss",
+    "ring-sloppy-quorum-stale-read", "paxos-value-adoption", "file-on-three-nodes",
+)  # fmt: skip
+
+
+@pytest.mark.parametrize("name", SCENARIOS)
+def test_every_system_has_a_tile_with_all_its_servers_that_ascii_can_show(name):
+    scenario = load(name)
+    with closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True))) as board:
+        for _ in range(4):
+            board.do(then=600 * MS)
+            for size in ((1, 1), (13, 40), (40, 9), (80, 22), (200, 58)):
+                text = board.whole(size, Look(glyphs=ASCII))
+                assert [each for each in set(text) if in_ascii(each) == "?" != each] == []
+        tile = board.text(scenario.spec.services[0].name, (80, 30))
+        assert [node for node in scenario.spec.nodes[:3] if node not in tile] == []

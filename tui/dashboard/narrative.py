@@ -1,0 +1,45 @@
+"""The sentences of "what happened": the monitor's, and one for each command that caused no fault."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from heapq import merge
+
+from playground.status.values import Line
+from tui.live.live import LiveRun
+
+RECENT = 40
+"""Commands. Earlier ones are in the event log."""
+
+
+def lines_of(run: LiveRun, services: tuple[str, ...]) -> Iterator[Line]:
+    """The sentences about these services and about what was done to the cluster, the latest first."""
+    told = (line for line in reversed(run.monitor.story) if not line.service or line.service in services)
+    return merge(told, _commands(run), key=lambda line: -line.at)
+
+
+def as_typed(run: LiveRun, number: int) -> str:
+    """The run's command with this number, as it was given."""
+    return run.branches.current.typed.get(number) or run.session.interventions[number].text
+
+
+def _commands(run: LiveRun) -> Iterator[Line]:
+    done = run.session.interventions
+    faults = {line.at for line in run.monitor.story if not line.service} if done else set()
+    for number in reversed(range(max(0, len(done) - RECENT), len(done))):
+        if done[number].at not in faults:
+            client = done[number].text.rpartition(" on ")[2]
+            nodes = (client,) if client in run.session.spec.clients else ()
+            yield Line(done[number].at, "", _sentence(as_typed(run, number), client), nodes)
+
+
+def _sentence(command: str, client: str) -> str:
+    match command.split(": ")[-1].split():
+        case ["add", "consumer", *_]:
+            return f"Added the consumer {client}."
+        case ["remove", "consumer", *_]:
+            return f"Told the consumer {client} to leave its group."
+        case ["load", factor]:
+            return f"Set the load to {factor} times the usual rate."
+        case _:
+            return f'Ran "{command}".'
