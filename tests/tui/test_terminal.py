@@ -158,12 +158,12 @@ def test_a_signal_ends_the_screen_and_the_run_is_kept(terminal: Terminal, number
 def test_a_signal_ends_even_what_never_returns(terminal: Terminal) -> None:
     hung = terminal.home / "hung"
     hanging = (
-        "import itertools, pathlib, tui.widgets.timeline as line\n"
-        "usual, count = line.TimePane.paint, itertools.count()\n"
+        "import itertools, pathlib, tui.dashboard.widgets as widgets\n"
+        "usual, count = widgets.Part.repaint, itertools.count()\n"
         "def paint(*given):\n"
         f"    while next(count) > 20: pathlib.Path('{hung}').touch()\n"
         "    return usual(*given)\n"
-        "line.TimePane.paint = paint\n"
+        "widgets.Part.repaint = paint\n"
         "from playground.cli.main import main; main()"
     )
     number = pid(terminal, [sys.executable, "-c", hanging, "play", "--speed", "0.5"])

@@ -29,7 +29,7 @@ class Partitions:
         """Open the choice of a partition. In the tour, the leader already stands in the minority."""
         from tui.dashboard.picture import machines_of
         from tui.dashboard.sides import Sides, classic_choices, leader_minority
-        from tui.screens.partition import PartitionWindow
+        from tui.dialogs.partition import PartitionWindow
 
         session, service = self._playback.run.session, self._selection.able("elect") or self._selection.service
         machines, leader = machines_of(session), self._playback.run.log.services[service].leader

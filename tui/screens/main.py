@@ -19,8 +19,8 @@ from textual.widget import Widget
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.control.routing import deliver
-from tui.dialogs.steady import SteadyScreen
 from tui.control.views import DASHBOARD, DETAIL, View
+from tui.dialogs.steady import SteadyScreen
 from tui.drawing.glyphs import SETS
 from tui.frame.frame import Frame
 from tui.input.key_commands import DEEDS

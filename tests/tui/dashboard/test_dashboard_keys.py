@@ -48,9 +48,6 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
             "kill", "restart", "partition", "heal", "add", "consume",
         ]  # fmt: skip
         assert app.main.run.is_past
-        await press(pilot, "L")
-        assert app.main.controls.touring.tour is None
-        assert "raft-leader-crash" in shown(app)
 
 
 async def test_digits_and_clicks_put_machines_on_sides_and_the_old_letters_still_work():

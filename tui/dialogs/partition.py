@@ -11,12 +11,12 @@ from textual.geometry import Size
 
 from tui.dashboard.sides import ABOVE, Sides, draw_sides
 from tui.dashboard.widgets import Part, PartClicked
+from tui.dialogs.menu import KEYS
+from tui.dialogs.modal import Modal
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.glyphs import Glyphs
 from tui.drawing.style import Look
 from tui.input.key_commands import Choice
-from tui.screens.menu import KEYS
-from tui.screens.modal import Modal
 
 
 class PartitionWindow(Modal[None]):
