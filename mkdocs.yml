@@ -72,6 +72,7 @@ nav:
       - reference/conditions.md
       - reference/settings.md
       - reference/checks.md
+      - reference/limits.md
       - reference/api.md
   - Design:
       - design/architecture.md

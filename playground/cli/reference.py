@@ -22,6 +22,7 @@ from playground import PROVISIONAL, STABLE
 from playground.chaos.misfortunes import OF_ALL, OF_LEADERS
 from playground.checks.lemmas import LEMMAS, PROMISE
 from playground.cli.api_reference import described
+from playground.cli.limits_reference import limits
 from playground.errors import BadInput, nearest
 from playground.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
 from playground.language.keywords import RESERVED
@@ -188,6 +189,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "terms": terms,
     "checks": checks,
     "storms": storms,
+    "limits": lambda: table(("what", "at most", "beyond it"), limits()),
     "stable API": lambda: described(STABLE),
     "provisional API": lambda: described(PROVISIONAL),
 }

@@ -27,6 +27,8 @@ from playground.outside.escaping import brief, visible
 from playground.outside.input_file import MB, read_text
 from playground.release import this_release
 
+LARGEST = MB
+"""Bytes of a solution or a record."""
 LONGEST = 600_000_000
 """The virtual time that a submission may let pass in all, microseconds."""
 HEADING = re.compile(r"(goal|answer)\s+(\d{1,4}):?(?:\s+(.*))?")
@@ -82,7 +84,7 @@ class Grade(msgspec.Struct, frozen=True):
 
 def grade(lesson: Lesson, path: str) -> Grade:
     """Grade the file at `path`. Raises BadInput."""
-    text, where = read_text(path, MB), visible(path)
+    text, where = read_text(path, LARGEST), visible(path)
     lesson = msgspec.structs.replace(lesson, is_trusted=False)
     with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
         examiner = _Examiner(player, where)

@@ -1,0 +1,6 @@
+"""The keeper's rows in the table of limits."""
+
+from playground.outside.limits import Limit, size
+from playground.systems.keeper.zookeeper.protocol import LONGEST_FRAME
+
+LIMITS = (Limit("a request of a ZooKeeper client", size(LONGEST_FRAME), "The connection ends."),)

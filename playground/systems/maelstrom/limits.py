@@ -1,0 +1,17 @@
+"""The rows of users' own nodes in the table of limits. This module needs Linux or macOS."""
+
+from resource import RLIMIT_AS, RLIMIT_CPU
+
+from playground.outside.limits import Limit, size
+from playground.systems.maelstrom.guests import confinement, program, python_class, sandbox
+
+ENDS = "The node ends, and the check `no-crash` fails."
+
+LIMITS = (
+    Limit("processor time of one turn of your class", f"{python_class.TURN:g} s", ENDS),
+    Limit("the output of one turn of your program", size(program.MOST_BYTES), ENDS),
+    Limit("processor time of a node in the sandbox", f"{confinement.LIMITS[RLIMIT_CPU]} s", ENDS),
+    Limit("memory of a node in the sandbox", size(confinement.LIMITS[RLIMIT_AS]), ENDS),
+    Limit("real time of one turn in the sandbox", f"{sandbox.PATIENCE:g} s", ENDS),
+    Limit("real time of one part of a lab", f"{sandbox.ALLOWANCE:g} s", "The remaining tests of the part fail."),
+)
