@@ -18,6 +18,7 @@ import msgspec
 
 from playground.errors import BadInput
 from playground.lessons.attempt import Attempt, Score, read_attempt
+from playground.lessons.consent import ask_about_programs
 from playground.lessons.lesson import Cover, Lesson
 from playground.lessons.library import Course
 from playground.lessons.player import LessonPlayer
@@ -110,6 +111,7 @@ class Sitting:
     def __init__(self, course: Course, name: str, progress: Progress | None = None, restart: bool = False) -> None:
         self.course, self.name, self.progress = course, name, progress
         self.lesson, self.key = course.load(name), course.key(name)
+        ask_about_programs(self.lesson, lambda sentence: False)  # The screen cannot ask about the next lesson.
         self.attempt = Attempt(self.lesson.name, self.lesson.edition)
         self.trouble = ""
         self.is_watched = False

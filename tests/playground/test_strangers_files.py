@@ -17,7 +17,7 @@ from playground.cli import terminal
 from playground.cli.main import _main
 from playground.errors import BadInput
 from playground.lessons import consent, library
-from playground.lessons.progress import as_csv
+from playground.lessons.progress import Sitting, as_csv
 from playground.lessons.scene import Scene
 from playground.outside.input_file import opened
 from playground.own_code import RUN_PROGRAMS, SECRET, hosting
@@ -73,6 +73,8 @@ def test_the_text_of_such_a_lesson_can_be_read_and_no_other_way_to_its_cluster_i
     assert playground("learn l.md --text") == 0
     with pytest.raises(BadInput, match="the lesson starts the program"):
         Scene(library.load("l.md").setup_of(0))
+    with pytest.raises(BadInput, match="the lesson l starts the program"):
+        Sitting(library.Course(), "l.md")
     assert not Path("MARK").exists()
 
 
