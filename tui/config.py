@@ -20,7 +20,8 @@ from tui.input.keys import rebound
 PREFIX = "PLAYGROUND_"
 NO_SETTINGS = (
     DEBUG,
-    *(PREFIX + name for name in ("STORE", "LAB_SECRET", "RUN_PROGRAMS", "APPROVED_PROGRAMS", "APPROVED_NODES")),
+    *(PREFIX + name for name in ("STORE", "LAB_SECRET", "RUN_PROGRAMS", "READ_FILES")),
+    *(PREFIX + name for name in ("APPROVED_PROGRAMS", "APPROVED_NODES")),
 )
 """Variables that other parts of the playground read."""
 

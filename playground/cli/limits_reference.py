@@ -10,11 +10,12 @@ from playground.cli.commands import MOST_JOBS
 from playground.histories import edn
 from playground.language import amounts, grammar
 from playground.lessons import grading, tasks
-from playground.outside import input_file, ranges, tables
+from playground.outside import input_file, ranges, tables, unpacking
 from playground.outside.limits import Limit, size
 from playground.placement import cli as placement
 from playground.serving.ports import Limits
 from playground.spec import LONGEST_NAME
+from playground.stored.origin import MOST_KEPT
 from playground.systems.registry import BUILT_IN, ROOMS
 
 
@@ -30,6 +31,11 @@ def _of_files() -> Iterator[Limit]:
     yield Limit("a scenario, a lesson, a node's Python file or a file of settings", size(input_file.TEXT))
     yield Limit("parts of a dotted key in TOML", f"{tables.DEEPEST}")
     yield Limit("a recording", size(input_file.RECORDING))
+    growth = f"{unpacking.GROWTH} times its size, but at least {size(unpacking.ALWAYS_ALLOWED)}"
+    yield Limit("what a recording or a share line unpacks to", growth)
+    yield Limit("the recording inside a share line", size(input_file.RECORDING))
+    kept = "The first and the last lines are kept."
+    yield Limit("the history, and the event log, inside a recording", f"{size(MOST_KEPT)} each", kept)
     yield Limit("a history", size(input_file.HISTORY))
     yield Limit("one line of a history", size(input_file.HISTORY_LINE))
     yield Limit("nesting of a value in EDN", f"{edn.DEEPEST} levels")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -37,6 +38,13 @@ def test_an_unknown_setting_is_answered_with_the_nearest_one(tmp_path: Path) -> 
     with pytest.raises(BadInput, match='there is no setting "sped"; did you mean "speed"') as caught:
         from_file(path)
     assert str(path) in str(caught.value)
+
+
+def test_the_screen_opens_with_every_variable_that_the_playground_reads() -> None:
+    sources = (Path(__file__).parents[2] / "playground").rglob("*.py")
+    names = {name for path in sources for name in re.findall(r'"(PLAYGROUND_\w+)"', path.read_text(encoding="utf-8"))}
+    assert "PLAYGROUND_READ_FILES" in names
+    assert from_environment(Config(), dict.fromkeys(names, "1")) == Config()
 
 
 def test_an_unknown_variable_is_answered_too() -> None:

@@ -3,11 +3,12 @@
 from resource import RLIMIT_AS, RLIMIT_CPU
 
 from playground.outside.limits import Limit, size
-from playground.systems.maelstrom.guests import confinement, program, python_class, sandbox
+from playground.systems.maelstrom.guests import confinement, program, python_class, sandbox, transcript
 
 ENDS = "The node ends, and the check `no-crash` fails."
 
 LIMITS = (
+    Limit("all that your nodes wrote, inside a recording", size(transcript.MOST)),
     Limit("processor time of one turn of your class", f"{python_class.TURN:g} s", ENDS),
     Limit("the output of one turn of your program", size(program.MOST_BYTES), ENDS),
     Limit("processor time of a node in the sandbox", f"{confinement.LIMITS[RLIMIT_CPU]} s", ENDS),
