@@ -98,3 +98,12 @@ async def test_every_key_changes_what_is_on_the_screen() -> None:
                     await pilot.pause(0.02)
                 while app.screen is not app.main or app.focused.id != "map" or app.main.has_class("full"):
                     await pilot.press("escape")
+
+
+@pytest.mark.parametrize("verb", ["quit", "exit"])
+async def test_the_console_leaves_the_program(verb: str) -> None:
+    async with opened() as (app, _):
+        assert "kill n1" in answer(app, f"{verb} n1")
+        assert (app.return_value, verb in answer(app, "help").split()) == (None, True)
+        answer(app, verb)
+    assert app.return_value == 0

@@ -187,6 +187,26 @@ def test_a_terminal_that_goes_away_ends_the_screen_and_the_run_is_kept(tmp_path:
     assert len(list(tmp_path.glob("cluster-playground/saved/*.json"))) == 1
 
 
+@pytest.mark.parametrize("is_ignored", [False, True])
+def test_the_screen_ends_with_its_terminal_even_if_no_signal_reaches_it(tmp_path: Path, is_ignored: bool) -> None:
+    """The shell leads the session, so it alone gets the SIGHUP. Like make, it goes on waiting for its child."""
+    ignore = "trap '' HUP; " if is_ignored else "trap : HUP; "
+    child, master = pty.fork()
+    if child == 0:
+        os.environ.update(TERM="xterm", XDG_STATE_HOME=str(tmp_path), COLUMNS="120", LINES="36")
+        os.execvp("sh", ["sh", "-c", f"{ignore}{shlex.join(PLAY)}; exit $?"])
+    while b"leads" not in os.read(master, 100_000):
+        pass
+    os.close(master)
+    deadline = time.monotonic() + PATIENCE
+    while not (ended := os.waitpid(child, os.WNOHANG))[0]:
+        if time.monotonic() > deadline:
+            os.killpg(child, signal.SIGKILL)
+        time.sleep(0.05)
+    assert os.waitstatus_to_exitcode(ended[1]) == 129
+    assert is_ignored or len(list(tmp_path.glob("cluster-playground/saved/*.json"))) == 1
+
+
 def test_ctrl_z_goes_to_the_shell_and_fg_comes_back(terminal: Terminal) -> None:
     terminal.type(f"{shlex.join(PLAY)} --speed 0.5", "Enter")
     terminal.wait(leading)

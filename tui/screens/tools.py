@@ -46,7 +46,7 @@ class Tools:
         """Why no other run can be loaded into this screen; empty if one can."""
         self.help: Callable[[], Screen[None]] = self._usual_help
         """Makes the window with help."""
-        controls.console.readers.append(verbs(load=self._load))
+        controls.console.readers.append(verbs(load=self._load, quit=self._quit, exit=self._quit))
         controls.travel.verbs |= {"save": self._save, "export": self._export, "share": self._share}
 
     # ------------------------------------------------------------ windows
@@ -81,6 +81,12 @@ class Tools:
     def action_leave(self) -> None:
         """Leave the program."""
         self._screen.app.exit(0)
+
+    def _quit(self, argument: str) -> str:
+        if argument:
+            raise BadInput('quit and exit take nothing after them; to stop a node, type "kill n1"')
+        self.action_leave()
+        return ""
 
     def action_lesson_hint(self) -> None:
         """The keys of a lesson come here only if none is open."""
