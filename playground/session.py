@@ -225,7 +225,7 @@ class Session:
 
     def run_until(self, at: int) -> None:
         """Run the world until `at` (true time, microseconds)."""
-        while checkpoint() and self.world.now + JOB_STRIDE < at:
+        while checkpoint(self.world.now) and self.world.now + JOB_STRIDE < at:
             self.world.run_until(self.world.now + JOB_STRIDE)
         self.world.run_until(at)
 

@@ -206,7 +206,7 @@ class Graph:
         world, points = self.session.world, self.points
         while (at := world.next_at()) is not None and at <= until:
             known, faults = len(points), len(self.faults)
-            checkpoint()
+            checkpoint(at)
             world.step()
             if len(self.faults) > faults:
                 self.look_at_all()

@@ -8,23 +8,25 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextvars import ContextVar, copy_context
 from threading import Event, Thread
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
 T = TypeVar("T")
 
-_CANCELLED: ContextVar[Event | None] = ContextVar("cancelled", default=None)
+_JOB: ContextVar[Job[Any] | None] = ContextVar("job", default=None)
 
 
 class Cancelled(BaseException):
     """Raised inside a job whose result is no longer wanted. It is not an `Exception`, since the run has not failed."""
 
 
-def checkpoint() -> bool:
-    """Whether the caller is part of a job. Raises Cancelled if that job was cancelled."""
-    cancelled = _CANCELLED.get()
-    if cancelled is not None and cancelled.is_set():
+def checkpoint(reached: int = 0) -> bool:
+    """Whether the caller, which has `reached` this instant (us), is part of a job. Raises Cancelled."""
+    if (job := _JOB.get()) is None:
+        return False
+    if job._cancelled.is_set():
         raise Cancelled
-    return cancelled is not None
+    job.reached = reached
+    return True
 
 
 class Job(Generic[T]):
@@ -33,10 +35,12 @@ class Job(Generic[T]):
     def __init__(self, work: Callable[[], T]) -> None:
         self._cancelled, self._ended = Event(), Event()
         self._error: BaseException | None = None
+        self.reached = 0
+        """The instant that the work has reached in the run that it plays (us)."""
         Thread(target=copy_context().run, args=(self._run, work), name="job", daemon=True).start()
 
     def _run(self, work: Callable[[], T]) -> None:
-        _CANCELLED.set(self._cancelled)
+        _JOB.set(self)
         try:
             self._value = work()
         except BaseException as error:

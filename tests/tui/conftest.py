@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from tui.control.background import Background
 from tui.dialogs.waiting import Waiting
 from tui.screens.lesson_keys import LessonControl
 
@@ -28,6 +29,7 @@ def _nothing_depends_on_real_time(request: pytest.FixtureRequest, monkeypatch: p
     """Only the monkey, which expects no answer, gets the screen as people do."""
     if request.path.name != "test_monkey.py":
         monkeypatch.setattr(Waiting, "after", 600.0)
+        monkeypatch.setattr(Background, "patience", 600.0)
         monkeypatch.setattr(LessonControl, "reaction_time", 0.0)
 
 

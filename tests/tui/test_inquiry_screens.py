@@ -14,12 +14,14 @@ from playground.scenario import load
 from playground.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
+from tui.control.background import Background
 from tui.dialogs.waiting import Waiting
 from tui.live import live
 from tui.live.pace import Pace
 from tui.live.runs import fresh, go_through, staged
 from tui.screens.causes import Causes
 from tui.screens.main import MainScreen
+from tui.widgets.console import Console
 
 SECOND = 1_000_000
 CRASH = ("go 1s", "kill leader(raft)", "go 2s")
@@ -146,18 +148,38 @@ async def test_jumps_go_by_faults_events_and_marks() -> None:
         assert "no previous violation" in main.console.plain
 
 
-async def test_a_long_replay_takes_keys_and_escape_ends_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Waiting, "after", 0.0)
+@pytest.mark.parametrize("key", ["escape", "x", "space"])
+async def test_a_long_replay_takes_keys_and_ends_with_escape_or_a_change(monkeypatch, key: str) -> None:
+    monkeypatch.setattr(Background, "patience", 0.0)
     main = screen()
-    async with PlaygroundApp(main).run_test() as pilot:
+    async with PlaygroundApp(main).run_test() as pilot, asyncio.timeout(300):
         typed(main, *CRASH, "go before", "kill n1")
         main.run.branches.all[0].end = 10**6 * SECOND
+        before, node = main.run.session.recording(), main.selection.node
         main.inquiry.action_compare()
-        waiting = pilot.app.screen
-        pilot.app.simulate_key("escape")
+        job = main.inquiry.background.job
+        pilot.app.simulate_key("j")
+        while main.selection.node == node or "Comparing the two runs: at" not in main.status.plain:
+            await asyncio.sleep(0.01)
+        assert main.run.session.recording() == before
+        pilot.app.simulate_key(key)
         with pytest.raises(Cancelled):
-            await asyncio.to_thread(waiting.job.result)
+            await asyncio.to_thread(job.result)
         assert pilot.app.screen is main
+
+
+async def test_an_answer_that_comes_during_help_opens_afterwards(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Background, "patience", 0.0)
+    main, is_known = screen(), Event()
+    async with PlaygroundApp(main).run_test() as pilot, asyncio.timeout(300):
+        main.inquiry.background.ask("thinking", is_known.wait, str)
+        await pilot.press("question_mark")
+        is_known.set()
+        await pilot.pause(0.2)
+        assert main.status.plain.startswith("Thinking")
+        await pilot.press("escape")
+        while main.status.plain != "True":
+            await asyncio.sleep(0.01)
 
 
 async def test_a_late_answer_is_shown_when_it_comes(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -165,7 +187,7 @@ async def test_a_late_answer_is_shown_when_it_comes(monkeypatch: pytest.MonkeyPa
     main, is_known = screen(), Event()
     async with PlaygroundApp(main).run_test() as pilot, asyncio.timeout(300):
         assert main.controls.jobs.work_out("thinking", is_known.wait, str) == "thinking ..."
-        main.inquiry.action_why()
+        main.console.on_console_said(Console.Said("load raft-leader-crash"))
         assert main.status.plain == "an earlier question is still being answered"
         is_known.set()
         while pilot.app.screen is not main:

@@ -1,4 +1,4 @@
-"""Work that can take long, such as playing a run again to answer a question."""
+"""Work that can take long, and that no key may disturb, such as loading a run. Questions are in `background`."""
 
 from __future__ import annotations
 

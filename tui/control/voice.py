@@ -24,6 +24,11 @@ class Voice:
         """Show a message in the status line."""
         self._status.say(text, style)
 
+    @property
+    def said(self) -> str:
+        """The message in the status line."""
+        return self._status.plain
+
     def warn(self, text: str) -> None:
         """Say why a key cannot act."""
         self.say(text, "$text-warning")

@@ -1,9 +1,8 @@
-"""What the screen shows while a run is played again for an answer, which takes long if the run is long."""
+"""What the screen shows during long work that no key may disturb, such as loading a run."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from time import monotonic
 from typing import Any, ClassVar
 
 from textual.app import ComposeResult
@@ -12,9 +11,7 @@ from textual.widgets import Static
 
 from playground.outside.job import Job
 from tui.dialogs.modal import Modal
-
-INTERVAL = 0.05
-"""Real seconds between two looks at the job."""
+from tui.dialogs.progress import INTERVAL, Progress
 
 
 class Waiting(Modal[None]):
@@ -29,9 +26,9 @@ class Waiting(Modal[None]):
     def __init__(self, doing: str, job: Job[Any], then: Callable[[], None]) -> None:
         super().__init__()
         self.job = job
-        self._then, self._began = then, monotonic()
-        self._box = Static(f"{doing} ...", id="menu", markup=False)
-        self._box.border_subtitle = "esc cancels"
+        self._then, self._progress = then, Progress(doing, job)
+        self._box = Static(self._progress.update(), id="menu", markup=False)
+        self._box.border_subtitle = "Esc cancels"
 
     def compose(self) -> ComposeResult:
         yield self._box
@@ -43,8 +40,8 @@ class Waiting(Modal[None]):
         if self.job.has_ended() and self.on_top:
             self.dismiss()
             self._then()
-        elif self._box.border_title != (title := f"{monotonic() - self._began:.0f} s"):
-            self._box.border_title = title
+        elif self._progress.words != (words := self._progress.update()):
+            self._box.update(words)
 
     def on_unmount(self) -> None:
         self.job.cancel()

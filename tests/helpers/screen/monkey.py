@@ -39,12 +39,12 @@ OTHERS = (*"bdfhmrwyABXZ0123456789!\"#$%&'()*,;<>@\\^_`{|}~ä漢", "backspace", 
           "pagedown", "ctrl+a", "ctrl+w", "ctrl+c", "ctrl+v", "ctrl+d", "insert", "f2")  # fmt: skip
 
 LINES = (
-    *(each.example for each in FORMS if each.verb not in ("save", "export")),
+    *(each.example for each in FORMS if each.verb not in ("save", "export", "quit", "exit")),
     "go -1s",
     "go before",
     "load raft-leader-crash",
 )
-"""Without `save` and `export`, which would leave files in the working directory."""
+"""Without `save` and `export`, which would leave files in the working directory, and those that end the program."""
 
 DAMAGE = ("", "n1", "-1", "[b]", "\x1b[2J", "'", "9" * 40)
 """Replacements for a letter of a command."""
@@ -187,7 +187,9 @@ async def settle(app: PlaygroundApp, pilot: Pilot[int]) -> None:
 async def await_answer(app: PlaygroundApp) -> None:
     """Give a replay some processor time. Otherwise the next keys would cancel nearly every one."""
     spent = time.process_time()
-    while app.is_running and isinstance(app.screen, Waiting) and time.process_time() - spent < 2:
+    while app.is_running and time.process_time() - spent < 2:
+        if not (isinstance(app.screen, Waiting) or (app.screen is app.main and app.main.inquiry.background.job)):
+            return
         await asyncio.sleep(0.05)
 
 

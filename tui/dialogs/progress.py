@@ -1,0 +1,28 @@
+"""How far a job has come, in words."""
+
+from __future__ import annotations
+
+from time import monotonic
+from typing import Any
+
+from playground.outside.job import Job
+
+INTERVAL = 0.05
+"""Real seconds between two looks at a job."""
+
+
+class Progress:
+    """`doing` names the work, and `end` is the length of the run that it plays again (us)."""
+
+    def __init__(self, doing: str, job: Job[Any], end: int = 0) -> None:
+        self._doing, self._job, self._end, self._began = doing[:1].upper() + doing[1:], job, end, monotonic()
+        self.words = ""
+        """What `update` has returned last."""
+
+    def update(self) -> str:
+        """The instant that the replay has reached, and how long the user has waited."""
+        reached, waited = self._job.reached, monotonic() - self._began
+        of_end = f" of {self._end / 1e6:.1f} s" * (self._end >= reached)
+        place = f": at {reached / 1e6:.1f} s{of_end}" if reached else ""
+        self.words = self._doing + place + f" ({waited:.0f} s so far)" * (waited >= 1)
+        return self.words

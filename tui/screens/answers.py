@@ -1,0 +1,77 @@
+"""Works out the answers to questions about a run. This runs in a thread, on copies of the run."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from textual.screen import Screen
+
+from playground.causes.command import VIOLATION, judged, violation
+from playground.causes.graph import Graph
+from playground.causes.why import of_event, of_violation, why
+from playground.checks.verdict import CheckResult
+from playground.events.happening import Happening
+from playground.outside.escaping import brief
+from playground.recording import Recording
+from playground.runs.run import check_names
+from playground.travel.branches import Branches
+from playground.travel.keyframes import Keyframes
+from playground.travel.sharing import named, recorded
+from tui.control.controls import Controls
+from tui.screens.causes import Causes
+from tui.screens.comparison import Comparison, Pair, Side
+
+LOOK_BACK = 5_000_000
+"""A graph begins at the last keyframe that is this much older than what is asked about (us)."""
+
+Answer = tuple[Callable[[Controls], Screen[None]], str]
+"""What makes the window with an answer, and the words for the status line."""
+
+
+class Answers:
+    """About `run`, which is the current one of `branches` up to the moment shown, and about its `service`."""
+
+    def __init__(self, run: Recording, branches: Branches, service: str) -> None:
+        self._run, self._branches, self._service = run, branches, service
+
+    def _graph(self, at: int) -> Graph:
+        return Graph.of(self._run, self._branches.keyframes.before(at - LOOK_BACK, self._run.interventions))
+
+    def why(self, subject: str) -> Answer:
+        """For a subject of `playground why`. Raises BadInput."""
+        run = self._run
+        if subject == VIOLATION or subject in check_names(run.spec):
+            return self.violation(violation(judged(run), "" if subject == VIOLATION else subject))
+        answer = why(run, subject, self._service, self._graph(run.until))
+        return partial(Causes, graph=answer.graph, answer=answer), answer.heading
+
+    def violation(self, check: CheckResult) -> Answer:
+        """How a check came to fail, with its proof."""
+        rule = f"rule {check.rule}" + f": {check.promise}" * bool(check.promise)
+        proof = "\n".join((rule, *filter(None, check.detail.splitlines()[1:])))
+        answer = of_violation(self._graph(check.violations[0].at or self._run.until), check)
+        return partial(Causes, graph=answer.graph, answer=answer, proof=proof), answer.heading
+
+    def event(self, line: Happening) -> Answer:
+        """Why a line of the event log happened."""
+        answer = of_event(self._graph(line.at), line.at, tuple(line.node.split()), line.service)
+        return partial(Causes, graph=answer.graph, answer=answer), answer.heading
+
+    def diagram(self) -> Answer:
+        """The space-time diagram."""
+        return partial(Causes, graph=self._graph(self._run.until)), ""
+
+    def comparison(self, name: str) -> Answer:
+        """Another branch or a saved run, beside the current branch. Raises BadInput."""
+        branches, seed = self._branches, self._run.seed
+        ours = branches.current
+        if name in branches.names:
+            theirs, keyframes = branches.named(name).recording(seed), branches.named(name).keyframes
+        else:
+            theirs, keyframes = recorded(named(name)), Keyframes()
+        end = max(ours.end, theirs.until)
+        one = Side(f"A: {brief(name)}", theirs.up_to(end), keyframes)
+        other = Side(f"B: {ours.name}", ours.recording(seed).up_to(end), ours.keyframes)
+        pair = Pair(one, other, self._run.until, self._service)
+        return partial(Comparison, pair=pair), f"{brief(name)} beside {ours.name}"
