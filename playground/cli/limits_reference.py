@@ -34,7 +34,7 @@ def _of_files() -> Iterator[Limit]:
     growth = f"{unpacking.GROWTH} times its size, but at least {size(unpacking.ALWAYS_ALLOWED)}"
     yield Limit("what a recording or a share line unpacks to", growth)
     yield Limit("the recording inside a share line", size(input_file.RECORDING))
-    kept = "The first and the last lines are kept."
+    kept = "Only as many successive lines as fit are kept."
     yield Limit("the history, and the event log, inside a recording", f"{size(MOST_KEPT)} each", kept)
     yield Limit("a history", size(input_file.HISTORY))
     yield Limit("one line of a history", size(input_file.HISTORY_LINE))
