@@ -243,7 +243,8 @@ class Builder(Words):
 
     def compared(self, left: conditions.Term, operator: Token, right: conditions.Term) -> conditions.Condition:
         if conditions.Word("null") in (left, right):
-            raise GrammarError(operator, 'null is a reserved word; write "null" for the text, or use not for no value')
+            advice = 'quote it to mean the text, or ask for a missing value as in "not value(x)"'
+            raise GrammarError(operator, f"null is a reserved word and cannot be compared; {advice}")
         return conditions.Compared(str(operator), left, right)
 
     def sum(self, left: conditions.Term, sign: Token, right: conditions.Term) -> conditions.Term:

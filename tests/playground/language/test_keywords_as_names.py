@@ -104,6 +104,11 @@ def test_the_error_says_to_quote_a_reserved_word(line):
         parse_step(line)
 
 
+def test_null_is_not_compared_as_if_it_were_a_text():
+    with pytest.raises(BadInput, match="null is a reserved word and cannot be compared; quote it"):
+        parse_step("expect value(x) == null")
+
+
 def test_a_mistake_behind_a_keyword_that_is_a_name_is_the_one_reported():
     with pytest.raises(BadInput, match="column 10: something is missing here"):
         parse("put start")
