@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
@@ -17,9 +17,8 @@ from playground.errors import ANOTHER_RUN, BadInput, NothingFails
 from playground.language import read_duration
 from playground.outside.escaping import brief
 from playground.recording import Recording, Stored
-from playground.release import RELEASE_0BE8155
 from playground.scenario import Scenario
-from playground.stored.comparing import Divergence, compare, is_known
+from playground.stored.comparing import Divergence, compare, is_known, with_advice
 from playground.stored.telling import account
 from playground.travel.sharing import stored_or_scenario
 
@@ -61,15 +60,10 @@ class Opened(NamedTuple):
             yield
         except BadInput as error:
             if self.divergence is None:
-                raise self._with_hint(error) from None
+                may_lack_bug = isinstance(error, NothingFails) and not self.plant
+                raise with_advice(error, self.stored) if self.stored and may_lack_bug else error from None
             tell(f"playground: in today's run, which is not the saved one: {error}")
             raise click.exceptions.Exit(ANOTHER_RUN) from None
-
-    def _with_hint(self, error: BadInput) -> BadInput:
-        is_old = self.stored is not None and self.stored.origin.release == RELEASE_0BE8155
-        if not isinstance(error, NothingFails) or not is_old or self.plant:
-            return error
-        return BadInput(f"{error}; files of 0.1.0 do not name a planted bug, so add --plant BUG if the run had one")
 
 
 def opened(
@@ -108,12 +102,12 @@ class Progress:
 
     QUIET, LONGEST_PAUSE = 2.0, 30.0
 
-    def __init__(self, until: int, hint: str = "Ctrl-C stops it") -> None:
-        self._until, self._hint = until, hint
-        self._began, self._next = time.monotonic(), self.QUIET
+    def __init__(self, until: int, hint: str = "Ctrl-C stops it", clock: Callable[[], float] = time.monotonic) -> None:
+        self._until, self._hint, self._clock = until, hint, clock
+        self._began, self._next = clock(), self.QUIET
 
     def __call__(self, now: int) -> None:
-        taken = time.monotonic() - self._began
+        taken = self._clock() - self._began
         if taken < self._next or not now:
             return
         self._next = taken + min(taken, self.LONGEST_PAUSE)

@@ -17,7 +17,7 @@ from playground.failure import one_door
 from playground.histories.digest import Digest
 from playground.outside.escaping import brief
 from playground.recording import Stored
-from playground.release import this_release
+from playground.release import RELEASE_0BE8155, this_release
 from playground.session import Session
 
 STRIDE = 100_000
@@ -64,13 +64,13 @@ class Comparison:
         with with_bug(bug if is_known(bug) else None), listening(self._corrected):
             try:
                 yield
-            except BadInput:
+            except BadInput as error:
                 if self.world is None:
                     raise
                 if self._end is not None and self._digest_lags():
                     self._diverge(self.world.now)
                 if self.divergence is None:
-                    raise
+                    raise with_advice(error, self._stored) from None
 
     def _digest_lags(self) -> bool:
         """Whether the runs may have parted since the last checkpoint. With the same code, the file is to blame."""
@@ -125,6 +125,13 @@ class Comparison:
         if self._saved_by != this_release():
             return f"it was saved by another release ({self._saved_by}), and this one ({this_release()}) acts otherwise"
         return "the file was changed after it was saved, or a program in the run does not act the same way twice"
+
+
+def with_advice(error: BadInput, stored: Stored) -> BadInput:
+    """The error, with the advice to plant a bug if the file is too old to say whether its run had one."""
+    if stored.origin.release != RELEASE_0BE8155 or planted_now():
+        return error
+    return BadInput(f"{error}; files of 0.1.0 do not name a planted bug, so add --plant BUG if the run had one")
 
 
 def is_known(bug: str) -> bool:

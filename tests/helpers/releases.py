@@ -1,0 +1,59 @@
+"""Stand-ins for later releases, and the command line as a function."""
+
+from __future__ import annotations
+
+from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from io import StringIO
+from typing import NamedTuple
+
+import pytest
+
+import nodes.dice
+import nodes.environment
+from playground import release
+from playground.cli.main import _main
+
+
+class Ran(NamedTuple):
+    code: int
+    out: str
+    err: str
+
+    @property
+    def both(self):
+        return self.out + self.err
+
+
+def playground(*arguments):
+    with redirect_stdout(StringIO()) as out, redirect_stderr(StringIO()) as err:
+        code = _main([str(each) for each in arguments])
+    return Ran(code, out.getvalue(), err.getvalue())
+
+
+@contextmanager
+def other_random_numbers():
+    """A release in which every seed gives other numbers."""
+    state_of = nodes.dice._state_of
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(nodes.dice, "_state_of", lambda key: state_of((*key, "later")))
+        yield
+
+
+@contextmanager
+def other_code(late_from=None, then=lambda: None):
+    """A release with another hash. From the instant `late_from` on, its disks call `then` and sync a little later."""
+    start_sync = nodes.environment.Environment._start_sync
+
+    def late(world, node, service, file):
+        if late_from is None or world.now < late_from:
+            return start_sync(world, node, service, file)
+        then()
+        node.disk.latency += 700
+        start_sync(world, node, service, file)
+        node.disk.latency -= 700
+        return None
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(release, "_code_hash", lambda: "0000beef")
+        patch.setattr(nodes.environment.Environment, "_start_sync", late)
+        yield
