@@ -205,7 +205,7 @@ class Tenancy(Recipe):
 
     def __init__(self, client: Client, path: str) -> None:
         super().__init__(client, path)
-        self._has_written = False
+        self.may_have_znode = False
         self.left_state = ""
         """The state from which it has begun to leave."""
         self.may_have_left = False
@@ -218,7 +218,7 @@ class Tenancy(Recipe):
         A client that is inside may be refused its first attempt to leave, as it then simply stays.
         """
         may_stay = self.state == "leaving" and self.left_state != "waiting" and not self.may_have_left
-        return self._has_written and not may_stay
+        return self.may_have_znode and not may_stay
 
     def begin_leaving(self) -> None:
         """Enter the state `leaving`."""
@@ -226,7 +226,7 @@ class Tenancy(Recipe):
 
     def sending(self, operation: Sendable) -> None:
         if isinstance(operation, Create | Delete | Multi):
-            self._has_written = True
+            self.may_have_znode = True
             self.may_have_left |= self.state == "leaving"
 
     def fail(self, error: Error) -> None:

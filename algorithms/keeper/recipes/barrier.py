@@ -133,8 +133,12 @@ class BarrierRecipe(Tenancy):
 
     def _occupied(self, found: DataIs) -> None:
         """There is a znode of our name. It is ours, our former session's, another client's, or persistent."""
-        if is_own(self.client, found.stat):
-            self.znode = self._mine
+        if is_own(self.client, found.stat) and self.client.status == "read_only" and self.state == "waiting":
+            corrected("0.2.0", "a client does not enter a barrier with a znode that only a read-only server has seen")
+            self.may_have_znode = True  # An earlier command has left it, and may have deleted it since.
+            self._look()
+        elif is_own(self.client, found.stat):
+            self.znode, self.may_have_znode = self._mine, True
         elif is_of_former_session(self.client, found):
             Deletion(self.client, self._mine)
             self._look()
