@@ -149,3 +149,14 @@ def test_a_change_of_the_pool_waits_for_every_balancer() -> None:
 def test_a_client_saves_the_number_of_its_life_at_boot() -> None:
     client = BalancerClient("c1", ("n1",), BalancerClientSettings())
     assert client.handle(Started(Saved((Cell("life", Life(4)),))), 0) == [Save("life", Life(5))]
+
+
+def test_a_balancer_that_has_restarted_still_knows_that_a_late_pool_is_the_older_one() -> None:
+    client = BalancerClient("c1", ("n1",), BalancerClientSettings())
+    client.handle(Started(), 0)
+    ((_, older),), ((_, newer),) = (sent(client.handle(Asked(n, Pool((f"n{n}",))), 0)) for n in (2, 3))
+    saves = [each for each in balancer().handle(Received("c1", newer), 0) if isinstance(each, Save)]
+    restarted = Balancer(("n2", "n3"), BalancerSettings())
+    restarted.handle(Started(Saved(tuple(Cell(each.cell, each.value) for each in saves))), 0)
+    assert sent(restarted.handle(Received("c1", older), 0)) == [("c1", Response(older.id, "ok"))]
+    assert list(restarted.pool) == ["n3"]

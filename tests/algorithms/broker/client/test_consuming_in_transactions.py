@@ -4,7 +4,17 @@ from __future__ import annotations
 
 from helpers.broker.client_talk import Talk, partition, record
 
-from algorithms.broker.commands import Consume, Consumed, PollAlone, Polled, Transact, Transacted
+from algorithms.broker.commands import (
+    BeginTransaction,
+    CommitOffsets,
+    Consume,
+    Consumed,
+    OffsetsCommitted,
+    PollAlone,
+    Polled,
+    Transact,
+    Transacted,
+)
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AddOffsetsToTxnRequest,
@@ -29,7 +39,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.data import FetchedPartition
 from algorithms.broker.messages.group import CommittedOffset
 from algorithms.broker.records import KeyValue, RecordBatch
-from algorithms.machine import Failed, Ok
+from algorithms.machine import Failed, Ok, TimerFired
 
 POLLED = Consumed(partition(0), 3, None, "in")
 POLLED_NEXT = Consumed(partition(0), 4, None, "in")
@@ -137,3 +147,18 @@ def test_after_the_last_transaction_the_consumer_polls_and_commits_on_its_own_ag
     assert [each.records for each in talk.answers.values() if isinstance(each, Polled)] == [(POLLED_NEXT,)]
     talk.fire("consumer commit")
     assert talk.take(OffsetCommitRequest).offsets[0].offset == 5
+
+
+def test_the_end_of_an_earlier_poll_does_not_finish_what_an_open_transaction_has_polled() -> None:
+    talk = consuming()
+    talk.turn(TimerFired("consumer busy"))
+    talk.ask(4, CommitOffsets("g"))
+    assert talk.answers[4] == OffsetsCommitted(5, ())
+
+
+def test_a_refused_begin_does_not_let_the_consumer_poll_past_an_open_transaction() -> None:
+    talk = consuming()
+    talk.ask(4, BeginTransaction())
+    fetched(talk, 4)
+    assert isinstance(talk.answers[4], Failed)
+    assert not any(isinstance(each, Polled) for each in talk.answers.values())
