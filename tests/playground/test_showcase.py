@@ -228,8 +228,16 @@ wait 1s
 
 @pytest.mark.parametrize("seed", [1, *(pytest.param(each, marks=pytest.mark.long) for each in range(2, 12))])
 def test_all_checks_pass_under_kills_partitions_and_joins(seed):
-    lines = tuple(Line(number, parse_step(text)) for number, text in enumerate(TOUR.strip().splitlines(), 1))
+    assert failing(TOUR, seed) == []
+
+
+def test_a_run_that_ends_with_a_backlog_gets_the_time_to_work_it_off():
+    assert failing("wait 600ms\nremove consumer\nload 6\nwait 1500ms", 1) == []
+
+
+def failing(steps, seed):
+    lines = tuple(Line(number, parse_step(text)) for number, text in enumerate(steps.strip().splitlines(), 1))
     scenario = read_scenario('title = "A tour"\nsteps = "wait 1s"', "tour", "tour")
     run = Run(replace(scenario, spec=showcase(), lines=lines), seed)
     deque(run.go_on(), maxlen=0)
-    assert [(each.name, each.detail) for each in run.result().checks if each.verdict != "pass"] == []
+    return [(each.name, each.detail) for each in run.result().checks if each.verdict != "pass"]

@@ -4,6 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from algorithms.broker.topics import INTERNAL, TopicPartition
+from nodes.world import World
+from playground.histories.load import load_of
+from playground.language.values import SetLoad
 from playground.systems.broker import overview
 
 if TYPE_CHECKING:
@@ -11,6 +15,33 @@ if TYPE_CHECKING:
 
 LOOK = 100_000
 """The minimum virtual time between two checks (us)."""
+TRICKLE = 0.01
+"""The load while the service settles; see `_ease_load`."""
+
+
+def _has_deployed_consumers(world: World, service: str) -> bool:
+    return any(each.session.settings.group_id for each in overview.clients(world, service).values())
+
+
+def repair_time(world: World, service: str) -> int:
+    """How long one deployed consumer needs for its group's whole backlog (us)."""
+    if not _has_deployed_consumers(world, service):
+        return 0
+    members = (each for each in overview.clients(world, service).values() if each.consumer.group)
+    times = (each.session.settings.process_time * _backlog(world, service, each.consumer.group) for each in members)
+    return max(times, default=0)
+
+
+def _backlog(world: World, service: str, name: str) -> int:
+    """At least the group's lag, but known also while a partition has no leader or the group no coordinator."""
+    group = overview.groups(world, service).get(name)
+    unread: dict[TopicPartition, int] = {}
+    for state in overview.brokers(world, service).values():
+        for partition, replica in state.replicas.items():
+            committed = group.offsets.get(partition) if group is not None else None
+            start = committed.offset if committed is not None else replica.log.start_offset
+            unread[partition] = max(unread.get(partition, 0), replica.log.end_offset - start)
+    return sum(count for partition, count in unread.items() if partition.topic not in INTERNAL)
 
 
 class BrokerSettling:
@@ -20,6 +51,7 @@ class BrokerSettling:
         self._session, self._service = session, service
         self._looked_at = -LOOK
         self._unrest = ""
+        self._has_eased = False
 
     def look(self) -> str | None:
         world = self._session.world
@@ -27,10 +59,23 @@ class BrokerSettling:
             return None
         self._looked_at = world.now
         self._restart_shut_down()
+        self._ease_load()
         self._unrest = overview.unrest(world, self._service) or self._work()
         if self._unrest:
             return None
         return "every partition had a leader, all replicas were in sync, and everything was read"
+
+    def _ease_load(self) -> None:
+        """Let the producers almost stop if they run faster than usual, or if consumers are deployed to follow them.
+
+        Some record would otherwise be under way at every look, and the service would never count as calm.
+        """
+        session = self._session
+        if self._has_eased or session.spec.work(self._service) is None:
+            return
+        self._has_eased = True
+        if load_of(session.world, session.spec) > 1 or _has_deployed_consumers(session.world, self._service):
+            session.do(SetLoad(TRICKLE), "the settle phase")
 
     def _restart_shut_down(self) -> None:
         """Restart brokers after `shut down`: their nodes are up, but the brokers have stopped."""

@@ -28,7 +28,7 @@ from playground.systems.broker.overview import brokers, groups, newest_image
 from playground.systems.broker.reading import BrokerReading, answer
 from playground.systems.broker.section import section_of
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, check, check_workload
-from playground.systems.broker.settling import BrokerSettling
+from playground.systems.broker.settling import BrokerSettling, repair_time
 from playground.systems.broker.showing import SHOWING
 from playground.systems.broker.storm import storm
 from playground.systems.broker.validation import PLACES, VERBS, place, refusal, request, resolve
@@ -140,6 +140,7 @@ SYSTEM = System(
     judges=judges,
     storm=storm,
     settling=BrokerSettling,
+    repair_time=repair_time,
     variations=(
         ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
         ("broker_session_timeout=450ms",),

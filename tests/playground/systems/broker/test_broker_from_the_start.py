@@ -8,7 +8,7 @@ from playground.errors import BadInput
 from playground.runs.run import Run
 from playground.scenario import read_scenario
 
-TOPIC = '[cluster.broker]\ninitial_topics = ["orders"]\nnum_partitions = 2\n'
+TOPIC = '[cluster.broker]\ninitial_topics = ["orders"]\nnum_partitions = 6\n'
 MEMBER = '[cluster.broker.client.c2]\ngroup_id = "g"\nsubscribe = ["orders"]\n'
 
 
@@ -39,10 +39,10 @@ def test_a_deployed_consumer_keeps_trying_until_its_topic_exists():
 
 
 def test_a_partition_that_a_full_poll_has_no_room_for_is_still_newly_assigned():
-    """After it has joined again, c2 reads both partitions again, and its first poll takes from only one of them."""
-    produce = "\n".join(f"produce orders k v{number} --partition {number % 2}" for number in range(6))
+    """On rejoining, c2 fetches two partitions from one leader, and its first poll has room for one record."""
+    produce = "\n".join(f"produce orders k v{number} --partition {number % 2 * 5}" for number in range(6))
     steps = f"""
-        wait until owned(g, c2) == 2 within 3s
+        wait until owned(g, c2) == 6 within 3s
         {produce}
         wait until consumed(c2) == 6 within 1s
         remove consumer
