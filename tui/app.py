@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import os
 import sys
+from collections.abc import Sequence
 from contextlib import ExitStack, closing
 from typing import TYPE_CHECKING, Any
 
@@ -29,6 +30,7 @@ from playground.recording import Recording
 from playground.scenario import Scenario
 from playground.side_by_side import showcase
 from playground.spec import Spec
+from playground.stored.loading import NOT_SAVED
 from tui.config import USUAL, Config, load, over
 from tui.drawing.theme import OWN, themes
 from tui.live.pace import AUTOMATIC, Pace, gentle
@@ -65,9 +67,9 @@ class PlaygroundApp(App[int]):
     .plain OptionList, .plain VerticalScroll { scrollbar-size: 0 0; }
     """
 
-    def __init__(self, main: MainScreen) -> None:
+    def __init__(self, main: MainScreen, saved_run: Sequence[str] = ()) -> None:
         super().__init__()
-        self.main = main
+        self.main, self._saved_run = main, saved_run
         self.failure: BaseException | None = None
         """The exception that ended the program, if one did."""
         self._until_closed = ExitStack()
@@ -83,8 +85,15 @@ class PlaygroundApp(App[int]):
             {key.action: key.keys for key in self.main.controls.keys if key.action in self.main.config.keys}
         )
         self.push_screen(self.main)
+        self._tell_saved_run(self._saved_run)
         collecting = asyncio.get_running_loop().call_later(START, self._collect_lazily)
         self._until_closed.callback(collecting.cancel)
+
+    def _tell_saved_run(self, lines: Sequence[str]) -> None:
+        if lines:
+            from tui.screens.saved_run import SavedRun
+
+            self.push_screen(SavedRun(self.main.controls, lines))
 
     def _collect_lazily(self) -> None:
         self._until_closed.enter_context(with_lazy_collector())
@@ -121,13 +130,17 @@ class PlaygroundApp(App[int]):
 
     async def on_loaded(self, event: Loaded) -> None:
         """Replace the main screen by one with another run."""
-        old, title = self.main, event.run.title if isinstance(event.run, Scenario) else ""
+        old, title = (
+            self.main,
+            event.run.title if isinstance(event.run, Scenario) else _title(event.run, event.saved_run),
+        )
         while len(self.screen_stack) > 1:
             await self.pop_screen()
         old.run.close()
         self.main = MainScreen(loaded(event.run, old.run.pace), old.config, title, old.views.home)
         await self.push_screen(self.main)
         self.main.status.say(event.words)
+        self._tell_saved_run(event.saved_run)
 
     def action_help_quit(self) -> None:
         """Ctrl-C copies where there is something to copy; elsewhere, say how to leave."""
@@ -192,12 +205,13 @@ def play(
     recording: Recording | None = None,
     coach: bool = False,
     violation: CheckResult | None = None,
+    saved_run: Sequence[str] = (),
 ) -> int:
     """Open the screen on a cluster, a scenario, a lesson or the end of a recording, and return the exit code.
 
     `speed` is virtual seconds per real second; None lets it follow what happens. Without a scenario or
     lesson, the cluster is shown once it is ready, unless `from_zero`; `coach` then starts the tour.
-    A recording's `violation` is explained at once.
+    A recording's `violation` is explained at once. The lines of `saved_run` come first, if it has diverged.
     Raises BadInput for a wrong setting, and RunFailed after an exception in the run.
     """
     when_ready = not (scenario or lesson or recording or from_zero)
@@ -207,7 +221,7 @@ def play(
     spec = scenario.spec if scenario is not None else spec or showcase()
     ending = Ending()
     with one_door(spec, seed) as door, ending.watched():
-        app = PlaygroundApp(_screen(spec, seed, config, scenario, lesson))
+        app = PlaygroundApp(_screen(spec, seed, config, scenario, lesson, _title(recording, saved_run)), saved_run)
         door.recording = lambda: app.main.run.session.recording()
         if lesson is None and _sets_its_own_pace(spec, speed):
             app.main.run.pace = AUTOMATIC
@@ -284,14 +298,20 @@ def _sets_its_own_pace(spec: Spec, speed: float | None) -> bool:
 
 
 def _screen(
-    spec: Spec, seed: int | str, config: Config, scenario: Scenario | None, lesson: Sitting | None
+    spec: Spec, seed: int | str, config: Config, scenario: Scenario | None, lesson: Sitting | None, title: str = ""
 ) -> MainScreen:
     if lesson is not None:
         return lesson_screen(lesson, config)
     if scenario is not None:
         run = staged(scenario, seed, pace(scenario.spec, config, STORY_SPEED), config.paused)
         return MainScreen(run, config, scenario.title)
-    return MainScreen(fresh(spec, seed, pace(spec, config), config.paused), config)
+    return MainScreen(fresh(spec, seed, pace(spec, config), config.paused), config, title)
+
+
+def _title(recording: Recording | None, saved_run: Sequence[str]) -> str:
+    """What must stay in view about a recording; usually nothing."""
+    bug = f"planted bug: {recording.plant}" if recording is not None and recording.plant else ""
+    return ", ".join(filter(None, (NOT_SAVED if saved_run else "", bug)))
 
 
 def lesson_screen(lesson: Sitting, config: Config) -> MainScreen:

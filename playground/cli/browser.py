@@ -28,7 +28,7 @@ def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None
     """
     from playground.cli.opening import opened
     from playground.outside.output_file import Output
-    from playground.player.page import Diverged, page
+    from playground.player.page import page
     from playground.travel.sharing import LINE
 
     output = Output("--html", html, force, runs)
@@ -42,9 +42,7 @@ def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None
         name: opened(run, seed, None, f"{name}: " * (len(runs) > 1), follows)
         for run, name in zip(runs, names, strict=True)
     }
-    diverged = {
-        name: Diverged(each.stored, each.divergence) for name, each in found.items() if each.stored and each.divergence
-    }
+    diverged = {name: each.saved_run() for name, each in found.items() if each.divergence}
     title = title or getattr(found[names[0]].run, "title", "") or "A recorded run"
     content = page({name: each.run for name, each in found.items()}, title, diverged).encode()
     output.write(content)

@@ -262,6 +262,8 @@ def open_run(run: str, why: bool, check: str) -> int:
     from tui.app import play as show
 
     with found.playing():
+        if found.divergence is not None:
+            return show(recording=recorded(found.run), saved_run=found.saved_run())
         recording, violation = fatal_moment(found.run, check) if why or check else (recorded(found.run), None)
         return show(recording=recording, violation=violation)
 

@@ -19,7 +19,7 @@ from playground.outside.escaping import brief
 from playground.recording import Recording, Stored
 from playground.scenario import Scenario
 from playground.stored.comparing import Divergence, compare, is_known, with_advice
-from playground.stored.telling import account
+from playground.stored.telling import account, whole_account
 from playground.travel.sharing import stored_or_scenario
 
 TODAY = "What follows is today's run from the same seed and commands."
@@ -41,6 +41,10 @@ class Opened(NamedTuple):
     def notice(self) -> str:
         """The sentence about the divergence, for whatever outlasts the terminal; usually empty."""
         return str(self.divergence or "")
+
+    def saved_run(self) -> tuple[str, ...]:
+        """The `whole_account` of a run that has diverged; usually empty."""
+        return whole_account(self.stored, self.divergence) if self.stored and self.divergence else ()
 
     @property
     def code(self) -> int:

@@ -1,6 +1,6 @@
 """Saves recordings and pictures of a run in the user's own folder.
 
-A file is named by seed and virtual time and never overwrites another one. A file that cannot be written raises
+A file is named by seed and virtual time and never overwrites that of another run. A file that cannot be written raises
 BadInput.
 """
 
@@ -12,6 +12,7 @@ from pathlib import Path
 
 from playground.errors import BadInput
 from playground.outside.folders import state_folder
+from playground.outside.output_file import Output
 from playground.recording import Recording, save
 from playground.stored.origin import Origin
 
@@ -25,8 +26,15 @@ def keep_picture(svg: str, recording: Recording) -> Path:
 
 
 def keep_recording(recording: Recording, origin: Origin | None = None) -> Path:
-    """Save the run for `playground replay`. Raises BadInput if it cannot be written."""
-    return _keep(recording, ".json", save(recording, origin))
+    """Save the run for `playground replay`. Raises BadInput if it cannot be written.
+
+    A file that has the same run already gets the `origin`, if one is given.
+    """
+    content = save(recording, origin)
+    path = _keep(recording, ".json", content)
+    if origin is not None:
+        Output("--save", str(path), force=True).write(content)
+    return path
 
 
 def _keep(recording: Recording, suffix: str, content: bytes) -> Path:
@@ -50,5 +58,10 @@ def _written(path: Path, content: bytes) -> bool:
         with path.open("xb") as file:
             file.write(content)
     except FileExistsError:
-        return path.read_bytes() == content
+        return _inputs(path.read_bytes()) == _inputs(content)
     return True
+
+
+def _inputs(content: bytes) -> bytes:
+    """A recording's origin is its last field."""
+    return content.partition(b'\n "origin": ')[0]

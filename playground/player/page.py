@@ -5,11 +5,11 @@ from __future__ import annotations
 import zlib
 from base64 import b64encode
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from html import escape
 from importlib.resources import files
 from itertools import zip_longest
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 
@@ -22,10 +22,9 @@ from playground.player.film import film
 from playground.recording import Recording, Stored
 from playground.runs.run import played_by_itself
 from playground.scenario import Scenario
-from playground.stored.comparing import Divergence
 from playground.stored.origin import Origin
 from playground.stored.saving import Notes, of_the_systems
-from playground.stored.telling import about, account
+from playground.stored.telling import about
 from playground.travel.sharing import as_line, played
 
 PAGE = """<!doctype html>
@@ -41,23 +40,16 @@ PAGE = """<!doctype html>
 {assets}
 <body data-player-page>{player}</body></html>
 """
-MOST_SAVED_LINES = 2_000
-"""Of the history, and of the events, of a saved run that cannot be repeated."""
 LONGEST_LINE = 20_000
 """Characters of the longest line for `playground open` that a page offers."""
 
 
-class Diverged(NamedTuple):
-    """A stored run that cannot be repeated."""
-
-    stored: Stored
-    divergence: Divergence
-
-
-def page(runs: Mapping[str, Recording | Scenario], title: str, diverged: Mapping[str, Diverged] | None = None) -> str:
+def page(
+    runs: Mapping[str, Recording | Scenario], title: str, diverged: Mapping[str, Sequence[str]] | None = None
+) -> str:
     """The HTML of a page that plays runs and shows their verdicts. Several runs are branches, by name.
 
-    For those that have `diverged`, it first tells the saved run from its file.
+    For each that has `diverged`, it first shows the lines of its `whole_account`.
     """
     diverged = diverged or {}
     branches: list[dict[str, Any]] = []
@@ -85,9 +77,8 @@ def page(runs: Mapping[str, Recording | Scenario], title: str, diverged: Mapping
     return PAGE.format(title=escape(visible(title)), assets=assets(), player="\n".join((*parts, *origins)))
 
 
-def _saved_run(name: str, diverged: Diverged) -> str:
-    lines = "\n".join(account(*diverged, most=MOST_SAVED_LINES))
-    heading = escape(visible(f"{name}: {diverged.divergence}"))
+def _saved_run(name: str, account: Sequence[str]) -> str:
+    heading, lines = escape(visible(f"{name}: {account[0]}")), "\n".join(account[1:])
     rest = "The player has today's run from the same seed and commands, if that can take them all."
     return f'<section class="saved" role="alert"><b>{heading}</b><pre>{escape(lines)}</pre>{rest}</section>'
 

@@ -20,8 +20,8 @@ from playground.recording import Stored
 from playground.stored.comparing import Divergence
 from playground.stored.origin import Natural, Origin, Packed, SavedCheck
 
-SHOWN = 12
-"""Lines of the history, and of the events, in a short account."""
+SHOWN, SCROLLED = 12, 2_000
+"""Lines of the history, and of the events, in a short account and in a whole one."""
 LONGEST_LINE = 500
 ENDS = {"invoke": "begins", "ok": "ok", "fail": "failed", "info": "outcome unknown"}
 
@@ -76,6 +76,11 @@ def account(stored: Stored, divergence: Divergence, most: int = SHOWN) -> Iterat
         yield _heading("events", len(chosen), len(events) + origin.events.omitted, "replay --events prints")
         lines = text_lines(chosen, len(stored.recording.spec.services), rules=False)
         yield from (f"  {brief(each, LONGEST_LINE)}" for each in lines)
+
+
+def whole_account(stored: Stored, divergence: Divergence) -> tuple[str, ...]:
+    """The sentence about the divergence, and an `account` for a page or a window that scrolls."""
+    return str(divergence), *account(stored, divergence, SCROLLED)
 
 
 def about(stored: Stored) -> str:

@@ -15,9 +15,10 @@ from playground.events.happening import Happening
 from playground.outside.escaping import brief
 from playground.recording import Recording
 from playground.runs.run import check_names
+from playground.stored.loading import NOT_SAVED, playable
 from playground.travel.branches import Branches
 from playground.travel.keyframes import Keyframes
-from playground.travel.sharing import named, recorded
+from playground.travel.sharing import recorded
 from tui.control.controls import Controls
 from tui.screens.causes import Causes
 from tui.screens.comparison import Comparison, Pair, Side
@@ -65,13 +66,15 @@ class Answers:
     def comparison(self, name: str) -> Answer:
         """Another branch or a saved run, beside the current branch. Raises BadInput."""
         branches, seed = self._branches, self._run.seed
-        ours = branches.current
+        ours, label = branches.current, brief(name)
         if name in branches.names:
             theirs, keyframes = branches.named(name).recording(seed), branches.named(name).keyframes
         else:
-            theirs, keyframes = recorded(named(name)), Keyframes()
+            found = playable(name)
+            theirs, keyframes = recorded(found.run), Keyframes()
+            label += f" ({NOT_SAVED})" * bool(found.saved_run)
         end = max(ours.end, theirs.until)
-        one = Side(f"A: {brief(name)}", theirs.up_to(end), keyframes)
+        one = Side(f"A: {label}", theirs.up_to(end), keyframes)
         other = Side(f"B: {ours.name}", ours.recording(seed).up_to(end), ours.keyframes)
         pair = Pair(one, other, self._run.until, self._service)
-        return partial(Comparison, pair=pair), f"{brief(name)} beside {ours.name}"
+        return partial(Comparison, pair=pair), f"{label} beside {ours.name}"

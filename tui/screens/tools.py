@@ -19,8 +19,10 @@ from playground.outside.saved_files import keep_picture, keep_recording
 from playground.player.page import page
 from playground.recording import Recording
 from playground.scenario import Scenario
-from playground.session import replay
-from playground.travel.sharing import as_line, as_scenario, named
+from playground.stored.loading import Playable, playable
+from playground.stored.origin import Origin
+from playground.stored.saving import origin_of
+from playground.travel.sharing import as_line, as_scenario
 from tui.control.console import verbs
 from tui.control.controls import Controls
 from tui.drawing.theme import OWN
@@ -31,10 +33,11 @@ from tui.widgets.cells import CellWidget
 class Loaded(Message):
     """Asks the app for a new main screen, since another cluster has other panes. `words` are for its status line."""
 
-    def __init__(self, run: Recording | Scenario, words: str) -> None:
+    def __init__(self, run: Recording | Scenario, words: str, saved_run: tuple[str, ...] = ()) -> None:
         super().__init__()
         self.run = run
         self.words = words
+        self.saved_run = saved_run
 
 
 class Tools:
@@ -102,14 +105,14 @@ class Tools:
             raise BadInput(f'{self.irreplaceable}; "playground open FILE" opens a run in another terminal')
         if not argument:
             raise BadInput('write load FILE, as in "load mine.toml"')
-        return self._controls.jobs.work_out("loading", lambda: _playable(argument.strip('"')), self._replace_run)
+        return self._controls.jobs.work_out("loading", lambda: playable(argument.strip('"')), self._replace_run)
 
-    def _replace_run(self, found: Recording | Scenario) -> str:
+    def _replace_run(self, found: Playable) -> str:
         words, run = "loaded", self._controls.run
         run.settle()
         if run.session.interventions:
             words += f"; the run before is in {keep_recording(run.session.recording())}"
-        self._screen.app.post_message(Loaded(found, words))
+        self._screen.app.post_message(Loaded(found.run, words, found.saved_run))
         return words
 
     @property
@@ -126,7 +129,14 @@ class Tools:
 
     def action_save(self) -> None:
         """Save the recording."""
-        self._voice.attempt(lambda: self._voice.say(f"saved: {keep_recording(self._recording)}", "$text-success"))
+        self._voice.attempt(lambda: self._voice.say(self._keep(), "$text-success"))
+
+    def _keep(self) -> str:
+        """The inputs are saved at once. Digests, verdict and events need a replay, which the user may cancel."""
+        run = self._recording
+        doing = f"saved: {keep_recording(run)}; adding its digests and events"
+        work = partial(origin_of, run)
+        return self._controls.jobs.work_out(doing, work, lambda origin: f"saved: {keep_recording(run, origin)}")
 
     def _save(self, path: str) -> str:
         _new_file("save", path).write(as_scenario(self._recording, "A session on the screen").encode())
@@ -155,15 +165,13 @@ class Tools:
         self._voice.say("sent to the terminal's clipboard")
 
     def _share(self, _: str) -> str:
-        self._screen.app.copy_to_clipboard(f"playground open {as_line(self._recording)}")
-        return "sent to the terminal's clipboard; if it has none, press S and use playground share FILE"
+        run = self._recording
 
+        def copy(origin: Origin) -> str:
+            self._screen.app.copy_to_clipboard(f"playground open {as_line(run, origin)}")
+            return "sent to the terminal's clipboard; if it has none, press S and use playground share FILE"
 
-def _playable(name: str) -> Recording | Scenario:
-    found = named(name)
-    if isinstance(found, Recording):
-        replay(found, found.interventions[-1].at if found.interventions else 0)
-    return found
+        return self._controls.jobs.work_out("making the line", partial(origin_of, run, whole=False), copy)
 
 
 def _new_file(verb: str, path: str) -> Output:

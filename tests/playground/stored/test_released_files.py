@@ -229,3 +229,17 @@ def test_a_lesson_of_f575810_plays_to_its_end(first, monkeypatch, file):
     type_in(monkeypatch, ["", "solution"] * 20)
     assert playground("learn", file, "--plain").code == 0
     assert json.loads(playground("learn", file, "--record").out)["done"]
+
+
+# ---------------------------------------------------------------- the screen's files
+
+
+@pytest.mark.parametrize("release", ["f575810", "0be8155"])
+def test_the_settings_and_typed_lines_of_the_screen_are_read(release, tmp_path, monkeypatch):
+    from tui import config
+    from tui.input.history import TypedLines
+
+    folder = enter(release, tmp_path, monkeypatch)
+    assert config.load() != config.USUAL
+    typed = folder / "state" / "cluster-playground" / "console-history"
+    assert list(TypedLines(typed).lines) == typed.read_text().splitlines()

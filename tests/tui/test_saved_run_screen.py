@@ -1,0 +1,80 @@
+"""What the screen saves knows what it was, and what it opens is the saved run or says that it is not."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+from helpers.releases import other_random_numbers, playground
+from helpers.screen.piloting import answer, opened, press, shown
+
+import tui.app
+from nodes import is_compiled
+from playground.cli import main
+from playground.recording import read
+from playground.travel.sharing import read_line
+from tui.screens.saved_run import SavedRun
+
+patches_the_simulator = pytest.mark.skipif(is_compiled(), reason="compiled code cannot be patched")
+
+
+@pytest.fixture(autouse=True)
+def _in_a_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+
+
+async def test_the_key_s_and_share_keep_digests_and_what_was_typed(tmp_path):
+    async with opened() as (app, pilot):
+        answer(app, "kill leader(raft)")
+        await press(pilot, "S", "S")
+        answer(app, "share")
+        line = app.clipboard.removeprefix("playground open ")
+    (file,) = (tmp_path / "cluster-playground" / "saved").iterdir()
+    recording, origin = read(file.read_bytes(), "")
+    assert recording.interventions[0].typed == "kill leader(raft)"
+    assert b"leader" in origin.events.content("")
+    assert read_line(line).origin.digest == origin.digest
+    assert playground("replay", file).out.endswith(f"its verdict: pass\ndigest {origin.digest}\n")
+
+
+@patches_the_simulator
+async def test_a_loaded_run_that_diverges_shows_the_saved_one_first():
+    playground("run", "raft-deposed-leader-read", "--save", "run.json")
+    with other_random_numbers():
+        async with opened() as (app, pilot), asyncio.timeout(300):
+            answer(app, "load run.json")
+            while not isinstance(app.screen, SavedRun) or "c2/0: get x 1 (ok)" not in shown(app):
+                await pilot.pause(0.02)
+            assert "This is not the saved run" in shown(app)
+            assert "linearizable (an expected failure)" in shown(app)
+            await press(pilot, "end")
+            assert "This is not the saved run" in shown(app)
+            assert "command: raft: put settled" in shown(app)
+            await press(pilot, "enter")
+            assert app.screen is app.main
+            assert "not the saved run" in shown(app)
+
+
+@patches_the_simulator
+def test_open_passes_the_saved_run_and_its_bug_to_the_screen(monkeypatch):
+    playground("run", "raft-deposed-leader-read-index", "--plant", "read-without-asking", "--save", "run.json")
+    seen = []
+
+    async def show(app, ending):
+        async with app.run_test(size=(120, 36)) as pilot:
+            await pilot.pause()
+            seen.append((type(app.screen), app.main.run.session.plant))
+        return 0
+
+    monkeypatch.setattr(main, "_needs_terminal", lambda instead: None)
+    monkeypatch.setattr(tui.app, "_show", show)
+    with other_random_numbers():
+        assert playground("open", "run.json").code == 0
+    assert seen == [(SavedRun, "read-without-asking")]
+
+
+async def test_a_run_with_a_planted_bug_is_not_loaded_without_it():
+    playground("run", "raft-deposed-leader-read-index", "--plant", "read-without-asking", "--save", "run.json")
+    async with opened() as (app, _):
+        assert 'has the planted bug "read-without-asking"' in answer(app, "load run.json")
