@@ -36,7 +36,7 @@ class Memory:
 
     glide: Glide = field(default_factory=Glide)
     values: dict[str, tuple[Hashable, Any]] = field(default_factory=dict)
-    taken: dict[object, tuple[Hashable, float, Any]] = field(default_factory=dict)
+    taken: dict[object, tuple[Hashable, int, float, Any]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,12 +72,13 @@ class Scene:
         return self.moment.aim.everything
 
     def recent(self, take: Callable[[Moment, ServiceSpec], T]) -> T:
-        """The result of `take`. While time runs, it may be a tenth of a second old."""
-        state = (self.world.turns, self.chosen, tuple(node.up for node in self.world.nodes.values()))
-        before, when, value = self.memory.taken.get(take, (None, 0.0, None))
-        if before is None or (before != state and max(self.time.seconds - when, self.time.step) >= FRESH):
+        """The result of `take`. While time runs it may be a tenth of a second old, but it knows the present nodes."""
+        nodes = (self.chosen, tuple(node.up for node in self.world.nodes.values()))
+        known, turns, when, value = self.memory.taken.get(take, (None, 0, 0.0, None))
+        is_old = turns != self.world.turns and max(self.time.seconds - when, self.time.step) >= FRESH
+        if known != nodes or is_old:
             value = take(self.moment, self.spec)
-            self.memory.taken[take] = (state, self.time.seconds, value)
+            self.memory.taken[take] = (nodes, self.world.turns, self.time.seconds, value)
         result: T = value
         return result
 

@@ -50,5 +50,9 @@ class Watched:
         """All parts."""
         return paint_board(self._board.take(self.run, self.view), Size(*size), look).plain()
 
+    def frame(self, size: tuple[int, int], seconds: float = 0.03) -> str:
+        """As `whole`, in a running picture: tiles may then use what they took a moment ago."""
+        return paint_board(self._board.take(self.run, self.view, seconds), Size(*size), LOOK).plain()
+
     def close(self) -> None:
         self.run.close()

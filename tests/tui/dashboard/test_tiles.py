@@ -5,9 +5,10 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.boards import LOOK, Watched
+from rich.cells import cell_len
 
 from algorithms.ring.machine import RingMachine
-from playground.scenario import load
+from playground.scenario import built_in, load
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.input.actions import add_machine
@@ -167,3 +168,23 @@ def test_every_system_has_a_tile_with_all_its_servers_that_ascii_can_show(name):
                 assert [each for each in set(text) if in_ascii(each) == "?" != each] == []
         tile = board.text(scenario.spec.services[0].name, (80, 30))
         assert [node for node in scenario.spec.nodes[:3] if node not in tile] == []
+
+
+def test_a_running_picture_knows_of_a_new_or_killed_machine_at_once(board):
+    board.view.tiles = tuple(board.run.log.panes)
+    board.frame((200, 58))
+    board.do(*add_machine(board.run.session).commands, "kill n2")
+    text = board.frame((200, 58))
+    assert re.search(r"n6 ▁+ +0 ", text)
+    assert "✕n2" in text
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", built_in())
+def test_every_scenario_can_be_watched_at_every_size(name):
+    scenario = load(name)
+    with closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True))) as board:
+        for step in range(60):
+            board.do(then=100 * MS)
+            size = ((80, 22), (120, 34), (200, 58), (45, 30))[step // 3 % 4]
+            assert {cell_len(line) <= size[0] for line in board.frame(size).splitlines()} == {True}

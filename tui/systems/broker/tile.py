@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from algorithms.broker.settings import BrokerSettings
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.theme import ink
@@ -69,9 +70,9 @@ def _table(
         for replica in sorted(partition.replicas, key=lambda each: each.standing is not Standing.LEADER):
             x = _replica(canvas, x, y, replica) + gap
         room = canvas.part(lag_at, y, end - lag_at - 1, 1)
-        if not is_led or scene.topology.is_cut_off(partition.leader):
-            words = "cut off" if is_led else "no leader"
-            room.text(0, 0, words if room.width >= len(words) else "stuck", canvas.colors.vermilion, bold=True)
+        if trouble := _trouble(partition, scene):
+            words = next((each for each in trouble if len(each) <= room.width), trouble[-1])
+            room.text(0, 0, words, canvas.colors.vermilion, bold=True)
         elif partition.name in group.lags:
             _lag(room, group.lags[partition.name], most)
         elif not group.readers:
@@ -84,6 +85,18 @@ def _table(
 
 def _is_led(partition: PartitionFace) -> bool:
     return not partition.offline and not partition.stranded
+
+
+def _trouble(partition: PartitionFace, scene: Scene) -> tuple[str, ...]:
+    """Why the partition takes no writes, in ever fewer words; empty if it does."""
+    settings = scene.spec.settings
+    assert isinstance(settings, BrokerSettings), f"{scene.spec.name} is a broker with the settings of another kind."
+    if not _is_led(partition):
+        return "no leader", "stuck"
+    if scene.topology.is_cut_off(partition.leader):
+        return "leader cut off", "cut off", "stuck"
+    is_short = partition.in_sync < min(settings.min_insync_replicas, len(partition.replicas))
+    return ("too few replicas in sync", "unwritable", "too few", "stuck") if is_short else ()
 
 
 def _replica(canvas: Canvas, x: int, y: int, replica: ReplicaFace) -> int:
