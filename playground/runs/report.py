@@ -14,6 +14,7 @@ from playground.checks.verdict import CheckResult
 from playground.language import write_duration
 from playground.outside.escaping import visible
 from playground.runs.run import LIVENESS, SECOND, RunResult
+from playground.runs.scoreboard import HEADINGS
 from playground.runs.shown import Shown
 
 if TYPE_CHECKING:
@@ -90,7 +91,7 @@ def _table(shown: Shown, gap: int) -> Table:
     from rich.table import Table
 
     table = Table(box=None, padding=(0, 0, 0, gap), header_style="dim")
-    for place, column in enumerate(shown.columns):
+    for place, column in enumerate(HEADINGS.get(each, each) for each in shown.columns):
         table.add_column(column, justify="right" if place else "left", overflow="fold")
     for row in shown.rows:
         table.add_row(*(Text(visible(each)) for each in row))
@@ -156,10 +157,11 @@ def summary_lines(result: RunResult) -> list[str]:
         lines.append(f"leaders: {', '.join(shown)}{more}")
     asked = stats.operations_ok + stats.operations_refused + stats.operations_unknown
     if asked:
+        outage = stats.longest_outage // 1000 * 1000
         lines.append(
             f"clients: {stats.operations_ok} ok, {stats.operations_refused} refused, {stats.operations_unknown} unknown"
             f"{f', {stats.operations_under_way} still in progress' if stats.operations_under_way else ''}; "
-            f"the longest time without a successful request was {write_duration(stats.longest_gap // 1000 * 1000)}"
+            + (f"the longest outage lasted {write_duration(outage)}" if outage else "there was no outage")
         )
     for section in result.sections:
         lines += [f"{section.service}: {line}" for line in section.lines]

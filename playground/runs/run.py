@@ -31,10 +31,11 @@ from playground.runs.scenario_requests import NotDone
 from playground.runs.scoreboard import Tally, scoreboard
 from playground.runs.script import Line, Script, failed_steps
 from playground.runs.shown import Shown
-from playground.runs.statistics import Led, Statistics, Stats
+from playground.runs.statistics import Led, Statistics, Stats, longest_outage
 from playground.scenario import Expectations, Scenario
 from playground.session import Session
 from playground.spec import Spec
+from playground.status.outages import patience_on
 from playground.systems.registry import system_of
 from playground.systems.system import Judge, Section, System
 
@@ -310,7 +311,7 @@ class Run:
             world.messages,
             world.now,
             checks,
-            self._statistics.stats(world.messages, self.operations),
+            self._statistics.stats(world.messages, self.operations, self._longest_outage()),
             tuple(self._statistics.leaders),
             expect.because,
             interrupted,
@@ -346,7 +347,12 @@ class Run:
         return service.kind.section(self.session.world, service.name, self.session.ledgers.get(service.name))
 
     def _compared(self) -> tuple[Shown, ...]:
-        return (scoreboard(self._tallies, self.histories, self._now),) if self._tallies else ()
+        patience = patience_on(self.scenario.spec.network.latency)
+        return (scoreboard(self._tallies, self.histories, self._now, patience),) if self._tallies else ()
+
+    def _longest_outage(self) -> int:
+        patience = patience_on(self.scenario.spec.network.latency)
+        return max(longest_outage(each.history.operations, each.kind, patience) for each in self._services)
 
     def _verdicts(self, expired: Callable[[], bool]) -> Iterator[CheckResult]:
         """The results of the judges, under the names in `check_names`."""

@@ -13,12 +13,15 @@ from nodes.observation import Observation, Turn
 from playground.histories.history import Operation
 from playground.language.amounts import write_duration
 from playground.runs.shown import Shown
-from playground.runs.statistics import latencies, longest_gap, percentile
+from playground.runs.statistics import latencies, longest_outage, percentile
+from playground.status.outages import PATIENCE
 from playground.systems.system import System
 
 COLUMNS = (
     "service", "no ok for", "reigns", "messages", "kB moved", "ok", "refused", "unknown", "p50", "p99",
 )  # fmt: skip
+HEADINGS = {"no ok for": "longest outage", "reigns": "leaders"}
+"""What people read in place of a column's name, which programs know from the JSON."""
 MILLISECOND = 1_000
 KILO = 1_000
 
@@ -55,24 +58,26 @@ class Tally:
             self.reigns[reign] = None
 
 
-def scoreboard(tallies: tuple[Tally, ...], histories: dict[str, tuple[Operation, ...]], at: int) -> Shown:
+def scoreboard(
+    tallies: tuple[Tally, ...], histories: dict[str, tuple[Operation, ...]], at: int, patience: int = PATIENCE
+) -> Shown:
     """The table for a report, followed by the guarantee of each service.
 
-    `kB moved` counts what servers sent each other, `no ok for` is the longest time in which no request succeeded,
-    `refused` counts requests that were certainly not done, `unknown` those that perhaps were.
+    `kB moved` counts what servers sent each other, `refused` counts requests that were certainly not done, `unknown`
+    those that perhaps were. `patience` is that of `Outages`.
     """
-    rows = tuple(_row(each, histories.get(each.service, ())) for each in tallies)
+    rows = tuple(_row(each, histories.get(each.service, ()), patience) for each in tallies)
     lines = tuple(f"{each.service}: {each.kind.guarantee}" for each in tallies)
     return Shown(at, "the same faults, side by side", COLUMNS, rows, lines)
 
 
-def _row(tally: Tally, operations: tuple[Operation, ...]) -> tuple[str, ...]:
+def _row(tally: Tally, operations: tuple[Operation, ...], patience: int) -> tuple[str, ...]:
     ends = [each.outcome for each in operations]
-    took = latencies(operations)
+    took, outage = latencies(operations), longest_outage(operations, tally.kind, patience)
     under_way = sum(each.ended is None for each in operations)
     return (
         tally.service,
-        _time(longest_gap(operations)) if operations else "-",
+        (_time(outage) if outage else "none") if operations else "-",
         str(len(tally.reigns)) if tally.reigns or tally.kind.roles else "-",
         f"{tally.messages:,}",
         f"{tally.moved / KILO:,.0f}",

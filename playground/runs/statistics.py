@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from itertools import pairwise
+from operator import itemgetter
 
 from algorithms.machine import Record, Send
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.histories.history import Operation
+from playground.status.outages import PATIENCE, Outages
+from playground.status.reporter import reporter_of
+from playground.systems.system import System
 
 SECOND = 1_000_000
 
@@ -20,7 +24,7 @@ class Led(Record, frozen=True):
 
 
 class Stats(Record, frozen=True):
-    """Counts of a run. `longest_gap` is the longest time (microseconds) in which no client request succeeded."""
+    """Counts of a run. Times are microseconds."""
 
     leaders: int
     highest_term: int
@@ -34,6 +38,9 @@ class Stats(Record, frozen=True):
     operations_unknown: int
     operations_under_way: int
     longest_gap: int
+    """The longest time between two successes of any service, whether or not a client asked meanwhile."""
+    longest_outage: int = 0
+    """The longest outage of any service, as `playground.status.outages` defines it."""
 
     @property
     def operations_failed(self) -> int:
@@ -82,7 +89,7 @@ class Statistics:
                     self.leaders.append(Led(observation.at, term, observation.node))
                 return
 
-    def stats(self, messages: int, operations: tuple[Operation, ...]) -> Stats:
+    def stats(self, messages: int, operations: tuple[Operation, ...], outage: int = 0) -> Stats:
         under_way = sum(each.ended is None for each in operations)
         ends = [each.outcome for each in operations]
         return Stats(
@@ -98,6 +105,7 @@ class Statistics:
             ends.count("info") - under_way,
             under_way,
             longest_gap(operations),
+            outage,
         )
 
 
@@ -108,6 +116,23 @@ def longest_gap(operations: tuple[Operation, ...]) -> int:
     answered = sorted(each.ended_at for each in operations if each.outcome in ("ok", "refused") and each.ended_at)
     invoked = [each.invoked_at or 0 for each in operations]
     return max(later - earlier for earlier, later in pairwise((min(invoked), *answered, max(invoked))))
+
+
+def longest_outage(operations: tuple[Operation, ...], system: System, patience: int = PATIENCE) -> int:
+    """The longest outage in the history of one service, microseconds."""
+    reporter, outages = reporter_of(system), Outages(patience)
+    # What a preset has put into the logs begins at 0, and no client waits for it.
+    asked = [each for each in operations if each.f not in reporter.blocking and each.process != f"preset/{each.began}"]
+    events = [(each.began, each) for each in asked] + [(each.ended, each) for each in asked if each.ended is not None]
+    at = 0
+    for position, each in sorted(events, key=itemgetter(0)):
+        client, began = str(each.process).partition("/")[0], each.invoked_at or 0
+        if position == each.began:
+            outages.begin(client, at := began)
+        else:
+            reason = str(dict(each.details).get("error", "")) if each.outcome == "fail" else ""
+            outages.end(client, began, at := each.ended_at or 0, reporter.is_served(each.outcome, reason))
+    return outages.longest(at)
 
 
 def latencies(operations: tuple[Operation, ...], since: int = -1) -> list[int]:

@@ -23,6 +23,7 @@ from playground.status.reporter import reporter_of
 from playground.status.requests import Requests
 from playground.status.values import HEADLINE, SENTENCE, Health, Line, Served, Status
 from playground.status.words import fitted, lasting, listed, they
+from playground.systems.registry import system_of
 
 MAX_LINES = 1_000
 MAX_CHANGES = 1_000
@@ -126,7 +127,7 @@ class ServiceMonitor:
     """Combines what a service's reporter says with what its clients get."""
 
     def __init__(self, monitor: Monitor, world: World, service: ServiceSpec, clients: list[str], patience: int) -> None:
-        kind = reporter_of(service.kind)
+        kind = reporter_of(system_of(service.kind))
         self._world, self._name, self._clients = world, service.name, clients
         self.reporter = kind(world, service, clients, monitor.tell)
         self.requests = Requests(self.reporter.system.reading, kind, patience)

@@ -2,7 +2,8 @@
 
 An outage lasts from the first request that is not served until the next success. It counts if that takes at least
 `patience`, and if every client that uses the service is affected or the success itself had to wait that long. So a
-service has no outage while nobody asks, nor while one client is cut off and the others are served at once.
+service has no outage while nobody asks, nor while one client is cut off and the others are served at once,
+nor if one request is lost and the very next one is served at once.
 """
 
 from __future__ import annotations
@@ -36,6 +37,8 @@ class Outages:
         """By client: when one of its requests last began or ended."""
         self._unserved: dict[str, None] = {}
         """The clients that have asked in vain since the last success."""
+        self._asked = 0
+        """How many requests have begun since then."""
         self._since = self._last_end = 0
 
     def begin(self, client: str, at: int) -> range:
@@ -49,7 +52,12 @@ class Outages:
         """A request ends. Returns the outage that ends with it, which is usually empty."""
         self._open -= 1
         self._last_end = self._used[client] = at
-        return self._close(at, at - began >= self.patience) if is_served else range(0)
+        if not is_served:
+            return range(0)
+        has_waited = at - began >= self.patience
+        if self._asked == 2 and not has_waited:
+            self._unserved = {}
+        return self._close(at, has_waited)
 
     def unserved_for(self, now: int) -> int:
         """How long clients have asked without any success, whether or not that counts as an outage yet."""
@@ -70,7 +78,8 @@ class Outages:
 
     def _ask(self, client: str, at: int) -> None:
         if not self._unserved:
-            self._since = at
+            self._since, self._asked = at, 0
+        self._asked += 1
         self._unserved[client] = None
         self._used[client] = at
 

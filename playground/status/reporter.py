@@ -13,6 +13,7 @@ from nodes.world import World
 from playground.status.servers import Servers
 from playground.status.values import Health, Line, Status
 from playground.systems.registry import system_of
+from playground.systems.system import System
 
 if TYPE_CHECKING:
     from playground.spec import ServiceSpec
@@ -95,8 +96,7 @@ def cites(turn: Turn, rule: Rule) -> bool:
     return any(type(effect) is Note and effect.rule == rule.id for effect in turn.effects)
 
 
-def reporter_of(kind: str) -> type[Reporter]:
+def reporter_of(system: System) -> type[Reporter]:
     """The class that reports on services of this system."""
-    module = system_of(kind).reporter
-    found: type[Reporter] = import_module(module).REPORTER if module else Reporter
+    found: type[Reporter] = import_module(system.reporter).REPORTER if system.reporter else Reporter
     return found

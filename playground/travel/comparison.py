@@ -23,7 +23,7 @@ from playground.histories.digest import without_notes
 from playground.outside.escaping import brief
 from playground.recording import Recording, changed
 from playground.runs.run import Run, played_by_itself
-from playground.runs.statistics import latencies, longest_gap, percentile
+from playground.runs.statistics import latencies, percentile
 from playground.scenario import Expectations, Scenario
 
 AT_ONCE = 2_000
@@ -130,11 +130,10 @@ def recording_and_figures(run: Recording | Scenario) -> tuple[Recording, Figures
             pass
         result = running.result()
     stats, took = result.stats, latencies(running.operations) or [0]
-    # Without a workload, a long gap only means that nobody asked.
-    gaps = [longest_gap(operations) for service, operations in running.histories.items() if run.spec.work(service)]
+    has_workload = any(run.spec.work(service) for service in running.histories)
     recording = run if isinstance(run, Recording) else running.recording
     return recording, {
-        **({"longest time without an ok, ms": max(gaps) / 1_000} if gaps else {}),
+        **({"longest time without an ok, ms": stats.longest_outage / 1_000} if has_workload else {}),
         "elections": sum(each.elections for each in log.services.values()),
         "operations ok": stats.operations_ok,
         "operations refused": stats.operations_refused,

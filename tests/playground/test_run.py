@@ -338,10 +338,7 @@ def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int) -> No
 
 def test_a_piped_report_keeps_its_sentences_on_their_lines() -> None:
     """This way grep finds them."""
-    assert any(
-        line.startswith("  clients: ") and "without a successful request" in line
-        for line in printed(run(BUSY), 80).split("\n")
-    )
+    assert any(line.startswith("  clients: ") and "outage" in line for line in printed(run(BUSY), 80).split("\n"))
 
 
 def test_the_numbers_of_a_report_are_those_of_the_run() -> None:

@@ -10,17 +10,18 @@ from bisect import bisect_right
 from collections import Counter
 from itertools import accumulate
 
-from algorithms.machine import Answer, Asked, Invoke, Record
+from algorithms.machine import Answer, Asked, Failed, Invoke, Record
 from nodes.observation import Turn
 from playground.runs.statistics import SECOND
+from playground.status.outages import Outages
+from playground.status.reporter import reporter_of
 from playground.systems.system import System
 from tui.frame.frame import Performance, Stretch
 
 MAX_INTERVALS = 64
 """When a run needs more, each becomes twice as long."""
 
-OUTAGE = 100_000
-"""A service is unavailable if clients have asked for this long and none has succeeded."""
+FIRST_WIDTH = 100_000
 
 
 class Operations:
@@ -31,18 +32,15 @@ class Operations:
         self._open: dict[tuple[str, int], tuple[int, Record]] = {}
         """By client and request: when it began, and its command."""
         self._outcomes: Counter[str] = Counter()
-        self._width = OUTAGE
+        self._width = FIRST_WIDTH
         self._latencies: list[Counter[int]] = [Counter() for _ in range(MAX_INTERVALS)]
         """For each interval of `_width`: how many successes took how long, to two digits."""
         self._all_latencies: Counter[int] = Counter()
         self._stretches: dict[tuple[int, int], Stretch] = {}
         """The figures of intervals that are over, by their places and their unavailable times."""
         self._unavailable = [0] * MAX_INTERVALS
-        self._asking_since: int | None = None
-        """When the first request since the last success began."""
-        self._asked = 0
-        """Requests since then."""
-        self._last_end = 0
+        self._reporter = reporter_of(system)
+        self._outages = Outages()
 
     def observe(self, turn: Turn) -> None:
         """Take one turn of a client."""
@@ -51,45 +49,47 @@ class Operations:
                 self._begin(turn, each.request_id, each.command)
             elif type(each) is Answer and (opened := self._open.pop((turn.node, each.request_id), None)):
                 began, command = opened
-                self._end(began, turn.at, self._system.reading.outcome(command, each.result)[0])
+                reason = each.result.reason if type(each.result) is Failed else ""
+                outcome = self._system.reading.outcome(command, each.result)[0]
+                self._end(began, turn.at, outcome)
+                self._end_wait(turn.node, opened, turn.at, self._reporter.is_served(outcome, reason))
 
     def abandon(self, client: str, at: int) -> None:
         """The client is gone, so the outcomes of its requests stay unknown."""
-        for key in [key for key in self._open if key[0] == client]:
-            self._end(self._open.pop(key)[0], at, "info")
+        for opened in [self._open.pop(key) for key in list(self._open) if key[0] == client]:
+            self._end(opened[0], at, "info")
+            self._end_wait(client, opened, at, False)
 
     def _begin(self, turn: Turn, request_id: int, command: Record) -> None:
         if self._system.reading.call(command) is None:
             return
-        if not self._open and turn.at - self._last_end > SECOND:
-            self._end_outage(self._last_end)  # While nobody asks, nobody knows.
         self._open[turn.node, request_id] = turn.at, command
-        self._asked += 1
-        if self._asking_since is None:
-            self._asking_since = turn.at
+        if not self._may_block(command):
+            self._unavailable = self._unavailable_with(self._outages.begin(turn.node, turn.at))
+
+    def _may_block(self, command: Record) -> bool:
+        call = self._system.reading.call(command) if self._reporter.blocking else None
+        return call is not None and call[0] in self._reporter.blocking
 
     def _end(self, began: int, at: int, outcome: str) -> None:
         self._outcomes[outcome] += 1
-        self._last_end = at
         self._reach(at)
         if outcome in ("ok", "refused"):
             took = round(at - began, 2 - len(str(at - began)))
             self._latencies[at // self._width][took] += 1
             self._all_latencies[took] += 1
-            if self._asked == 2 and at - began < OUTAGE:
-                self._asking_since = None  # One request is stuck, but the next one was served at once.
-            self._end_outage(at)
 
-    def _end_outage(self, at: int) -> None:
-        self._unavailable, self._asking_since, self._asked = self._unavailable_until(at), None, 0
+    def _end_wait(self, client: str, opened: tuple[int, Record], at: int, is_served: bool) -> None:
+        if not self._may_block(opened[1]):
+            self._unavailable = self._unavailable_with(self._outages.end(client, opened[0], at, is_served))
 
-    def _unavailable_until(self, at: int) -> list[int]:
-        """The unavailable time in each interval, with the present outage if there is one."""
-        since, width = self._asking_since, self._width
-        if since is None or at - since < OUTAGE:
+    def _unavailable_with(self, outage: range) -> list[int]:
+        """The unavailable time in each interval, with this outage."""
+        if not outage:
             return self._unavailable
+        width = self._width
         return [
-            time + max(0, min(at, (place + 1) * width) - max(since, place * width))
+            time + max(0, min(outage.stop, (place + 1) * width) - max(outage.start, place * width))
             for place, time in enumerate(self._unavailable)
         ]
 
@@ -105,7 +105,7 @@ class Operations:
         """The figures from time 0 to `now`."""
         self._reach(now)
         width, ends = self._width, self._outcomes
-        out = self._unavailable_until(now if self._open else self._last_end)
+        out = self._unavailable_with(self._outages.unfinished(now))
         last, known = now // width, self._stretches
         self._stretches = {
             (place, time): known.get((place, time)) or _stretch(self._latencies[place], time, width)

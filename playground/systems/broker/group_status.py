@@ -71,8 +71,9 @@ class GroupReporter:
         return [(each.state_word, each.group) for each in consumers if each.state_word]
 
     def is_ready(self) -> bool:
-        """Whether every consumer has its partitions."""
-        return all(state == "stable" for state, _ in self._consumers())
+        """Whether every consumer has its partitions, and the story has said so."""
+        told = [name for name, known in self._known.items() if known.generation]
+        return all(state == "stable" and group in told for state, group in self._consumers())
 
     def _unread(self, group: Group) -> int:
         """How many records the members are behind, if some of them are older than `LAG`; else 0."""
@@ -152,7 +153,7 @@ class GroupReporter:
         known.absent = absent
 
     def _tell_members(self, group: Group, known: Known, turn: Turn | None) -> None:
-        members = [each.client for each in group.members.values()]
+        members = sorted(each.client for each in group.members.values())
         joined = [name for name in members if name not in known.members]
         left = [name for name in known.members if name not in members]
         known.members, by = members, (known.coordinator,)
@@ -169,7 +170,7 @@ class GroupReporter:
 
     def _tell_assignment(self, seen: Picture, group: Group, known: Known) -> None:
         by = (known.coordinator,)
-        owners = [each.client for each in group.members.values() if each.assignment]
+        owners = sorted(each.client for each in group.members.values() if each.assignment)
         is_eager = group.protocol != COOPERATIVE
         if group.state == COMPLETING and not known.is_assigning and owners and is_eager:
             text = f"{they(owners, 'has', 'have')} given up all partitions, so nobody reads for a moment."
@@ -185,7 +186,7 @@ def _phase(group: Group) -> str:
     if group.state == COMPLETING:
         leader = group.members.get(group.leader)
         return f"{leader.client if leader else 'One member'} assigns the partitions for the new generation."
-    late = [each.client for each in group.members.values() if each.joining is None]
+    late = sorted(each.client for each in group.members.values() if each.joining is None)
     if late:
         return f"The group waits for {listed(late, 3)} to join again."
     return f"The group {group.name} waits a moment for more members."

@@ -47,7 +47,7 @@ class BrokerLedger:
     def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
         self._world, self._service = world, service
         self._clients = dict.fromkeys(clients)
-        self.offline = BrokerOffline(world, service)
+        self.offline = BrokerOffline(world, service, clients)
         self._asked: dict[tuple[str, int], Record] = {}
         self._sent: PackedList[tuple[str, str, int]] = PackedList()
         """Topic, value and 1 for each record that was produced; -1 takes back one that was only a retry."""
@@ -68,6 +68,7 @@ class BrokerLedger:
                 else:
                     self.offline.look(observation.node, observation.at)
         elif isinstance(observation, Injected | Crashed):
+            self.offline.disturb(observation.at)
             self._forget_crashed(observation.at)
 
     def _forget_crashed(self, at: int) -> None:

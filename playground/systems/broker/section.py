@@ -123,7 +123,8 @@ def _of_topic(topic: TopicFacts, now: int) -> str:
         f"{topic.topic}: {_count(topic.partitions, 'partition')} of {_count(topic.replicas, 'replica')}, "
         f"{topic.offline} offline, "
         f"{topic.under_replicated} not fully in sync; {topic.leader_changes} changes of leader, leader epochs up to "
-        f"{topic.highest_leader_epoch}, {write_duration(topic.offline_time)} without a leader; "
+        f"{topic.highest_leader_epoch}, "
+        f"its partitions spent {write_duration(topic.offline_time // 1000 * 1000)} without a leader in all; "
         f"{topic.records:,} records, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "
         f"{rate:,.1f} a second"
     )

@@ -15,6 +15,7 @@ from algorithms.machine import Received, Save, Send
 from nodes.faults import Kill, PowerLoss, Restart, StopService
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn
 from nodes.world import World
+from playground.status.servers import Servers
 from playground.systems.keeper import overview
 
 
@@ -33,7 +34,11 @@ class KeeperLedger:
         self._frontier = ZERO
         self._newest: dict[str, int] = {}
         """By resource: the newest token of an accepted write."""
+        self._servers = Servers(world, service, ())
+        self._disturbed_at: int | None = None
+        """The instant of a fault whose effect on the leaders is looked at in the next turn."""
         self._leads: dict[str, None] = {}
+        """The leaders that run and reach a quorum."""
         self._without_since: int | None = 0
         self._without = 0
 
@@ -51,13 +56,20 @@ class KeeperLedger:
                 if isinstance(machine, KeeperMachine):
                     self._turn(observation, machine.state)
         elif isinstance(observation, Injected | Crashed | Booted):
+            self._disturbed_at = observation.at if self._disturbed_at is None else self._disturbed_at
             node = _goes_down(observation)
             if node in self._leads:
                 self._stops_leading(node, observation.at)
 
     def _turn(self, turn: Turn, state: State) -> None:
+        if self._disturbed_at is not None:
+            for name in [name for name in self._leads if not self._reaches_quorum(name, state)]:
+                self._stops_leading(name, self._disturbed_at)
+            self._disturbed_at = None
         if state.zab.leads:
-            self._starts_leading(turn, state)
+            self.reigns.setdefault(state.zab.state.current_epoch, turn.node)
+            if turn.node not in self._leads and self._reaches_quorum(turn.node, state):
+                self._starts_leading(turn)
         elif turn.node in self._leads:
             self._stops_leading(turn.node, turn.at)
         committed = state.zab.state.last_committed
@@ -68,8 +80,10 @@ class KeeperLedger:
         if type(turn.event) is Received and type(turn.event.message) is WriteResource:
             self._written(turn, turn.event.message)
 
-    def _starts_leading(self, turn: Turn, state: State) -> None:
-        self.reigns.setdefault(state.zab.state.current_epoch, turn.node)
+    def _reaches_quorum(self, name: str, state: State) -> bool:
+        return state.zab.state.is_quorum(self._servers.reached(name, state.zab.state.voters))
+
+    def _starts_leading(self, turn: Turn) -> None:
         self._leads[turn.node] = None
         if self._without_since is not None:
             self._without += turn.at - self._without_since

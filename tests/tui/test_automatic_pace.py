@@ -1,0 +1,223 @@
+"""The automatic pace shows each reaction for long enough, never keeps the viewer waiting, and changes no history.
+
+Real time is only a number here: each frame is said to have taken a thirtieth of a second.
+"""
+
+from __future__ import annotations
+
+from itertools import groupby, pairwise
+from typing import NamedTuple
+
+import pytest
+
+from playground.histories.digest import Digest
+from playground.scenario import read_scenario
+from playground.session import Session, play_again
+from playground.side_by_side import showcase
+from playground.spec import Spec
+from playground.status.monitor import Monitor
+from playground.status.values import Health
+from tui.live.pace import AUTOMATIC, CALM
+from tui.live.runs import fresh, go_to_work, moment, staged
+
+FRAME = 1 / 30
+THREE = ("ring", "raft", "broker")
+SEEDS = [1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 13))]
+
+
+class Seen(NamedTuple):
+    """What one frame shows."""
+
+    now: int
+    words: str
+    statuses: dict
+    told: int
+
+
+@pytest.fixture
+def dashboard():
+    runs = []
+
+    def open_one(seed=1, watched=THREE, spec=None):
+        run = fresh(spec or showcase(), seed, AUTOMATIC)
+        runs.append(run)
+        run.watched = watched
+        go_to_work(run)
+        return run
+
+    yield open_one
+    for run in runs:
+        run.close()
+
+
+def frames(run, seconds, frame=FRAME):
+    found = []
+    for _ in range(round(seconds / frame)):
+        run.advance(frame)
+        while not run.work(1.0):
+            pass
+        statuses = {name: run.monitor.status(name) for name in run.watched}
+        found.append(Seen(run.now, run.pace_words(), statuses, run.monitor.told))
+    return found
+
+
+def until_calm(run, most):
+    """The frames up to the first one after which nothing is going on. That must take at most `most` seconds."""
+    found = frames(run, 0.5)
+    while found[-1].words != "Speed 1/4" or any(each.episode for each in found[-1].statuses.values()):
+        assert len(found) * FRAME < most, found[-1]
+        found += frames(run, FRAME)
+    return found
+
+
+def shown_for(seen, is_shown):
+    return sum(map(is_shown, seen)) * FRAME
+
+
+def longest_wait(seen):
+    """The longest time without a new line in which no messages are shown in slow motion and no data moves."""
+
+    def is_waiting(each):
+        return not each.words.startswith("following") and each.now - times.get(each.now, 0) > 1_000
+
+    times = {later.now: earlier.now for earlier, later in pairwise(seen) if later.now > earlier.now}
+    stretches = groupby(seen, key=lambda each: (each.told, is_waiting(each)))
+    return max(len(list(stretch)) for (_, waits), stretch in stretches if waits) * FRAME
+
+
+def texts(run):
+    return " ".join(line.text for line in run.monitor.story)
+
+
+def test_the_dashboard_opens_on_a_working_cluster_at_a_calm_speed(dashboard):
+    run = dashboard()
+    assert run.now < 600_000
+    assert "The group billing is stable" in texts(run)
+    began, seen = run.now, frames(run, 4)
+    assert {each.words for each in seen} == {"Speed 1/4"}
+    assert {status.health for each in seen for status in each.statuses.values()} == {Health.OK}
+    assert run.now - began == pytest.approx(4 * CALM * 1e6, rel=0.01)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_all_three_react_to_a_killed_leader_within_twenty_seconds(dashboard, seed):
+    run = dashboard(seed)
+    old = run.do("kill leader(raft)").nodes[0].name
+    seen = frames(run, 20)
+    assert run.session.leader("raft") not in (None, old)
+    assert "leaderless" not in seen[-1].statuses["broker"].headline
+    assert "the ring declares it dead" in texts(run)
+    assert shown_for(seen, lambda each: each.statuses["raft"].headline == "no leader") >= 0.8
+    assert shown_for(seen, lambda each: each.statuses["raft"].headline.startswith("election")) >= 2
+    assert "slowed down for Raft's election" in {each.words for each in seen}
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize(
+    ("before", "command", "most"),
+    [
+        ("", "kill leader(raft)", 25),
+        ("", "partition leader(raft) follower(raft) | rest", 35),
+        ("partition leader(raft) follower(raft) | rest", "heal", 20),
+        ("kill leader(raft)", "calm", 15),
+        ("", "ring: add node n6", 20),
+        ("", "consume orders --group billing on c3", 10),
+        ("", "kill c2", 12),
+    ],
+)
+def test_no_reaction_keeps_the_viewer_waiting(dashboard, seed, before, command, most):
+    run = dashboard(seed)
+    if before:
+        run.do(before)
+        run.run_to(run.now + 1_600_000)
+    run.do(command)
+    seen = until_calm(run, most)
+    assert longest_wait(seen) <= 2
+    assert shown_for(seen, lambda each: each.words == "holding for a moment") >= 0.7
+
+
+def test_keys_are_seen_to_move_and_a_group_to_rebalance(dashboard):
+    run = dashboard()
+    run.do("ring: add node n6")
+    assert 3 <= shown_for(until_calm(run, 20), lambda each: each.statuses["ring"].progress is not None) <= 8
+    run.do("consume orders --group billing on c3")
+    assert shown_for(until_calm(run, 10), lambda each: each.words == "slowed down for the broker's rebalance") >= 2
+
+
+def test_time_slows_down_only_for_what_is_on_the_screen(dashboard):
+    run = dashboard(watched=("ring",))
+    run.do("kill leader(raft)")
+    assert not any("Raft" in each.words or "broker" in each.words for each in until_calm(run, 5))
+
+
+def test_an_election_that_nobody_can_win_does_not_hold_time_back(dashboard):
+    run = dashboard(watched=("raft",), spec=Spec())
+    run.do("kill n1 n2 n3")
+    assert {each.words for each in frames(run, 4)} == {"Speed 1/4"}
+
+
+def test_an_election_that_never_ends_is_given_up(dashboard):
+    run = dashboard(watched=("raft",), spec=Spec())
+    run.do("cut * -- * of RequestVoteResponse")
+    run.do("kill leader(raft)")
+    assert {each.words for each in frames(run, 25)[-90:]} == {"Speed 1/4"}
+
+
+def test_plus_and_minus_take_over_from_the_present_speed(dashboard):
+    run = dashboard(watched=("raft",), spec=Spec())
+    run.do("kill leader(raft)")
+    while run.pace.speed > 0.01:
+        frames(run, FRAME)
+    run.pace = run.pace.slower()
+    assert {each.words for each in frames(run, 1)} == {"Speed 1/300"}
+    run.pace_automatically()
+    assert frames(run, FRAME)[0].words == "slowed down for Raft's election"
+    run.paused = True
+    assert run.pace_words() == "paused"
+
+
+def test_a_scenario_is_fast_forwarded_to_its_next_step_and_holds_there():
+    scenario = read_scenario('title = "t"\nsteps = """at 10s kill n1\nwait 1s"""', "t", "t.toml")
+    run = staged(scenario, 1, AUTOMATIC)
+    try:
+        assert run.next_step() == ("Kill n1", 10_000_000)
+        seen = frames(run, 14)
+    finally:
+        run.close()
+    assert "fast-forward to the next step" in {each.words for each in seen}
+    assert shown_for(seen, lambda each: each.now == 10_000_000) >= 0.7
+
+
+def account(monitor):
+    return list(monitor.story), [(monitor.lane(name), monitor.status(name)) for name in monitor.services]
+
+
+def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back():
+    run, digests = fresh(showcase(), 3, AUTOMATIC), (Digest(), Digest())
+    try:
+        run.session.world.add_observer(digests[0].observe)
+        go_to_work(run)
+        run.do("kill leader(raft)")
+        frames(run, 4, frame=0.05)
+        run.keep()
+        frames(run, 12, frame=0.071)
+        end, first, served = run.now, account(run.monitor), run.monitor.served("raft", 20, 100_000)
+        plain = Session(run.session.spec, 3)
+        monitor = Monitor(plain.world, plain.spec)
+        plain.world.add_observer(digests[1].observe)
+        play_again(plain, run.session.recording())
+        assert account(monitor) == first
+        assert digests[0].hexdigest() == digests[1].hexdigest()
+
+        run.watched = ("raft",)
+        run = moment(run, end - 300_000)
+        assert (run.watched, run.pace.automatic) == (("raft",), True)
+        run.run_to(end)
+        assert (account(run.monitor), run.monitor.served("raft", 20, 100_000)) == (first, served)
+
+        run = moment(run, 300_000)
+        run.do("pause n1")
+        run.run_to(end)
+        assert [line.text for line in run.monitor.story if not line.service] == ["Paused n1."]
+    finally:
+        run.close()
