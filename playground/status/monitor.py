@@ -16,6 +16,7 @@ from nodes.agenda import Arrival
 from nodes.faults import Fault, Kill, PowerLoss, Restart, StopService
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
+from playground.histories.load import load_of
 from playground.spec import ServiceSpec, Spec
 from playground.status.actions import action_line, continues
 from playground.status.outages import patience_on
@@ -41,7 +42,8 @@ class Monitor:
     """Watches `world` from now on. After unpickling, call `attach` again."""
 
     def __init__(self, world: World, spec: Spec) -> None:
-        self._world = world
+        self._world, self._spec = world, spec
+        self._load = load_of(world, spec)
         self._clients = list(spec.clients)
         self._lines: deque[Line] = deque(maxlen=MAX_LINES)
         self.told = 0
@@ -56,7 +58,7 @@ class Monitor:
 
     def attach(self) -> None:
         """Become an observer of the world. A copy of a world has none."""
-        self._world.add_observer(Watch(self._notice, nodes=()))
+        self._world.add_observer(Watch(self._notice, nodes=(), after_faults=self._tell_load))
         for name, service in self.services.items():
             self._world.add_observer(Watch(service.observe, name, after_faults=service.look))
 
@@ -110,6 +112,13 @@ class Monitor:
             self.tell(Line(seen.at, "", f"{seen.node} crashed: {seen.reason}.", (seen.node,), Health.DOWN))
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
             self.tell(Line(seen.at, "", f"Added the machine {seen.node}.", (seen.node,)))
+
+    def _tell_load(self) -> None:
+        before, self._load = self._load, load_of(self._world, self._spec)
+        if self._load != before:
+            level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual"
+            verb = "Raised" if self._load > before else "Lowered"
+            self.tell(Line(self._world.now, "", f"{verb} the load to {level}."))
 
     def _tell_of(self, at: int, fault: Fault) -> None:
         done = self._faults
@@ -175,6 +184,7 @@ class ServiceMonitor:
     def look(self, turn: Turn | None = None) -> None:
         """Bring the story and the lane up to date. `turn` is the cue, if there is one."""
         now = self._world.now
+        self.reporter.is_expecting = False
         self.reporter.narrate(turn)
         status = self.latest = self._assess()
         self._tell_outage(status)
@@ -182,7 +192,8 @@ class ServiceMonitor:
             self._change(now if self._disturbed_at is None else self._disturbed_at, status.health)
         self._disturbed_at = None
         # A turn is observed before its timers are set, so the look after a cue comes soon.
-        self._next_look = now + (1 if turn is not None else CLOSE_LOOK if status.episode else CALM_LOOK)
+        is_soon = turn is not None or self.reporter.is_expecting
+        self._next_look = now + (1 if is_soon else CLOSE_LOOK if status.episode else CALM_LOOK)
 
     def _tell_outage(self, status: Status) -> None:
         """A long outage has lines of its own, unless the reporter knows its cause."""

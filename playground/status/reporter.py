@@ -44,6 +44,8 @@ class Reporter:
         self.system = system_of(service.kind)
         self.servers = Servers(world, service.name, clients)
         self.timer_set: dict[str, int] = {}
+        self.is_expecting = False
+        """Set it in `narrate` to be called again after the very next turn, for news that no note announces."""
         self._tell = tell
         self._known_leader = ""
 
@@ -63,6 +65,8 @@ class Reporter:
             return Status(Health.DOWN, "no server runs", "No server is running.")
         if missing:
             return Status(Health.DEGRADED, self.servers.short_absence(missing), f"{self.servers.absence(missing)}.")
+        if cut := self.servers.broken_link(names):
+            return Status(Health.DEGRADED, "a link is cut", f"{cut}.")
         leader = self._leader()
         return Status(Health.OK, "healthy", f"{leader} leads." if leader else "All servers are running.")
 

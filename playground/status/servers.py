@@ -7,6 +7,9 @@ from collections.abc import Iterable, Sequence
 from nodes.world import World
 from playground.status.words import listed, they
 
+SMALL = 32
+"""In a cluster of more servers, it takes too long to examine every link at each look."""
+
 
 class Servers:
     """The servers of `service`: its machines on all nodes but the `clients`."""
@@ -45,10 +48,20 @@ class Servers:
         running = [name for name in among if self.runs(name)]
         best: list[str] = []
         for name in running:
+            if len(running) > SMALL and name in best:
+                continue
             best = max(best, self.reached(name, running), key=len)
             if len(best) == len(running):
                 break
         return [name for name in among if name not in best]
+
+    def broken_link(self, among: Sequence[str]) -> str:
+        """`n4 cannot hear n1`, for some link that is cut; empty if there is none, or if the cluster is large."""
+        for speaker in among if len(among) <= SMALL else ():
+            for listener, link in self._world.nodes[speaker].links.items():
+                if not link.plain and listener in among and not self.hears(listener, speaker):
+                    return f"{listener} cannot hear {speaker}"
+        return ""
 
     def trouble(self, name: str) -> str:
         """Why a server is missing: `down`, `paused` or `cut off`."""

@@ -10,9 +10,11 @@ import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from importlib import import_module
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 from textual.geometry import Size
 
 from playground.language import complete, names_of, parse_condition
@@ -20,6 +22,7 @@ from playground.runs.predicates import evaluate
 from playground.runs.run import RunResult, run
 from playground.scenario import read_scenario
 from playground.session import Session
+from playground.status.monitor import Monitor
 from playground.systems import registry as systems
 from tui.drawing.glyphs import Kind
 from tui.drawing.style import Look
@@ -31,6 +34,7 @@ from tui.widgets.cluster_map import paint_map
 
 HERE = Path(__file__).parent
 PACKAGE, STORY = HERE / "package", HERE / "token-ring.toml"
+REPORTER = HERE / "token_ring_status.py"
 QUIET = "title = 'A token goes round'\nsteps = 'wait 3s'\n[cluster]\nservices = ['token_ring']\nnodes = 3\n"
 MILLISECOND = 1_000
 
@@ -106,7 +110,7 @@ def test_it_is_drawn_on_the_map() -> None:
 def test_the_guide_shows_this_code() -> None:
     page = (HERE.parents[1] / "docs" / "guide" / "own-system.md").read_text(encoding="utf-8")
     files = "".join(
-        path.read_text(encoding="utf-8") for path in (*PACKAGE.glob("*.py"), *PACKAGE.glob("*/*.txt"), STORY)
+        path.read_text(encoding="utf-8") for path in (*PACKAGE.glob("*.py"), *PACKAGE.glob("*/*.txt"), STORY, REPORTER)
     )
     shown = re.findall(r"^```(?:python|toml|ini)\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)
     assert len(shown) > 5
@@ -116,3 +120,17 @@ def test_the_guide_shows_this_code() -> None:
 def test_it_is_small() -> None:
     lines = sum(len(path.read_text(encoding="utf-8").splitlines()) for path in PACKAGE.glob("*.py"))
     assert lines < 150
+
+
+def test_a_reporter_gives_it_a_health_and_a_story(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.syspath_prepend(HERE)
+    module = import_module("token_ring")
+    monkeypatch.setattr(module, "SYSTEM", replace(module.SYSTEM, reporter=REPORTER.stem))
+    session = Session(read_scenario(QUIET, "t", "t.toml").spec, 1)
+    monitor = Monitor(session.world, session.spec)
+    session.run_until(75 * MILLISECOND)
+    assert monitor.status("token_ring").sentence == "The token goes round."
+    session.do("pause n2")
+    assert monitor.status("token_ring").sentence == "n2 is paused, so the token cannot go round."
+    session.run_until(1_500 * MILLISECOND)
+    assert [line.text for line in monitor.story] == ["Paused n2.", "n1 and n2 each have a token."]

@@ -20,7 +20,7 @@ from playground.errors import BadInput
 from playground.histories.digest import Digest
 from playground.runs.report import print_report
 from playground.runs.run import Run, RunResult, as_json, check_names, expected, run
-from playground.runs.scoreboard import COLUMNS
+from playground.runs.scoreboard import COLUMNS, HEADINGS
 from playground.scenario import Scenario, load, read_scenario
 from playground.session import replay
 
@@ -332,8 +332,8 @@ def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int) -> No
     text = printed(story("one-cut-five-reactions"), width, terminal=True)
     assert max(map(len, text.split("\n"))) <= width
     assert "…" not in text
-    (headings,) = (line for line in text.split("\n") if "reigns" in line and "p99" in line)
-    assert [each for each in COLUMNS if each not in headings] == []
+    (headings,) = (line for line in text.split("\n") if "leaders" in line and "p99" in line)
+    assert [each for each in COLUMNS if HEADINGS.get(each, each).split()[-1] not in headings] == []
 
 
 def test_a_piped_report_keeps_its_sentences_on_their_lines() -> None:

@@ -17,7 +17,8 @@ from playground.side_by_side import showcase
 from playground.spec import Spec
 from playground.status.monitor import Monitor
 from playground.status.values import Health
-from tui.live.pace import AUTOMATIC, CALM
+from tui import app
+from tui.live.pace import AUTOMATIC, CALM, Pace
 from tui.live.runs import fresh, go_to_work, moment, staged
 
 FRAME = 1 / 30
@@ -221,3 +222,27 @@ def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back():
         assert [line.text for line in run.monitor.story if not line.service] == ["Paused n1."]
     finally:
         run.close()
+
+
+@pytest.mark.parametrize(
+    ("environment", "flag", "expected"),
+    [
+        ({}, None, AUTOMATIC),
+        ({}, 2.0, Pace(2.0, hurry=20.0)),
+        ({"PLAYGROUND_SPEED": "0.5"}, None, Pace(0.5, hurry=20.0)),
+        ({"PLAYGROUND_HURRY": "20"}, None, Pace(0.02, hurry=20.0)),
+    ],
+)
+def test_the_pace_is_automatic_unless_a_speed_or_a_hurry_is_configured(monkeypatch, environment, flag, expected):
+    paces = []
+
+    async def show(opened, ending):
+        paces.append(opened.main.run.pace)
+        opened.close()
+        return 0
+
+    monkeypatch.setattr(app, "_show", show)
+    for name, value in environment.items():
+        monkeypatch.setenv(name, value)
+    app.play(scenario=read_scenario('title = "t"', "t", "t.toml"), speed=flag)
+    assert paces == [expected]

@@ -171,6 +171,8 @@ class Playback:
             return "hurries to the next breakpoint"
         if run.rushing_to is not None:
             return f"hurries to {run.rushing_to / 1e6:.3f} s"
+        if run.pace.automatic:
+            return run.pace_words()
         if run.behind:
             return f"{run.pace.words()} (too much to do: {run.real_speed:.3g}x)"
         hurries = run.pace.waiting_speed() > run.pace.speed

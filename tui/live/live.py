@@ -322,6 +322,12 @@ class LiveRun:
         self._goal = self.horizon
         self._hurrying = False
 
+    def catch_up(self) -> None:
+        """Continue from where the world is, after it has been run directly."""
+        self.clock.horizon = self._frame_began_at = self.now
+        self.settle()
+        self._pacer.skip()
+
     def step(self) -> bool:
         """Pause, and run until something visible happens. Returns False if nothing will ever happen."""
         self.paused = True

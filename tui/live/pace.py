@@ -60,12 +60,16 @@ class Pace:
 
     def words(self) -> str:
         """For the status line: `300 times slower: 1 s here = 3 ms there`."""
+        if self.automatic:
+            return "automatic pace"
         if self.speed == UNLIMITED:
             return "as fast as it goes"
         return f"{self._ratio(' times')}: 1 s here = {duration(self.speed * 1e6)} there"
 
     def short(self) -> str:
         """For narrow places: `300x slower`."""
+        if self.automatic:
+            return "automatic"
         return "max" if self.speed == UNLIMITED else self._ratio("x")
 
     def _ratio(self, times: str) -> str:

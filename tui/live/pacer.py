@@ -118,8 +118,8 @@ class Pacer:
         self._latency = max(1, typical(world.network.usual))
         self._slow = min(1.0, max(0.001, self._latency / 1e6 / CROSSING))
         self._calm = max(CALM, self._slow)
-        self.stride = max(self._latency // 4, 100)
-        """So short that no message crosses a link unseen (us)."""
+        self.stride = self._latency
+        """During an episode it is so short that no message crosses a link unseen (us)."""
         self.tempo = Tempo(self._calm, speed_words(self._calm))
         self._attention = {name: Attention(monitor.title(name), self._slow, self._calm) for name in monitor.services}
         self._read = monitor.told
@@ -143,6 +143,7 @@ class Pacer:
         self._listen([name for name in watched if statuses[name].episode])
         wishes = {name: self._attention[name].wish(statuses[name], self._world.now) for name in watched}
         tempos = {name: tempo for name, tempo in wishes.items() if tempo is not None}
+        self.stride = max(self._latency // 4 if tempos else 2 * self._latency, 100)
         self._idled = 0.0 if tempos else self._idled + seconds
         self.tempo = min(tempos.values(), default=self._idle(awaits_step))
         for name, tempo in tempos.items():

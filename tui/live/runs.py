@@ -48,7 +48,8 @@ def go_to_work(run: LiveRun) -> None:
     """
     run.put_off_keyframes(0.3)  # They would delay the first picture, and the start is quick to replay.
     while run.now < LONGEST_START and not _ready(run):
-        run.run_to(run.now + LOOK)
+        run.session.world.run_until(run.now + LOOK)  # Without the host, which takes a third longer.
+    run.catch_up()
 
 
 def go_to_request(run: LiveRun, service: str) -> None:

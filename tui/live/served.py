@@ -48,8 +48,7 @@ class ServedRun(LiveRun):
         """The same run with all its checks, for the report in the end."""
         super().__init__(self.judged.session, log, REAL_TIME)
         warm_up(self.judged)
-        self.clock.horizon = self.now
-        self.settle()
+        self.catch_up()
         self.home = self.branches.current
         self.is_shown = True
         self.ports = Ports(self.session, binding, Limits(), self._notice)

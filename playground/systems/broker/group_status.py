@@ -35,6 +35,8 @@ class Known:
         self.generation = 0
         """The last one that was stable."""
         self.is_assigning = self.is_behind = False
+        self.unread = 0
+        """At the last look at its lag."""
 
 
 class GroupReporter:
@@ -42,7 +44,7 @@ class GroupReporter:
 
     def __init__(self, reporter: Reporter) -> None:
         self._world, self._service, self._servers = reporter.world, reporter.service, reporter.servers
-        self._clients, self._say = reporter.clients, reporter.say
+        self._reporter, self._clients, self._say = reporter, reporter.clients, reporter.say
         self._known: dict[str, Known] = {}
         self._ends: deque[tuple[int, dict[TopicPartition, int]]] = deque(maxlen=2)
         """Where the partitions ended at the last two instants that were `LAG` apart."""
@@ -75,15 +77,14 @@ class GroupReporter:
         told = [name for name, known in self._known.items() if known.generation]
         return all(state == "stable" and group in told for state, group in self._consumers())
 
-    def _unread(self, group: Group) -> int:
-        """How many records the members are behind, if some of them are older than `LAG`; else 0."""
+    def _unread(self, group: Group) -> tuple[int, bool]:
+        """How many records the members are behind, and whether some of them are older than `LAG`."""
         old = self._ends[0][1] if len(self._ends) == 2 else {}
         clients = (client_of(self._world, each.client, self._service) for each in group.members.values())
-        read = [each for client in clients if client is not None for each in client.consumer.consumed_view()]
-        if not any(0 <= each.position < old.get(each.partition, 0) for each in read):
-            return 0
-        unread = sum(max(0, max(each.high_watermark, old.get(each.partition, 0)) - each.position) for each in read)
-        return unread if unread > FEW else 0
+        views = (each for client in clients if client is not None for each in client.consumer.consumed_view())
+        read = [(each, old.get(each.partition, 0)) for each in views if each.position >= 0]
+        unread = sum(max(0, max(each.high_watermark, end) - each.position) for each, end in read)
+        return unread, any(each.position < end for each, end in read)
 
     # ------------------------------------------------------------ status
 
@@ -110,7 +111,8 @@ class GroupReporter:
     def backlog(self, seen: Picture) -> Status | None:
         """A group that reads more slowly than others write; None if there is none."""
         for group, _ in self._groups(seen):
-            if unread := self._unread(group):
+            if group.name in self._known and self._known[group.name].is_behind:
+                unread = self._unread(group)[0]
                 return Status(
                     Health.DEGRADED, "consumers lag", f"The group {group.name} is {counted(unread, 'record')} behind."
                 )
@@ -137,11 +139,17 @@ class GroupReporter:
             self._tell_assignment(seen, group, known)
 
     def _tell_lag(self, group: Group, known: Known) -> None:
-        if group.state == STABLE and not known.absent and known.is_behind != bool(unread := self._unread(group)):
-            known.is_behind = bool(unread)
-            behind = f"The group {group.name} cannot keep up with the producers: {unread:,} records are unread."
-            text, tone = (behind, Health.DEGRADED) if unread else (f"The group {group.name} has caught up.", Health.OK)
-            self._say(text, [each.client for each in group.members.values()], tone)
+        if group.state != STABLE or known.absent:
+            return
+        (unread, is_old), members = self._unread(group), [each.client for each in group.members.values()]
+        if not known.is_behind and unread > FEW and is_old:
+            known.is_behind = True
+            text = f"The group {group.name} cannot keep up with the producers: {unread:,} records are unread."
+            self._say(text, members, Health.DEGRADED)
+        elif known.is_behind and (unread <= FEW or not is_old) and unread <= known.unread:
+            known.is_behind = False
+            self._say(f"The group {group.name} has caught up.", members)
+        known.unread = unread
 
     def _tell_absent(self, seen: Picture, group: Group, known: Known) -> None:
         absent = self._absent(group, known.coordinator) if known.coordinator not in seen.gone else []
@@ -177,7 +185,9 @@ class GroupReporter:
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
         known.is_assigning = group.state == COMPLETING
         is_new = group.state == STABLE and group.generation > known.generation
-        if is_new and ("syncing", group.name) not in self._consumers():
+        if is_new and ("syncing", group.name) in self._consumers():
+            self._reporter.is_expecting = not known.absent
+        elif is_new:
             known.generation = group.generation
             self._say(_assignment(seen, group), (*by, *known.members), is_outcome=True)
 

@@ -43,6 +43,7 @@ class BrokerReporter(Reporter):
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
         self._groups = GroupReporter(self)
+        self._machines = self.servers.names
         self._controller = ""
         self._gone: list[str] = []
         self._is_frozen = False
@@ -221,12 +222,11 @@ class BrokerReporter(Reporter):
 
     def _tell_brokers(self, seen: Picture, by: tuple[str, ...]) -> None:
         for name, broker in seen.image.brokers.items():
-            if broker.is_fenced or not self._fenced.get(name, True):
-                continue
-            if name in self._fenced:
-                self.say(f"The controller hears {name} again and lets it catch up.", (*by, name))
-            elif name not in self.world.names[: len(seen.states[name].nodes) if name in seen.states else None]:
+            if name not in self._machines:
+                self._machines.append(name)
                 self.say(f"{name} is a broker now, but Kafka moves no partition to it by itself.", (*by, name))
+            elif self._fenced.get(name) and not broker.is_fenced:
+                self.say(f"The controller hears {name} again and lets it catch up.", (*by, name))
         self._fenced |= {
             name: each.is_fenced for name, each in seen.image.brokers.items() if name in self._fenced or each.is_active
         }

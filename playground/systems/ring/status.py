@@ -9,7 +9,8 @@ from algorithms.machine import counted
 from algorithms.ring import rules
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.membership import DEAD, SUSPECTED
-from algorithms.ring.messages import Accept, Accepted, Prepare, Promise, Store
+from algorithms.ring.messages import Accept, Accepted, Store
+from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring
 from nodes.agenda import Arrival
@@ -17,6 +18,7 @@ from nodes.observation import Turn
 from playground.status.reporter import Reporter
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed, they
+from playground.systems.ring.movement import movement
 
 
 class Picture:
@@ -58,12 +60,11 @@ class Picture:
         held = [each for moving in moves.values() for each in moving.held]
         return list(moves), sum(held), len(held)
 
-    def copies(self) -> tuple[int, int]:
+    def copies(self, settings: RingSettings) -> tuple[int, int]:
         """How many copies of keys the coming members lack, and how many there are. It hashes every key."""
-        state = next(each for each in self.states.values() if each.ring is self.ring)
         keys = {key: None for each in self.states.values() for key in each.storage.keys}
-        lists = [(state.preference_list(key), state.coming_list(key)) for key in keys]
-        return sum(name not in old for old, new in lists for name in new), sum(len(new) for _, new in lists)
+        found = movement(keys, self.ring.members, self.ring.coming, settings)
+        return found.moved, found.copies
 
 
 class RingReporter(Reporter):
@@ -71,7 +72,7 @@ class RingReporter(Reporter):
 
     title = "the ring"
     cues = (rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.EPOCH)
-    episodes: ClassVar = dict.fromkeys((Prepare, Promise, Accept, Accepted), "new members")
+    episodes: ClassVar = dict.fromkeys((Accept, Accepted), "rebalance")
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
@@ -91,7 +92,7 @@ class RingReporter(Reporter):
         if type(packet.message) is Store and isinstance(sender, RingMachine):
             parcel = sender.state.hints.parcels.get(packet.target)
             return "hand-off" if parcel is not None and parcel.number == packet.message.operation else ""
-        return "rebalance" if super().episode_of(packet) else ""
+        return super().episode_of(packet)
 
     # ------------------------------------------------------------ status
 
@@ -103,6 +104,8 @@ class RingReporter(Reporter):
             return self._rebalance(seen)
         if undecided := [name for name in seen.missing if name not in seen.dead]:
             return self._detection(seen, undecided)
+        if not seen.missing and (cut := self.servers.broken_link(seen.present)):
+            return Status(Health.DEGRADED, "a link is cut", f"{cut}, but other nodes reach both.")
         if seen.owed:
             return self._hand_off(seen)
         if seen.missing:
@@ -172,7 +175,7 @@ class RingReporter(Reporter):
             return
         by = (turn.node,) if turn is not None else ()
         if ring.coming:
-            self._copies, total = seen.copies()
+            self._copies, total = seen.copies(self.settings)
             moves = f", so {self._copies:,} of the {total:,} copies of keys must move" if total > 1 else ""
             self.say(f"{_change(ring)}{moves}.", by, Health.DEGRADED)
         elif before.coming and ring.members == before.members:

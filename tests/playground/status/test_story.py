@@ -137,10 +137,11 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
         ("cut n1 -- n2 n3", "Cut n1 off from n2 and n3."),
         ("cut n1 -> n2 n3", "Cut the links from n1 to n2 and n3, one way only."),
         ("heal", "Healed the network."),
+        ("load 3", "Raised the load to 3 times the usual."),
     ],
 )
 def test_a_command_is_one_sentence(command, sentence):
-    assert after(*watched(Spec(), MS), command, 0)[""] == [sentence]
+    assert after(*watched(showcase(), MS), command, 0)[""] == [sentence]
 
 
 def test_every_fault_of_a_node_has_a_sentence():
@@ -194,3 +195,12 @@ def test_the_next_step_is_the_next_command_with_its_time():
         NextStep("End of the scenario", 4_700 * MS),
         None,
     ]
+
+
+def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
+    session, monitor = watched(showcase())
+    assert "cannot keep up" in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
+    assert monitor.status("broker").headline == "consumers lag"
+    assert after(session, monitor, "load 1", 4 * SECOND)["broker"] == ["The group billing has caught up."]
+    assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]
+    assert monitor.lane("broker")[-3][0] < 600 * MS
