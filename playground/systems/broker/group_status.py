@@ -155,7 +155,7 @@ class GroupReporter:
         absent = self._absent(group, known.coordinator) if known.coordinator not in seen.gone else []
         if new := [name for name in absent if name not in known.absent]:
             theirs = [key for each in group.members.values() if each.client in new for key in each.assignment]
-            effect = f", so nobody reads {listed(seen.names(theirs))}" if theirs else ""
+            effect = f", so nobody reads {seen.names(theirs)}" if theirs else ""
             text = f"{self._servers.absence(new)}{effect}. The group {group.name} does not know yet."
             self._say(text, new, Health.DEGRADED)
         known.absent = absent
@@ -210,14 +210,15 @@ def _assignment(seen: Picture, group: Group) -> str:
         each.partition for topic in topics for each in seen.image.of_topic(topic) if each.partition not in assigned
     ]
     if revoked and group.protocol == COOPERATIVE:
-        return f"The members of {group.name} give up only {listed(seen.names(revoked))}, and go on reading the rest."
+        return f"The members of {group.name} give up only {seen.names(revoked)}, and go on reading the rest."
     return f"The group {group.name} is stable: {_shares(seen, group)}."
 
 
 def _shares(seen: Picture, group: Group) -> str:
     """Who reads what; only counts if that would not fit into a line."""
     members = sorted(group.members.values(), key=lambda each: each.client)
-    shares = [f"{each.client} reads {listed(seen.names(each.assignment), 6) or 'nothing'}" for each in members]
+    shares = [f"{each.client} reads {seen.names(each.assignment) or 'nothing'}" for each in members]
     if len(text := "; ".join(shares)) <= 60:
         return text
-    return f"{counted(len(members), 'consumer')} read {counted(len(group.assigned()), 'partition')}"
+    readers = "one consumer reads" if len(members) == 1 else f"{len(members)} consumers read"
+    return f"{readers} {counted(len(group.assigned()), 'partition')}"

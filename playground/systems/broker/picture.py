@@ -12,6 +12,9 @@ from playground.status.servers import Servers
 from playground.status.words import listed
 from playground.systems.broker.overview import brokers
 
+LONGEST_LIST = 25
+"""Characters. A sentence has no room for more names of partitions."""
+
 
 class Picture:
     """Build one for each look. The metadata lag behind a fault, so it also says which brokers are really `gone`."""
@@ -70,11 +73,13 @@ class Picture:
         replica = self.states[broker].replicas.get(partition) if broker in self.states else None
         return replica.log.end_offset if replica is not None else 0
 
-    def names(self, partitions: Iterable[TopicPartition]) -> list[str]:
-        """`p2` while there is one topic, else `orders/2`."""
+    def names(self, partitions: Iterable[TopicPartition]) -> str:
+        """`p2 and p4` while there is one topic, else `orders/2 and orders/4`; `7 partitions` if that gets long."""
         is_alone = sum(topic not in INTERNAL for topic in self.image.topics) == 1
-        return [f"p{each.partition}" if is_alone else f"{each.topic}/{each.partition}" for each in sorted(partitions)]
+        names = [f"p{each.partition}" if is_alone else f"{each.topic}/{each.partition}" for each in sorted(partitions)]
+        text = listed(names, len(names))
+        return text if len(text) <= LONGEST_LIST or len(names) == 1 else f"{len(names)} partitions"
 
     def listed(self, records: Sequence[PartitionRecord]) -> str:
-        """`p2 and p4`."""
-        return listed(self.names(each.partition for each in records))
+        """The `names` of these partitions."""
+        return self.names(each.partition for each in records)

@@ -143,6 +143,8 @@ class BrokerReporter(Reporter):
         copied = sum(seen.end_of(each.partition, name) for each, name in pairs)
         records = sum(seen.end_of(each.partition, each.leader) for each, _ in pairs)
         sentence = f"{they(takers, 'copies', 'copy', 2)} {seen.listed(moving)}: {copied} of {records} records."
+        if not takers:
+            sentence = f"The replicas that are to keep {seen.listed(moving)} must first be in sync."
         progress = min(1.0, copied / records) if records else None
         return Status(Health.DEGRADED, headline, sentence, "reassignment", progress=progress)
 
@@ -266,17 +268,19 @@ class BrokerReporter(Reporter):
             self._moving_since = now
         self._moved |= {each.partition: each.adding for each in moving}
         takers = sorted({name: None for adding in self._moved.values() for name in adding})
-        what = listed(seen.names(self._moved)) if self._moved else ""
+        what = seen.names(self._moved) if self._moved else ""
         if self._moving_since is not None and (not moving or now - self._moving_since >= GATHERING):
             self._moving_since = None
-            self.say(f"A reassignment begins to copy {what} to {listed(takers)}.", (*by, *takers), Health.DEGRADED)
+            deed = f"copy {what} to {listed(takers)}" if takers else f"take replicas away from {what}"
+            self.say(f"A reassignment begins to {deed}.", (*by, *takers), Health.DEGRADED)
         if self._moved and not moving:
             is_done = all(
                 key in seen.image.partitions and name in seen.image.partitions[key].replicas
                 for key, adding in self._moved.items()
                 for name in adding
             )
-            done = f"The reassignment is complete: {they(takers, 'holds', 'hold')} replicas of {what}."
+            result = f": {they(takers, 'holds', 'hold')} replicas of {what}" if takers else ""
+            done = f"The reassignment is complete{result}."
             self.say(done if is_done else f"The reassignment of {what} is cancelled.", by, is_outcome=True)
             self._moved = {}
 

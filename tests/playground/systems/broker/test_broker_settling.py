@@ -90,5 +90,5 @@ def test_a_report_includes_the_time_without_a_leader(brokers: Session) -> None:
     assert isinstance(after.facts, BrokerFacts)
     (_, one), (_, then) = before.facts.topics, after.facts.topics
     assert (one.offline, then.offline) == (1, 0)
-    assert SECOND < one.offline_time < 3 * SECOND <= then.offline_time + SECOND
+    assert one.offline_time == 3 * SECOND < then.offline_time < 6 * SECOND
     assert (one.leader_changes, then.leader_changes) == (0, 0)
