@@ -32,12 +32,14 @@ from playground.side_by_side import showcase
 from playground.spec import Spec
 from playground.stored.loading import NOT_SAVED
 from tui.config import USUAL, Config, load, over
+from tui.control.views import DASHBOARD
 from tui.drawing.theme import OWN, themes
+from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace, gentle
-from tui.live.runs import fresh, go_through, loaded, staged
+from tui.live.runs import fresh, go_through, loaded, moment, staged
 from tui.live.signals import Ending
 from tui.screens.main import MainScreen
-from tui.screens.tools import Loaded
+from tui.screens.tools import LessonChosen, Loaded
 from tui.widgets.cells import CellWidget
 
 if TYPE_CHECKING:
@@ -72,6 +74,10 @@ class PlaygroundApp(App[int]):
         self.main, self._saved_run = main, saved_run
         self.failure: BaseException | None = None
         """The exception that ended the program, if one did."""
+        self.speed: float | None = None
+        """The speed given on the command line."""
+        self._home = DASHBOARD if main.tools.irreplaceable else main.views.home
+        self._before_lesson: tuple[LiveRun, str] | None = None
         self._until_closed = ExitStack()
         self.set_class(main.config.glyphs == "ascii", "plain")
         for theme in themes():
@@ -128,19 +134,54 @@ class PlaygroundApp(App[int]):
         """Nothing here has a transition, but only with `animate` does Textual skip widgets with unchanged styles."""
         super().update_styles(node, animate=True)
 
-    async def on_loaded(self, event: Loaded) -> None:
-        """Replace the main screen by one with another run."""
-        old, title = (
-            self.main,
-            event.run.title if isinstance(event.run, Scenario) else _title(event.run, event.saved_run),
-        )
+    # ------------------------------------------------------------ another main screen
+
+    async def _close_main(self) -> MainScreen:
+        """A thread can have one run at a time, so the old one is closed before the next is made."""
         while len(self.screen_stack) > 1:
             await self.pop_screen()
-        old.run.close()
-        self.main = MainScreen(loaded(event.run, old.run.pace), old.config, title, old.views.home)
-        await self.push_screen(self.main)
-        self.main.status.say(event.words)
+        self.main.farewell()  # A lesson saves its progress.
+        self.main.run.note_branch()
+        self.main.run.close()
+        return self.main
+
+    async def _open_main(self, main: MainScreen, words: str = "") -> None:
+        self.main = main
+        await self.push_screen(main)
+        if words:
+            main.call_after_refresh(main.controls.voice.attempt, lambda: main.status.say(words))
+
+    async def on_loaded(self, event: Loaded) -> None:
+        """Replace the main screen by one with another run."""
+        old, found = await self._close_main(), event.run
+        if event.plays and isinstance(found, Scenario):
+            speed = pace(found.spec, old.config, STORY_SPEED)
+            run = staged(found, found.seed, AUTOMATIC if _sets_its_own_pace(found.spec, self.speed) else speed)
+        else:
+            run = loaded(found, old.run.pace)
+        title = found.title if isinstance(found, Scenario) else _title(found, event.saved_run)
+        self._before_lesson = None
+        await self._open_main(MainScreen(run, old.config, title, self._home), event.words)
         self._tell_saved_run(event.saved_run)
+
+    async def on_lesson_chosen(self, event: LessonChosen) -> None:
+        """Open the lesson, and remember the cluster whose place it takes."""
+        old = await self._close_main()
+        if not old.tools.irreplaceable:
+            self._before_lesson = old.run, old.controls.camera.heading
+        main = lesson_screen(event.sitting, old.config)
+        way_back = f"Press {main.controls.key_names['leave']} to go back to your cluster."
+        await self._open_main(main, way_back if self._before_lesson else "")
+
+    async def on_leaving(self) -> None:
+        """After a lesson from the library, show the cluster as it was left. Otherwise end."""
+        if self._before_lesson is None:
+            self.exit(0)
+            return
+        (run, heading), self._before_lesson = self._before_lesson, None
+        old = await self._close_main()
+        words = f"This is your cluster as you left it. Press {old.controls.key_names['pause']} to resume."
+        await self._open_main(MainScreen(moment(run, run.now), old.config, heading, self._home), words)
 
     def action_help_quit(self) -> None:
         """Ctrl-C copies where there is something to copy; elsewhere, say how to leave."""
@@ -222,7 +263,7 @@ def play(
     ending = Ending()
     with one_door(spec, seed) as door, ending.watched():
         app = PlaygroundApp(_screen(spec, seed, config, scenario, lesson, _title(recording, saved_run)), saved_run)
-        door.recording = lambda: app.main.run.session.recording()
+        door.recording, app.speed = lambda: app.main.run.session.recording(), speed
         if lesson is None and _sets_its_own_pace(spec, speed):
             app.main.run.pace = AUTOMATIC
         if recording is not None:

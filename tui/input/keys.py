@@ -134,6 +134,7 @@ KEYS: tuple[Key, ...] = (
     Key("save", "S", "S", "Save", "Save the recording of this run, for `playground replay`.", TOOLS, 15),
     Key("help", "question_mark,f1", "?", "Help", "Explain the keys, those of this pane first.", TOOLS, 1,
         (), True),
+    Key("library", "L", "L", "Library", "Search the lessons and scenarios, and open one.", TOOLS, 13, (), True),
     Key("palette", "ctrl+p", "^p", "Palette", "Search all actions by name.", TOOLS, 7, (), True),
     Key("app.suspend_process", "ctrl+z", "^z", "Suspend", "Go to the shell; `fg` comes back.",
         TOOLS),

@@ -45,6 +45,7 @@ class ServingScreen(MainScreen):
         self.controls.parts.append(self.serving)
         self.inquiry.opens_violations = False
         self.tools.irreplaceable = "real clients need this cluster"
+        self.tools.has_library = False
 
     def banners(self) -> Iterable[Widget]:
         return self.serving.lines

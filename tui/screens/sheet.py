@@ -1,4 +1,4 @@
-"""The base of views that fill the window with one painted page, while the cluster stands still.
+"""The base of views that fill the window with one painted page.
 
 As in a menu, the keys are priority bindings, so they take effect in the order in which they were typed.
 """
@@ -18,7 +18,6 @@ from tui.dialogs.modal import Modal
 from tui.drawing.glyphs import SETS
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
-from tui.frame.frame import Frame
 from tui.widgets.cells import CellWidget
 
 T = TypeVar("T")
@@ -34,8 +33,9 @@ SMALLEST = Size(40, 14)
 class _Canvas(CellWidget):
     painter: Callable[[Size, Look], Paper]
 
-    def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
-        return self.painter(size, look.focus(False))
+    def repaint(self) -> None:
+        if self.size.area and self.is_attached:
+            self.display_page(self.painter(self.size, self.look.focus(False)))
 
 
 class Sheet(Modal[None]):
@@ -54,11 +54,6 @@ class Sheet(Modal[None]):
 
     def compose(self) -> ComposeResult:
         yield self.canvas
-
-    def on_mount(self) -> None:
-        """A pane paints once it has a frame, though a sheet does not use it."""
-        if (frame := self.controls.camera.frame) is not None:
-            self.canvas.show(frame)
 
     def draw(self, page: Paper, size: Size, look: Look) -> None:
         """Fill this much of the page. The last line is for the keys."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable
 from functools import partial
+from typing import TYPE_CHECKING
 
 from textual.message import Message
 from textual.screen import Screen
@@ -18,8 +19,8 @@ from playground.outside.output_file import Output
 from playground.outside.saved_files import keep_picture, keep_recording
 from playground.player.page import page
 from playground.recording import Recording
-from playground.scenario import Scenario
-from playground.stored.loading import Playable, playable
+from playground.scenario import Scenario, load
+from playground.stored.loading import playable
 from playground.stored.origin import Origin
 from playground.stored.saving import origin_of
 from playground.travel.sharing import as_line, as_scenario
@@ -29,15 +30,34 @@ from tui.drawing.theme import OWN
 from tui.input.key_commands import CannotNow
 from tui.widgets.cells import CellWidget
 
+if TYPE_CHECKING:
+    from playground.lessons.progress import Sitting
+    from tui.screens.shelves import Item
+
 
 class Loaded(Message):
-    """Asks the app for a new main screen, since another cluster has other panes. `words` are for its status line."""
+    """Asks the app for a new main screen, since another cluster has other panes. `words` are for its status line.
 
-    def __init__(self, run: Recording | Scenario, words: str, saved_run: tuple[str, ...] = ()) -> None:
+    A scenario that `plays` starts at once. Otherwise the run is paused.
+    """
+
+    def __init__(
+        self, run: Recording | Scenario, words: str, saved_run: tuple[str, ...] = (), plays: bool = False
+    ) -> None:
         super().__init__()
-        self.run = run
-        self.words = words
-        self.saved_run = saved_run
+        self.run, self.words, self.saved_run, self.plays = run, words, saved_run, plays
+
+
+class LessonChosen(Message):
+    """Asks the app to open a lesson in place of the cluster."""
+
+    def __init__(self, sitting: Sitting) -> None:
+        super().__init__()
+        self.sitting = sitting
+
+
+class Leaving(Message):
+    """Asks the app to end, or to go back to the cluster from which the lesson was opened."""
 
 
 class Tools:
@@ -47,6 +67,7 @@ class Tools:
         self._controls, self._screen, self._voice = controls, controls.screen, controls.voice
         self.irreplaceable = ""
         """Why no other run can be loaded into this screen; empty if one can."""
+        self.has_library = True
         self.help: Callable[[], Screen[None]] = self._usual_help
         """Makes the window with help."""
         controls.console.readers.append(verbs(load=self._load, quit=self._quit, exit=self._quit))
@@ -82,18 +103,18 @@ class Tools:
         self._voice.say(f'theme = "{app.theme}" in config.toml keeps these colours')
 
     def action_leave(self) -> None:
-        """Leave the program."""
-        self._screen.app.exit(0)
+        """Leave the program, or a lesson that was opened from the library."""
+        self._screen.app.post_message(Leaving())
 
     def _quit(self, argument: str) -> str:
         if argument:
             raise BadInput('quit and exit take nothing after them; to stop a node, type "kill n1"')
-        self.action_leave()
+        self._screen.app.exit(0)
         return ""
 
     def action_lesson_hint(self) -> None:
         """The keys of a lesson come here only if none is open."""
-        self._voice.warn("no lesson is open: `playground learn` lists them")
+        self._voice.warn(f"No lesson is open. Press {self._controls.key_names['library']} for the list.")
 
     action_lesson_solution = action_lesson_hint
 
@@ -105,15 +126,39 @@ class Tools:
             raise BadInput(f'{self.irreplaceable}; "playground open FILE" opens a run in another terminal')
         if not argument:
             raise BadInput('write load FILE, as in "load mine.toml"')
-        return self._controls.jobs.work_out("loading", lambda: playable(argument.strip('"')), self._replace_run)
+        return self._controls.jobs.work_out(
+            "loading",
+            lambda: playable(argument.strip('"')),
+            lambda found: self._replace_run(found.run, found.saved_run),
+        )
 
-    def _replace_run(self, found: Playable) -> str:
-        words, run = "loaded", self._controls.run
+    def _replace_run(self, found: Recording | Scenario, saved_run: tuple[str, ...] = (), plays: bool = False) -> str:
+        words, run = "" if plays else "Loaded.", self._controls.run
         run.settle()
-        if run.session.interventions:
-            words += f"; the run before is in {keep_recording(run.session.recording())}"
-        self._screen.app.post_message(Loaded(found.run, words, found.saved_run))
+        if run.session.interventions and not self.irreplaceable:
+            words = f"{words} The run before is in {keep_recording(run.session.recording())}".strip()
+        self._screen.app.post_message(Loaded(found, words, saved_run, plays))
         return words
+
+    def action_library(self) -> None:
+        """Open the list of lessons and scenarios."""
+        from tui.screens.library import Library
+
+        if self.has_library:
+            library = Library(self._controls, lambda item: self._voice.attempt(lambda: self._open(item)))
+            self._screen.app.push_screen(library)
+        else:
+            self._voice.warn(f'{self.irreplaceable}; run "playground" in another terminal for the library')
+            self._voice.paint()
+
+    def _open(self, item: Item) -> None:
+        from playground.lessons.library import Course
+        from playground.lessons.progress import Progress, Sitting
+
+        if item.number:
+            self._screen.app.post_message(LessonChosen(Sitting(Course(), item.name, Progress())))
+        else:
+            self._replace_run(load(item.name), plays=True)
 
     @property
     def _recording(self) -> Recording:

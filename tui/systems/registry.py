@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from functools import cache
 from importlib import import_module
 from importlib.metadata import EntryPoint, entry_points
+from typing import NamedTuple
 
 from playground.errors import BadInput
 from playground.systems.registry import HOSTS
@@ -19,6 +20,27 @@ from tui.systems.pane import SEAM, Pane
 BUILT_IN = ("raft", "ring", "paxos", "synod", "broker", "keeper", "primary_backup", "balancer", "maelstrom")
 """The systems of this package, in the order of their panes on the screen."""
 GROUP = "cluster_playground.panes"
+
+
+class Heading(NamedTuple):
+    """A system's name in the library, and the real systems by whose names people look for it."""
+
+    title: str
+    known_as: str
+
+
+HEADINGS = {
+    "raft": Heading("Raft", "consensus, as in etcd and Consul"),
+    "ring": Heading("Hash ring", "consistent hashing, as in Dynamo and Cassandra"),
+    "broker": Heading("Broker", "partitions and consumer groups, as in Kafka"),
+    "keeper": Heading("Keeper", "coordination, as in ZooKeeper"),
+    "synod": Heading("Paxos for one value", "the synod"),
+    "paxos": Heading("Multi-Paxos", "a replicated log"),
+    "primary_backup": Heading("Primary-backup", "replication without consensus"),
+    "balancer": Heading("Load balancer", "policies, retries and overload"),
+    "maelstrom": Heading("Your own nodes", "the workloads of Jepsen's Maelstrom"),
+}
+"""By system, in the order of the library."""
 
 
 @cache

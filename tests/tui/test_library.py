@@ -1,0 +1,77 @@
+"""The library: everything is listed, real systems' names find theirs, and items open in place."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+from helpers.screen.piloting import opened, press, shown, texts
+
+from playground.lessons import names
+from playground.titles import built_in
+from tui.control.views import DASHBOARD
+from tui.screens.lesson import LessonScreen
+from tui.screens.shelves import search, shelves
+
+
+async def replaced(app, pilot, *keys):
+    """Press keys, and wait for the next main screen."""
+    old = app.main
+    await pilot.press(*keys)
+    async with asyncio.timeout(120):
+        while app.main is old or not app.main.is_active or not app.main.is_mounted:
+            await asyncio.sleep(0.01)
+    await press(pilot, "f2")
+
+
+def test_every_lesson_and_scenario_is_listed_once_and_has_a_system():
+    items = [item for shelf in shelves().values() for item in shelf]
+    assert sorted(item.name for item in items if item.number) == sorted(names())
+    assert sorted(item.name for item in items if not item.number) == sorted(built_in())
+    assert [item.name for item in items if not item.systems] == []
+
+
+@pytest.mark.parametrize(
+    ("words", "shelf", "scenario"),
+    [
+        ("kafka", "Broker", "broker-leader-crash"),
+        ("ZooKeeper", "Keeper", "keeper-herd-effect"),
+        ("etcd", "Raft", "raft-split-vote"),
+        ("cassandra join", "Hash ring", "ring-join"),
+    ],
+)
+def test_the_name_of_a_real_system_finds_its_model(words, shelf, scenario):
+    found = {heading.title: [item.name for item in items] for heading, items in search(words).items()}
+    assert scenario in found[shelf]
+    assert " " in words or next(iter(found)) == shelf
+
+
+async def test_a_scenario_opens_in_place_and_the_run_before_is_kept():
+    async with opened((80, 24)) as (app, pilot):
+        await press(pilot, "x", "L", *"zzzz")
+        assert "Nothing has all of these words" in shown(app)
+        await pilot.press("enter", "down", "right", *["backspace"] * 4, *"raft-split-vote")
+        await replaced(app, pilot, "enter")
+        assert app.main.run.branches.scenario.title == app.main.controls.camera.heading != ""
+        assert (app.main.run.paused, "run before is in" in app.main.status.plain) == (False, True)
+
+
+async def test_leaving_a_lesson_from_the_library_returns_to_the_cluster_as_it_was():
+    async with opened() as (app, pilot):
+        await press(pilot, "x", "L")
+        await replaced(app, pilot, "enter")
+        assert (isinstance(app.main, LessonScreen), "A first look around" in shown(app)) == (True, True)
+        await press(pilot, "L")
+        await replaced(app, pilot, "down", "enter")
+        await replaced(app, pilot, "q")
+        assert (texts(app), app.main.run.now, app.is_running) == (["kill n1"], 1_000_000, True)
+        await pilot.press("q")
+    assert app.return_value == 0
+
+
+async def test_the_diagram_opens_from_a_dashboard_that_has_taken_no_frame():
+    async with opened() as (app, pilot):
+        app.main.views.show(DASHBOARD)
+        app.main.controls.camera.frame = None
+        await press(pilot, "d")
+        assert "n1" in app.screen.canvas.plain

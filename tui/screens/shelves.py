@@ -1,0 +1,84 @@
+"""The built-in lessons and scenarios, grouped by system for the library. Only their headings are read."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Mapping
+from functools import cache
+from typing import Any, NamedTuple
+
+from playground.lessons.blocks import front_matter
+from playground.lessons.library import Course
+from playground.systems.registry import BUILT_IN
+from playground.titles import built_in, source_of
+from tui.systems.registry import HEADINGS, Heading
+
+FIRST = Heading("First lessons", "what a distributed system is")
+TOGETHER = Heading("Side by side", "several systems, one fault")
+
+
+class Item(NamedTuple):
+    """A lesson, with its `number` in the course, or a scenario, whose number is 0. `systems` are those that it runs."""
+
+    name: str
+    title: str
+    about: str
+    systems: tuple[Heading, ...]
+    number: int = 0
+    minutes: int = 0
+
+
+Shelves = Mapping[Heading, tuple[Item, ...]]
+
+
+@cache
+def shelves() -> Shelves:
+    """Everything, with the lessons first on each shelf."""
+    found: dict[Heading, list[Item]] = {each: [] for each in (FIRST, TOGETHER, *HEADINGS.values())}
+    course = Course()
+    for number, cover in enumerate(course.covers, 1):
+        front = front_matter(course.path(cover.name).read_text(encoding="utf-8"), cover.name)
+        item = Item(cover.name, cover.title, cover.about, _systems(front.values), number, cover.minutes)
+        found[FIRST if cover.part == course.covers[0].part else _shelf(item)].append(item)
+    for name in built_in():
+        table = tomllib.loads(source_of(name))
+        item = Item(name, table["title"], " ".join(table.get("story", "").split()), _systems(table))
+        found[_shelf(item)].append(item)
+    return {heading: tuple(items) for heading, items in found.items() if items}
+
+
+def _systems(table: Mapping[str, Any]) -> tuple[Heading, ...]:
+    cluster = table.get("cluster", {})
+    kinds = (cluster.get(name, {}).get("kind", name) for name in cluster.get("services", BUILT_IN[:1]))
+    return tuple(dict.fromkeys(HEADINGS[kind] for kind in kinds if kind in HEADINGS))
+
+
+def _shelf(item: Item) -> Heading:
+    return item.systems[0] if len(item.systems) == 1 else TOGETHER
+
+
+def search(words: str) -> Shelves:
+    """The items that have every word in their text or among the names of their systems.
+
+    Shelves that are named by the words come first, and on a shelf the items that have them in their title.
+    """
+    wanted = words.lower().split()
+
+    def has_all(*texts: str) -> bool:
+        text = " ".join(texts).lower()
+        return all(word in text for word in wanted)
+
+    def names(item: Item) -> list[str]:
+        return [item.name, item.title, "lesson" if item.number else "scenario"]
+
+    found = {}
+    for heading in sorted(shelves(), key=lambda each: not has_all(*each)):
+        items = [
+            item
+            for item in shelves()[heading]
+            if has_all(*names(item), item.about, *heading, *(name for each in item.systems for name in each))
+        ]
+        if items:
+            in_order = items if has_all(*heading) else sorted(items, key=lambda item: not has_all(*names(item)))
+            found[heading] = tuple(in_order)
+    return found
