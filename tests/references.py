@@ -187,6 +187,30 @@ def is_a_log(calls: list[Call]) -> bool | None:
     return is_valid and (True if done(calls, "poll") else None)
 
 
+def keeps_the_total(calls: list[Call]) -> bool:
+    reads = [each.result.values() for each in done(calls, "read")]
+    return all(sum(balances) == 10 and min(balances) >= 0 for balances in reads)
+
+
+def has_no_fork(calls: list[Call]) -> bool | None:
+    """Compares every two reads of a group."""
+    reads = [{key: value for _, key, value in each.result} for each in done(calls, "txn") if each.value[0][0] == "r"]
+    pairs = [(one, other) for one, other in combinations(reads, 2) if one.keys() == other.keys()]
+    agree = (any(all(a[key] in (None, b[key]) for key in a) for a, b in permutations(pair)) for pair in pairs)
+    return all(agree) if pairs else None
+
+
+def transfers(dice: Random, fresh: int) -> tuple[Any, ...]:
+    source, target = dice.sample("ab", 2)
+    return dice.choice((("read", None, "bank"), ("transfer", {"from": source, "to": target, "amount": 3}, "bank")))
+
+
+def forks(dice: Random, fresh: int) -> tuple[Any, ...]:
+    """Of every eight transactions, the first two write a key each, and the others read both."""
+    first = (fresh - 1) // 8 * 8 + 1
+    return "txn", [["w", fresh, 1]] if fresh < first + 2 else [["r", key, None] for key in (first, first + 1)]
+
+
 def one_of(*fs: str, values: Callable[[Random, int], Any] = lambda dice, fresh: fresh, keys: str = "") -> Workload:
     def workload(dice: Random, fresh: int) -> tuple[Any, ...]:
         f, value = dice.choice(fs), values(dice, fresh)
@@ -286,8 +310,22 @@ CASES = {
     "mutex": Case("mutex", one_of("acquire", "release"), some_order(lock(owned=False, exclusive=True, fenced=False))),
     "fencing-lock": Case("fencing-lock", LOCKS, some_order(lock(owned=True, exclusive=True, fenced=True))),
     "fencing-lease": Case("fencing-lease", LOCKS, some_order(lock(owned=True, exclusive=False, fenced=True))),
+    "bank": Case("bank", transfers, keeps_the_total, {"total_amount": 10}),
+    "long-fork": Case("long-fork", forks, has_no_fork, size=8),
     "kafka": Case("kafka", one_of("send", "poll"), is_a_log),
 }
+
+
+def is_vacuous(model: str, calls: list[Call]) -> bool:
+    """Whether nothing succeeded whose result could have been wrong."""
+    succeeded = [each for each in calls if each.outcome == "ok"]
+    if model in ("set-full", "broadcast") and not any(each.result for each in succeeded):
+        return True
+    only_writes = (each.f == "txn" and all(step[0] != "r" for step in each.value) for each in succeeded)
+    return all(
+        blind or each.f in ("put", "append", "add", "enqueue", "transfer")
+        for each, blind in zip(succeeded, only_writes, strict=True)
+    )
 
 
 def compare(name: str, histories: int) -> Counter[str]:
@@ -297,8 +335,9 @@ def compare(name: str, histories: int) -> Counter[str]:
     for _ in range(histories):
         calls, events = simulated(dice, case.workload, dice.randint(3, case.size), dice.randint(2, 4), faulty=0.4)
         ruling, expected = check(events, case.model, **case.terms), case.reference(calls)
-        lacks_assumptions = name == "rw-register" and (ruling.holds, expected) == (None, False)
-        assert ruling.holds == expected or lacks_assumptions, "\n".join((*map(as_edn, events), ruling.text()))
+        expected = None if expected and is_vacuous(case.model, calls) else expected
+        may_be_incomplete = name == "rw-register" and ruling.holds is None and "never written" in ruling.text()
+        assert ruling.holds == expected or may_be_incomplete, "\n".join((*map(as_edn, events), ruling.text()))
         assert (ruling.holds is False) == ("<- cannot be placed" in ruling.text())
         counts[{True: "valid", False: "not valid", None: "undecided"}[ruling.holds]] += 1
     return counts

@@ -12,16 +12,22 @@ from contextlib import nullcontext, suppress
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from playground.checks.drawing import Proof, words
-from playground.checks.models.catalogue import model_named, rule
+from playground.checks.models.catalogue import ALIASES, model_named, rule
+from playground.checks.models.guessing import guess
+from playground.checks.models.kafka import REBALANCES
 from playground.checks.ruling import Ruling, Terms
 from playground.checks.search import never
+from playground.checks.transactions.levels import level_named, weaker
 from playground.errors import BadInput
 from playground.histories import edn
-from playground.histories.formats import EDN, JSON, JSON_LINES, BadLine
+from playground.histories.formats import EDN, ETCD_LOG, JSON_LINES, LOG, BadLine
+from playground.histories.history import Operation
 from playground.histories.lines import write_lines
 from playground.histories.reader import History, read_history
+from playground.histories.stores import Stated, history_in, stated_beside
 from playground.outside.collector import without_collector
 from playground.outside.escaping import brief, visible
 from playground.outside.input_file import opened, standard_input
@@ -44,6 +50,10 @@ class Options(msgspec.Struct, frozen=True):
     consistency: str | None = None
     assume: tuple[str, ...] = ()
     ignore_nil_reads: bool = False
+    ignore_write_results: bool = False
+    order: str | None = None
+    total_amount: int | None = None
+    allow_negative_balances: bool = False
 
     def __post_init__(self) -> None:
         if self.timeout is not None and not self.timeout > 0:
@@ -95,17 +105,22 @@ def run_check(path: str, options: Options) -> tuple[int, str]:
 
 @without_collector()
 def judge_file(path: str, options: Options) -> Judged:
-    """Judge each service in the history at `path`; `-` is standard input.
+    """Judge each service in the history at `path`, which may be the folder of a run; `-` is standard input.
 
     Raises BadInput for a file that cannot be read, is empty, or is not a history of the model.
     """
+    given, path = path, path if path == "-" else history_in(path)
     name = "standard input" if path == "-" else visible(path)
     try:
         with nullcontext(standard_input()) if path == "-" else opened(path) as source:
-            history = read_history(source, name, options.service)
+            history = read_history(source, name, options.service, options.order)
         if not history.services and (not history.format or options.service is not None):
             of = f' of the service "{visible(options.service)}"' if options.service is not None else ""
             raise BadInput(f"{name} has no operations{of}.")
+        if path != "-" and history.stated == Stated(history.stated.source):
+            history.stated = stated_beside(path)
+        if path != given:
+            history.notes.insert(0, f"The history is {name}.")
         return Judged(name, history.format, _rulings(history, options))
     except BadLine as error:
         raise BadInput(f"{name}, {error}") from None
@@ -116,7 +131,7 @@ def judge_file(path: str, options: Options) -> Judged:
 def _rulings(history: History, options: Options) -> dict[str, Ruling]:
     terms = Terms(
         initial=msgspec.UNSET if options.initial is None else _typed_value(options.initial),
-        is_from_jepsen=history.format in (EDN, JSON),
+        is_from_jepsen=history.format != JSON_LINES and history.stated.workload != "lin-kv",
         ignore_nil_reads=options.ignore_nil_reads,
         consistency=options.consistency,
         assume=tuple(name for each in options.assume for name in each.split(",")),
@@ -124,9 +139,14 @@ def _rulings(history: History, options: Options) -> dict[str, Ruling]:
         steps=None if options.timeout is None else math.inf,
         fail_fast=options.fail_fast or options.quiet,
         explain=not options.quiet,
+        total_amount=options.total_amount,
+        allow_negative_balances=options.allow_negative_balances,
+        ignore_write_results=options.ignore_write_results,
+        doubts_refusals=history.format == ETCD_LOG,
+        lacks_marks=history.format in (LOG, ETCD_LOG),
     )
-    keys = tuple(key.removeprefix(":") if history.format == EDN else key for key in options.keys)
-    guessed = "; the model is guessed from the operations" if options.model is None else ""
+    keys = tuple(key.removeprefix(":") if history.format in (EDN, LOG, ETCD_LOG) else key for key in options.keys)
+    guessed = "; the model is guessed from the operations" if not (options.model or history.stated.workload) else ""
     notes = [f"Read as {history.format}{guessed}."] if history.format != JSON_LINES else []
     rulings: dict[str, Ruling] = {}
     services = history.services or {"": []}
@@ -135,7 +155,7 @@ def _rulings(history: History, options: Options) -> dict[str, Ruling]:
         services = {name: services[name] for name in having} or services
     for service, operations in services.items():
         try:
-            ruling = rule(operations, options.model, terms, keys)
+            ruling = _rule_as_stated(operations, options.model, terms, keys, history.stated)
         except BadLine as error:
             if len(history.services) > 1:
                 error.args = (f'{error} With --service NAME, only that service is judged, and not "{brief(service)}".',)
@@ -145,6 +165,41 @@ def _rulings(history: History, options: Options) -> dict[str, Ruling]:
         if ruling.holds is False and options.fail_fast:
             break
     return rulings
+
+
+def _rule_as_stated(
+    operations: list[Operation], model: str | None, terms: Terms, keys: tuple[str, ...], stated: Stated
+) -> Ruling:
+    """Rule by what the run states about its test, as far as no option says otherwise."""
+    if stated == Stated(stated.source):
+        return rule(operations, model, terms, keys)
+    taken = [f"the workload {stated.workload}"] if model is None and stated.workload else []
+    if model is None or model == ALIASES.get(stated.workload or ""):
+        model = stated.workload
+    name = model_named(model) if model else guess(operations)
+    if name == "kafka" and stated.subscribes:
+        terms = replace(terms, assume=(*terms.assume, REBALANCES))
+        taken.append("that consumers subscribe")
+    if name == "bank":
+        terms = replace(terms, accounts=stated.accounts)
+        if stated.negative_balances:
+            terms = replace(terms, allow_negative_balances=True)
+            taken.append("that balances may be negative")
+        if terms.total_amount is None and stated.total_amount is not None:
+            terms = replace(terms, total_amount=stated.total_amount)
+            taken.append(f"the total {stated.total_amount}")
+    levels = [terms.consistency]
+    if name in ("list-append", "rw-register") and not terms.consistency and stated.consistency:
+        named = list(map(level_named, stated.consistency))
+        levels = [each for each in named if not any(each in weaker(other) for other in named)]
+        taken.append(f"the consistency {' and '.join(stated.consistency)}")
+    rulings = [
+        rule(operations[:] if levels[1:] else operations, model, replace(terms, consistency=each), keys)
+        for each in levels
+    ]
+    ruling = min(rulings, key=lambda each: list(VERDICTS).index(each.holds))
+    ruling.notes[:0] = [f"Taken from {stated.source}: {', '.join(taken)}."] if taken else []
+    return ruling
 
 
 def _typed_value(text: str) -> Any:
@@ -172,7 +227,11 @@ def _answer(ruling: Ruling) -> dict[str, Any]:
         "verdict": VERDICTS[ruling.holds][1],
         "operations": len(ruling.history),
         "keys": ruling.keys,
+        "headline": ruling.headline,
         "notes": ruling.notes,
+        "guess": ruling.guess
+        and {"assumed": ruling.guess.clause, "verdict_without": VERDICTS[ruling.guess.otherwise][1]},
+        "vacuous": ruling.vacuous or None,
         "anomalies": [each.anomaly for each in ruling.proofs],
         **ruling.facts,
         "witness": proofs[0] | ruling.facts.get("witness", {}) if proofs else None,

@@ -14,6 +14,8 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Iterable
 from enum import Enum
+from fractions import Fraction
+from math import isfinite
 from typing import Any
 
 import msgspec
@@ -72,9 +74,22 @@ def elements(value: Any, read: Operation) -> list[Atom]:
 
 def number(value: Any, operation: Operation) -> float:
     """The number in an operation. Raises BadLine."""
-    if isinstance(value, bool) or not isinstance(value, int | float):
+    if isinstance(value, bool) or not (isinstance(value, int) or (isinstance(value, float) and isfinite(value))):
         raise BadLine(operation.began, f"in this model the value of this {operation.f} is a number, not {shown(value)}")
     return value
+
+
+def exact(value: float) -> int | Fraction:
+    """A number that can be summed without rounding. A float stands for the simple fraction that it is closest to."""
+    if isinstance(value, int):
+        return value
+    simple = Fraction(value).limit_denominator(10**9)
+    return simple if abs(simple - Fraction(value)) <= abs(value) / 10**12 else Fraction(value)
+
+
+def written(value: int | Fraction) -> str:
+    """An exact number for people."""
+    return str(value.numerator if value.denominator == 1 else float(value))
 
 
 def end_of(operation: Operation) -> int:

@@ -36,6 +36,15 @@ class Terms(msgspec.Struct, frozen=True):
     steps: float | None = None
     fail_fast: bool = False
     explain: bool = True
+    total_amount: int | None = None
+    allow_negative_balances: bool = False
+    accounts: tuple[str, ...] = ()
+    """Those of a bank, if they are known."""
+    ignore_write_results: bool = False
+    doubts_refusals: bool = False
+    """Whether a refused cas may merely have failed."""
+    lacks_marks: bool = False
+    """Whether the format has no place to mark the final reads."""
 
     def in_time(self, items: Iterable[T]) -> Iterator[T]:
         """The items of a long loop. Raises OutOfTime."""

@@ -19,7 +19,7 @@ MODELS = """\b
 Models:
   registers     kv, register, cas-register, append, multi-register,
                 session, siblings
-  transactions  list-append, rw-register
+  transactions  list-append, rw-register, bank, long-fork
   collections   set, set-full, broadcast, queue, total-queue, fifo-queue
   locks         mutex, fencing-lock, fencing-lease
   others        counter, pn-counter, unique-ids, echo, kafka
@@ -41,10 +41,19 @@ The names of Maelstrom's workloads, such as lin-kv, will do too."""
     "--assume",
     multiple=True,
     metavar="NAME",
-    help="For rw-register: wfr-keys, sequential-keys, linearizable-keys or complete-history; may be repeated.",
+    help="For rw-register: wfr-keys, sequential-keys, linearizable-keys or complete-history. For kafka: rebalances. "
+    "May be repeated.",
 )
 @click.option("--ignore-nil-reads", is_flag=True, help="Accept a read of nil at any time, as Knossos does.")
-@click.option("--timeout", type=float, metavar="SECONDS", help="Limit the search by time instead of by steps.")
+@click.option("--ignore-write-results", is_flag=True, help="Disregard the value in the completion of a write.")
+@click.option("--total-amount", type=int, metavar="NUMBER", help="For bank: the sum of all balances.")
+@click.option("--allow-negative-balances", is_flag=True, help="For bank: accounts may be overdrawn.")
+@click.option(
+    "--order",
+    type=click.Choice(["file", "time", "index"]),
+    help="Sort the events by their time or index, or take them as they are in the file even if these run backwards.",
+)
+@click.option("--timeout", type=float, metavar="SECONDS", help="Give up after this time, not after a number of steps.")
 @click.option("--fail-fast", is_flag=True, help="Stop at the first key and the first file with a violation.")
 @click.option("--quiet", "-q", is_flag=True, help="Print only the verdict, as soon as it is certain.")
 @click.option("--json", is_flag=True, help="Print JSON, one line for each file.")
@@ -54,8 +63,9 @@ The names of Maelstrom's workloads, such as lin-kv, will do too."""
 def check(files: tuple[str, ...], svg: str | None, html: str | None, force: bool, **typed: Any) -> int:
     """Judge histories of any system by a model.
 
-    Reads the EDN, JSON and logs of Jepsen, Knossos, Elle, Porcupine and Maelstrom, and the files of `run --history`; -
-    is standard input. Exit code 0 if all are valid, 1 if one is not, 2 for bad input, 3 if one could not be decided.
+    Reads the EDN, JSON and logs of Jepsen, Knossos, Elle, Porcupine and Maelstrom, and the files of `run --history`.
+    FILE may be the folder of a run in a store, or - for standard input. Exit code 0 if all are valid, 1 if one is not,
+    2 for bad input, 3 if one could not be decided or has nothing to check.
     """
     from msgspec.structs import replace
 

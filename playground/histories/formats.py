@@ -8,73 +8,61 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Iterator
-from functools import lru_cache
 from itertools import chain
 from typing import Any
 
 import msgspec
 
-from playground.errors import BadInput, nearest
 from playground.histories import edn
+from playground.histories.columns import ETCD_LOG, column_events
 from playground.histories.edn import UNREADABLE
-from playground.outside.escaping import brief
+from playground.histories.events import NEMESIS, BadLine, Events, Keywords, Line, Lines, Remarks, event, shown
+from playground.histories.porcupine import is_porcupines, porcupine_events
 
-NEMESIS = "nemesis"
-"""Jepsen's process for actions on the cluster that are not client requests."""
+__all__ = [
+    "EDN",
+    "ETCD_LOG",
+    "JSON",
+    "JSON_LINES",
+    "LOG",
+    "NEMESIS",
+    "BadLine",
+    "Events",
+    "Line",
+    "detect",
+    "event",
+    "shown",
+]
 
-JSON_LINES, JSON, EDN, LOG, ETCD_LOG = "JSON lines", "JSON", "EDN", "Jepsen's log", "Porcupine's log of etcd"
+JSON_LINES, JSON, EDN, LOG = "JSON lines", "JSON", "EDN", "Jepsen's log"
 
-LOGGED = re.compile(r"(?:^|jepsen\.\w+:?(?:\s+-)?\s)\s*(\d{1,18}|:nemesis)\s+:(invoke|ok|fail|info)\s+:?(\S+)\s*(.*)")
 BETWEEN_VALUES = re.compile(r"[\s,]*")
-EXAMPLE = '{"process": 0, "type": "invoke", "f": "get", "key": "x", "value": null}'
+LINE_NUMBER = re.compile(rb"\s*\d+[\s:.|]")
 NEVER_CLOSED = 'this is not JSON ("[" is never closed)'
-KINDS = {
-    "process": "a number or a string",
-    "type": "a string",
-    "f": "a string",
-    "time": "a number of nanoseconds",
-    "refused": "true or false",
-    "service": "a string",
-}
+WRAPPERS = ("history", "events", "operations", "ops")
+"""The fields under which an object may have the events."""
+
+Values = Iterator[tuple[int, Any]]
+"""Decoded values with their lines. Those with only the usual fields are a `Line` already."""
 
 
-class BadLine(BadInput):
-    """Raised for a line of a history that cannot be used. Whoever knows the file's name puts it in front."""
-
-    def __init__(self, number: int, what: str) -> None:
-        super().__init__(f"line {number}: {what}{'' if what.endswith('?') else '.'}")
+class _UsualLine(Line, forbid_unknown_fields=True, gc=False):
+    """Decodes fastest, and fails if there is anything to remark."""
 
 
-class Line(msgspec.Struct, gc=False):
-    """One event of a history. `refused` extends Jepsen's format: the cas failed because it found another value."""
-
-    type: str
-    process: int | float | str | None = None
-    f: str | None = None
-    key: Any = None
-    value: Any = msgspec.UNSET
-    time: int | float | None = None
-    refused: bool = False
-    service: str = ""
-    final: Any = None
-    """Whether this is one of the reads at the end of a test, when all faults have healed."""
-    is_final: Any = msgspec.field(name="final?", default=None)
-    rebalances: Any = msgspec.field(name="rebalance-log", default=None)
-    rewinds: Any = msgspec.field(name="seek-to-beginning?", default=None)
-    node: Any = None
-    """The server that answered."""
-    offsets: Any = None
-    """Where a poll asked to begin, by key."""
+_decode_usual = msgspec.json.Decoder(_UsualLine).decode
 
 
-_decode_line = msgspec.json.Decoder(Line).decode
+def _decode_line(text: bytes) -> Any:
+    try:
+        return _decode_usual(text)
+    except msgspec.ValidationError:
+        return msgspec.json.decode(text)
 
-Lines = Iterator[tuple[int, bytes]]
-Events = Iterator[tuple[int, Line]]
 
-
-def detect(lines: Lines) -> tuple[str, Events]:
+def detect(lines: Lines, remarks: Remarks | None = None) -> tuple[str, Events]:
     """The format of numbered lines, or "" if they are blank, and their events. Reading these raises BadLine."""
+    remarks = remarks or Remarks()
     head: list[tuple[int, bytes]] = []
     for number, text in lines:
         if text.strip():
@@ -83,46 +71,62 @@ def detect(lines: Lines) -> tuple[str, Events]:
             break
     if not head:
         return "", iter(())
-    format = _format([text for _, text in head])
-    return format, READERS[format](chain(head, lines))
+    format, lines = _format([text for _, text in head]), chain(head, lines)
+    if format == LOG and all(LINE_NUMBER.match(text) for _, text in head):
+        format = _format([_unnumbered(text) for _, text in head])
+        lines = lines if format == LOG else ((number, _unnumbered(text)) for number, text in lines)
+    if format == LOG:
+        return format, column_events(lines, remarks)
+    events = _events(_unwrapped(READERS[format](lines), remarks), remarks)
+    return format, _of_clojure(events) if format == EDN else events
+
+
+def _unnumbered(text: bytes) -> bytes:
+    return text[found.end() :] if (found := LINE_NUMBER.match(text)) else text
 
 
 def _format(head: list[bytes]) -> str:
     start = b"".join(text[:200] for text in head).lstrip()
     if re.match(rb'\{\s*"', start):
-        return JSON_LINES if head[0].rstrip().endswith(b"}") else JSON
+        is_whole = head[0].rstrip().endswith(b"}") and not re.match(rb'\{\s*"\w+"\s*:\s*\[\s*\{', start)
+        return JSON_LINES if is_whole else JSON
     if re.match(rb'\[\s*(\{\s*"|\])', start):
         return JSON
-    if re.match(rb"[;#({]|\[[\s,]*([;#{\[:]|\d+\s+:)", start):
-        return EDN
-    return ETCD_LOG if re.match(rb"INFO\s+jepsen\.", start) else LOG
+    return EDN if re.match(rb"[;({]|#\S|\[[\s,]*([;#{\[:]|\d+\s+:)", start) else LOG
 
 
-def event(number: int, found: Any) -> Line:
-    """The event that a decoded value stands for. Raises BadLine."""
-    try:
-        return msgspec.convert(found, Line)
-    except msgspec.ValidationError as error:
-        if not isinstance(found, dict):
-            raise BadLine(number, f"this is not an event like {EXAMPLE}") from None
-        if found.get("process") == NEMESIS:
-            return Line("info", NEMESIS)
-        raise BadLine(number, _wrong_field(found, str(error))) from None
+def _unwrapped(values: Values, remarks: Remarks) -> Values:
+    """An object that has the history in one of its fields yields that."""
+    for number, found in values:
+        is_wrapper = isinstance(found, dict) and "type" not in found
+        lists = (
+            [name for name in found if name.lower() in WRAPPERS and isinstance(found[name], list)] if is_wrapper else []
+        )
+        if len(lists) == 1:
+            remarks.notes[f"The events are those under {shown(lists[0])}, counted as one a line."] = None
+            remarks.unused |= dict.fromkeys(name for name in found if name != lists[0])
+            yield from enumerate(found[lists[0]], number)
+        else:
+            yield number, found
 
 
-def _wrong_field(found: dict[str, Any], error: str) -> str:
-    if "type" not in found:
-        close = nearest("type", [each for each in found if each not in Line.__struct_fields__])
-        return f'"type" is missing{close.replace("did you mean", "this line has").rstrip("?")}'
-    for field, kind in KINDS.items():
-        if f"$.{field}`" in error:
-            return f'"{field}" must be {kind}, not {shown(found[field])}'
-    return error.rstrip(".")
+def _events(values: Values, remarks: Remarks) -> Events:
+    for place, (number, found) in enumerate(values):
+        if found.__class__ is _UsualLine:
+            yield number, found
+        elif place == 0 and is_porcupines(found):
+            yield from porcupine_events(chain([(number, found)], values), remarks)
+        else:
+            yield number, event(number, found, remarks)
 
 
-def shown(value: Any) -> str:
-    """A decoded value for an error message."""
-    return brief(msgspec.json.encode(value).decode())
+def _of_clojure(events: Events) -> Events:
+    keywords = Keywords()
+    for number, line in events:
+        keywords.plain(number, line)
+        if line.value is msgspec.UNSET and line.f not in ("write", "put"):  # In Clojure, what a map lacks is nil.
+            line.value = None
+        yield number, line
 
 
 def _decoded(number: int, text: bytes | str) -> Any:
@@ -132,16 +136,16 @@ def _decoded(number: int, text: bytes | str) -> Any:
         raise BadLine(number, f"this is not JSON ({str(error).rstrip('.')})") from None
 
 
-def _json_lines(lines: Lines) -> Events:
+def _json_lines(lines: Lines) -> Values:
     for number, text in lines:
         try:
             yield number, _decode_line(text)
         except UNREADABLE:
             if text.strip():
-                yield number, event(number, _decoded(number, text))
+                yield number, _decoded(number, text)
 
 
-def _json(lines: Lines) -> Events:
+def _json(lines: Lines) -> Values:
     """An array is read line by line for as long as each line has one event and a comma, which saves the memory."""
     opening = b""
     for number, text in lines:
@@ -158,7 +162,7 @@ def _json(lines: Lines) -> Events:
         raise BadLine(number, NEVER_CLOSED)
 
 
-def _whole_json(lines: Lines) -> Events:
+def _whole_json(lines: Lines) -> Values:
     """An array of events, or events of several lines each. Only the standard library says where a value ends."""
     whole, count = bytearray(), 0
     for number, line in lines:
@@ -178,59 +182,16 @@ def _whole_json(lines: Lines) -> Events:
             raise BadLine(
                 getattr(error, "lineno", number), f"this is not JSON ({getattr(error, 'msg', error)})"
             ) from None
-        yield number, event(number, _decoded(number, text[counted:at]))
+        yield number, _decoded(number, text[counted:at])
 
 
-def _edn(lines: Lines) -> Events:
+def _edn(lines: Lines) -> Values:
     try:
-        for number, line in edn.elements(lines, _decode_line):
-            if line.__class__ is not Line:
-                is_tuple = isinstance(line, list) and len(line) >= 4  # Knossos' oldest histories.
-                line = event(
-                    number, dict(zip(("process", "type", "f", "value"), line, strict=False)) if is_tuple else line
-                )
-            if line.value is msgspec.UNSET:  # In Clojure, what a map lacks is nil.
-                line.value = None
-            yield number, line
+        for number, found in edn.elements(lines, _decode_line, edn.KEYWORD_MARK):
+            is_tuple = found.__class__ is list and len(found) >= 4  # Knossos' oldest histories.
+            yield number, dict(zip(("process", "type", "f", "value"), found, strict=False)) if is_tuple else found
     except edn.NotEdn as error:
         raise BadLine(error.line, f"this is not EDN ({error})") from None
 
 
-def _log(lines: Lines, refusals: bool = False) -> Events:
-    """Columns of process, type, f, value and error, among other lines. With `refusals`, a cas that failed without an
-    error found another value."""
-    has_events = False
-    for number, text in lines:
-        if found := LOGGED.search(text.decode(errors="replace")):
-            has_events = True
-            process, type, f, rest = found.groups()
-            if not process.isdecimal():
-                yield number, Line(type, NEMESIS)
-                continue
-            value, _, error = rest.strip().partition("\t")
-            values = _logged_values(number, value, needed=type in ("invoke", "ok"))
-            refused = refusals and not error and len(values) == 1 and isinstance(values[0], list)
-            yield number, Line(type, int(process), f, value=values[0] if values else None, refused=refused)
-    if not has_events:
-        raise BadLine(1, f"this is not JSON, EDN or a log of Jepsen; a history has events like {EXAMPLE}")
-
-
-_recent_values = lru_cache(maxsize=100)(edn.values)
-
-
-def _logged_values(number: int, text: str, needed: bool) -> list[Any]:
-    try:
-        return _recent_values(text)
-    except edn.NotEdn as error:
-        if needed:
-            raise BadLine(number, f"its value is not EDN ({error})") from None
-        return []
-
-
-READERS: dict[str, Callable[[Lines], Events]] = {
-    JSON_LINES: _json_lines,
-    JSON: _json,
-    EDN: _edn,
-    LOG: _log,
-    ETCD_LOG: lambda lines: _log(lines, refusals=True),
-}
+READERS: dict[str, Callable[[Lines], Values]] = {JSON_LINES: _json_lines, JSON: _json, EDN: _edn}

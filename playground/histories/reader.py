@@ -1,6 +1,6 @@
 """Pairs the invocations and completions of a history into operations.
 
-Events are in the order in which they happened; `time` (nanoseconds) is only for display. The invocation carries the
+Events are in the order in which they happened; `time` (nanoseconds) must not contradict it. The invocation carries the
 arguments (a cas as [old, new]), and the `ok` carries the result. A process performs one operation at a time. After an
 `info` its operation stays open for ever, and the process may continue under the same name or a new one. Violations of
 these rules are refused with the number of the line. Only transactions may overlap, if their steps tell them apart.
@@ -9,6 +9,7 @@ these rules are refused with the number of the line. Only transactions may overl
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from functools import lru_cache
 from sys import intern
 from typing import Any, BinaryIO
@@ -16,10 +17,13 @@ from typing import Any, BinaryIO
 import msgspec
 
 from playground.errors import nearest
-from playground.histories.formats import ETCD_LOG, NEMESIS, BadLine, Events, Line, detect, shown
+from playground.histories.chronology import LATEST, Chronology, in_order_of
+from playground.histories.encodings import text_lines
+from playground.histories.events import NEMESIS, BadLine, Events, Line, Remarks, shown
+from playground.histories.formats import detect
 from playground.histories.history import Argument, Compound, Details, Key, Operation, Process, Value
+from playground.histories.stores import Stated
 from playground.outside.escaping import brief
-from playground.outside.input_file import lines
 
 TYPES = ("invoke", "ok", "fail", "info")
 WRITES = frozenset(("put", "write", "cas", "append"))
@@ -33,7 +37,6 @@ OF_COMMITS = frozenset(("commit_offsets", "list_committed_offsets"))
 """Operations for which it matters which server answered."""
 OFFSETS = "offsets"
 """The name of the detail that says where a poll asked to begin."""
-LATEST = 10**30
 SHORT = 40
 """Characters up to which equal values share one object."""
 MAY_BE_WHOLE = re.compile(rb"\d(?:\.0|e)")
@@ -42,22 +45,32 @@ MAY_BE_WHOLE = re.compile(rb"\d(?:\.0|e)")
 class History(msgspec.Struct):
     """The operations of each service, ordered by invocation. Events without a service belong to the service "".
 
-    Positions are line numbers. `notes` say what was taken for what.
+    Positions are line numbers. `notes` say what was taken for what, and `stated` what the file says about its test.
     """
 
     format: str
     services: dict[str, list[Operation]]
     notes: list[str]
+    stated: Stated = Stated()
 
 
-def read_history(source: BinaryIO, name: str, only: str | None = None) -> History:
-    """The history in a file of any format; with `only`, just that service. Raises BadInput, mostly as BadLine."""
-    return paired(*detect(enumerate(lines(source, name), 1)), only)
+def read_history(source: BinaryIO, name: str, only: str | None = None, order: str | None = None) -> History:
+    """The history in a file of any format; with `only`, just that service. Raises BadInput, mostly as BadLine.
+
+    `order` is `time` or `index` to sort the events by that field, or `file` to disregard both.
+    """
+    remarks = Remarks()
+    format, events = detect(text_lines(source, name, remarks.notes), remarks)
+    if order in ("time", "index"):
+        events = in_order_of(order, events, remarks)
+    return paired(format, events, only, remarks, trusts_order=order is not None)
 
 
-def paired(format: str, events: Events, only: str | None = None) -> History:
+def paired(
+    format: str, events: Events, only: str | None = None, remarks: Remarks | None = None, trusts_order: bool = False
+) -> History:
     """The history of numbered events. Raises BadLine."""
-    reader, skipped = _Reader(), 0
+    reader, remarks, skipped = _Reader(), remarks or Remarks(), 0
     for number, line in events:
         if line.process == NEMESIS:
             skipped += 1
@@ -66,18 +79,19 @@ def paired(format: str, events: Events, only: str | None = None) -> History:
                 reader.take(number, line)
             except RecursionError:
                 raise BadLine(number, "its value is nested too deeply") from None
-    notes = list(reader.notes)
+    notes = [*remarks.sentences(), *reader.notes]
+    for service, operations in () if trusts_order else reader.operations.items():
+        notes += reader.chronologies[service].notes(operations)
     if skipped:
         notes.append(f"Events of the nemesis are skipped: {skipped:,}.")
-    if format == ETCD_LOG:
-        notes.append("A cas that failed without an error is taken to have found another value, as in Porcupine.")
-    return History(format, reader.operations, notes)
+    return History(remarks.format or format, reader.operations, notes, remarks.stated)
 
 
 class _Reader:
     def __init__(self) -> None:
         self.operations: dict[str, list[Operation]] = {}
         self.notes: dict[str, None] = {}
+        self.chronologies: defaultdict[str, Chronology] = defaultdict(Chronology)
         self._open: dict[tuple[str, Process], int] = {}
         """By service and process, the place of the operation in progress. A client can have one on each service."""
         self._overtaken: dict[tuple[str, Process], dict[Value, int]] = {}
@@ -102,7 +116,11 @@ class _Reader:
         else:
             self._has_processes = True
         f = line.f or self._implied_f(line)
-        time = line.time
+        time, chronology = line.time, self.chronologies[line.service]
+        if time is not None:
+            chronology.times.add(number, time)
+        if line.index is not None:
+            chronology.indexes.add(number, line.index)
         self._micros = int(time // 1_000) if time is not None and 0 <= time < LATEST else None
         is_marked = line.final or line.is_final or line.rebalances or line.offsets or line.rewinds
         self._details = _details(line) if is_marked else ()
@@ -225,10 +243,11 @@ class _Reader:
     def _result(self, line: Line, call: Operation) -> Value:
         f = call.f
         if line.type != "ok":
-            told = as_value(line.value) if f in OF_LOGS and line.value.__class__ is list else None
+            told = as_value(line.value) if f in OF_LOGS and _has_steps_of_logs(line.value) else None
             return None if told == call.argument else told
-        if f in WRITES:
-            return None
+        if f in WRITES:  # Its result is only kept if it says something else than the invocation.
+            is_echo = line.value is msgspec.UNSET or as_argument(f, line.value) == call.argument
+            return None if is_echo else as_value(line.value)
         if line.value is not msgspec.UNSET:
             return as_value(line.value)
         if f in ("get", "read"):
@@ -246,6 +265,12 @@ def _asked(f: str, value: Any) -> Value:
     if not all(isinstance(step, list) and step and step[0] in ("r", "w", "append") for step in steps):
         return None
     return as_value([step[:2] if step[0] == "r" else step for step in steps])
+
+
+def _has_steps_of_logs(value: Any) -> bool:
+    return isinstance(value, list) and any(
+        isinstance(step, list) and step[:1] in (["send"], ["poll"]) for step in value
+    )
 
 
 def _details(line: Line) -> Details:
@@ -334,7 +359,9 @@ def take_keys_from_values(operations: list[Operation]) -> None:
     for place, each in enumerate(operations):
         key, argument = halves(each.f, each.argument)
         same_key, result = (key, None) if each.result is None else halves("", each.result)
-        if same_key != key:
+        if same_key is None and each.f in WRITES:  # An acknowledgement such as "OK".
+            result = each.result
+        elif same_key != key:
             raise BadLine(each.ended or 0, f"the value must be [{shown(key)}, result], not {shown(plain(each.result))}")
         operations[place] = msgspec.structs.replace(each, key=key, argument=argument, result=result)
 

@@ -33,7 +33,7 @@ class Call:
 
 def carry_out(state: State, call: Call) -> tuple[State, Any]:
     """The state after a call, and its result."""
-    old, value = state.get(call.key), call.value
+    old, value = state.get(call.key, {"a": 5, "b": 5} if call.key == "bank" else None), call.value
     match call.f:
         case "get" | "read":
             return state, old
@@ -45,6 +45,9 @@ def carry_out(state: State, call: Call) -> tuple[State, Any]:
             new = (old or "") + value
         case "add" | "enqueue":
             new = (old or 0) + value if isinstance(value, int) else [*(old or []), value]
+        case "transfer":
+            new = {name: old[name] + value["amount"] * (1 if name == value["to"] else -1) for name in old}
+            new = new if min(new.values()) >= 0 else REFUSED
         case "dequeue":
             return state | {call.key: (old or [])[1:]}, old[0] if old else None
         case "drain":
@@ -120,6 +123,8 @@ def _take_effect(dice: Random, call: Call, states: list[State], faulty: float, u
 
 def _garbled(dice: Random, call: Call) -> Any:
     def spoiled(value: Any) -> Any:
+        if isinstance(value, dict):
+            return {name: spoiled(each) for name, each in value.items()}
         if isinstance(value, list):
             return dice.choice((value[1:], value[:-1], value[::-1], value + value[:1]))
         return value + dice.choice((-1, 1)) if isinstance(value, int) else value and value + "1"

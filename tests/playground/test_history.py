@@ -121,7 +121,7 @@ def operations(draw: st.DrawFn) -> list[Operation]:
         argument = {"get": st.none(), "put": VALUES, "cas": st.tuples(VALUES, VALUES), "append": st.text(max_size=3)}[f]
         result = draw(VALUES) if f == "get" and outcome == "ok" else None
         began, ended, position = position + 1, position + 2, position + 2
-        at, until = draw(st.sampled_from([(None, None), (5, 9)]))
+        at, until = draw(st.sampled_from([(None, None), (5 * began, 5 * ended)]))
         made.append(Operation(process, f, "x", draw(argument), outcome, result, began, ended, at, until))
     return made
 
@@ -154,7 +154,8 @@ BAD = [
     ("[1]", "line 2: this is not an event like"),
     ('{"process":2,"type":"invok","f":"put","key":"x","value":1}', '"type" is "invok".*did you mean "invoke"'),
     ('{"process":2,"type":"invoke","f":"puts","key":"x","value":1}', '"f" is "puts".*did you mean "put"'),
-    ('{"proces":2,"type":"invoke","f":"put","key":"x","value":1}', '"process" is missing'),
+    ('{"proces":2,"type":"invoke","f":"put","key":"x","value":1}', 'has "proces" and no "process"'),
+    ('{"type":"invoke","f":"put","key":"x","value":1}', '"process" is missing'),
     ('{"process":2,"typ":"invoke","f":"put","key":"x","value":1}', '"type" is missing; this line has "typ"'),
     (
         '{"process":true,"type":"invoke","f":"put","key":"x","value":1}',
@@ -196,8 +197,8 @@ def test_a_get_that_is_ok_must_say_what_it_read() -> None:
 
 
 def test_bytes_that_are_no_text_are_bad_input() -> None:
-    with pytest.raises(BadInput, match="line 1: this is not JSON"):
-        read_history(io.BytesIO(b'{"process":"\xff"}'), "h.jsonl")
+    with pytest.raises(BadInput, match="is a binary file"):
+        read_history(io.BytesIO(b'{"process":"\xff\0"}'), "h.jsonl")
 
 
 def test_commands_in_vain_stand_in_a_history_and_no_checker_minds() -> None:

@@ -1,4 +1,4 @@
-"""The table of models, which of them a history looks like, and how one is applied."""
+"""The table of models, and how one is applied."""
 
 from __future__ import annotations
 
@@ -10,30 +10,33 @@ import msgspec
 from msgspec.structs import replace
 
 from playground.checks.drawing import WITH_STEPS, counted, short
-from playground.checks.models import kafka, logs
+from playground.checks.models import kafka
+from playground.checks.models.bank import judge_bank
 from playground.checks.models.counters import judge_counter
+from playground.checks.models.guessing import guess, listed_steps, mark_final_reads, own_name
 from playground.checks.models.locks import FencedLock, Mutex, judge_fenced_lock
+from playground.checks.models.long_fork import judge_long_fork
 from playground.checks.models.queues import judge_fifo_queue, judge_queue
 from playground.checks.models.registers import judge_multi_register, judge_registers, judge_rw_register
 from playground.checks.models.sessions import judge_sessions
 from playground.checks.models.sets import judge_echo, judge_ids, judge_set
-from playground.checks.models.siblings import judge_siblings, looks_like_siblings
+from playground.checks.models.siblings import judge_siblings
+from playground.checks.models.writes import settle_results
 from playground.checks.objects import linearizable
-from playground.checks.ruling import OutOfTime, Ruling, Terms
+from playground.checks.ruling import Guess, OutOfTime, Ruling, Terms
+from playground.checks.transactions.analysis import READS
 from playground.checks.transactions.list_append import judge_lists
 from playground.checks.transactions.rw_register import ASSUMPTIONS
 from playground.errors import BadInput, nearest
 from playground.histories.edn import key_text
-from playground.histories.formats import BadLine, event, shown
-from playground.histories.history import Compound, Key, Operation, Value
+from playground.histories.events import BadLine, Remarks, event, shown
+from playground.histories.history import Key, Operation, Value
 from playground.histories.reader import (
-    FINAL,
     NO_KEY,
     WRITES,
     as_value,
     has_keys_in_values,
     paired,
-    plain,
     take_keys_from_values,
 )
 
@@ -80,8 +83,13 @@ MODELS = {
     "fencing-lease": Model(
         partial(linearizable, FencedLock(expires=True)), ("acquire", "release", "write"), LINEARIZABLE
     ),
+    "bank": Model(judge_bank, ("read", "transfer"), options=("total_amount", "allow_negative_balances")),
+    "long-fork": Model(judge_long_fork, ("txn",)),
     "kafka": Model(kafka.judge_kafka, kafka.OPERATIONS, options=("assume",), by_key=False),
 }
+
+OBSERVERS = frozenset(("get", "read", "cas", "dequeue", "drain", "txn"))
+"""Operations whose results can be wrong. Of a model that has any, at least one must succeed."""
 
 ALIASES = {
     "cas": "cas-register",
@@ -97,16 +105,6 @@ ALIASES = {
 }
 """Other names of the models, most of them Maelstrom's workloads."""
 
-SYNONYMS = (
-    ("get", "read", "r", "final-read"),
-    ("put", "write", "w", "set"),
-    ("add", "broadcast", "inc", "incr", "increment"),
-    ("acquire", "lock"),
-    ("release", "unlock"),
-    ("txn", "read", "write", "append", "r", "w"),
-)
-"""Names of operations that stand for whichever of them a model knows."""
-
 
 def check(events: Iterable[Mapping[str, Any]], model: str | None = None, **terms: Any) -> Ruling:
     """Judge a history that is given as Jepsen's events: mappings with `process`, `type`, `f` and `value`.
@@ -115,10 +113,15 @@ def check(events: Iterable[Mapping[str, Any]], model: str | None = None, **terms
     BadInput if the events are not a history of the model; their numbers, from 1, count as lines.
     """
     as_json = (msgspec.json.decode(msgspec.json.encode(dict(each))) for each in events)
-    history = paired("", ((number, event(number, each)) for number, each in enumerate(as_json, 1)))
+    remarks = Remarks()
+    history = paired(
+        "", ((number, event(number, each, remarks)) for number, each in enumerate(as_json, 1)), None, remarks
+    )
     if len(history.services) > 1:
         raise BadInput(f"The events are of several services ({', '.join(history.services)}); check one at a time.")
-    return rule(next(iter(history.services.values()), []), model, Terms(**terms))
+    ruling = rule(next(iter(history.services.values()), []), model, Terms(**terms))
+    ruling.notes[:0] = history.notes
+    return ruling
 
 
 def model_named(name: str) -> str:
@@ -138,31 +141,79 @@ def rule(operations: list[Operation], name: str | None, terms: Terms, keys: tupl
     if has_keys_in_values(operations):
         take_keys_from_values(operations)
         notes.append("Each value is taken for a pair [key, value].")
-    if name == "txn-rw-register" and not terms.assume:  # Maelstrom assumes the first, and records every write.
-        terms = replace(terms, assume=("wfr-keys", "complete-history"))
+        if terms.initial is msgspec.UNSET:  # In Jepsen's tests of many keys, and so in Maelstrom's, they start absent.
+            terms = replace(terms, is_from_jepsen=False)
+    terms, is_guessed = _of_workload(name, terms), name is None
     name = guess(operations) if name is None else model_named(name)
-    model = MODELS[name]
+    may_have_finals = name in ("broadcast", "pn-counter") or (is_guessed and name == "counter")
+    finals = mark_final_reads(operations) if terms.lacks_marks and may_have_finals else 0
     _check_terms(name, terms)
     notes += _rename(operations, name)
+    notes += settle_results(operations, terms.ignore_write_results)
     operations = _on_keys(operations, keys) if keys else operations
-    try:
-        ruling = _key_by_key(model, operations, terms) if model.by_key else model.judge(operations, terms)
-    except OutOfTime:
-        ruling = Ruling(None, notes=["The time ran out; --timeout SECONDS sets another limit."])
+    ruling = _apply(name, operations, terms)
+    if finals and name == "counter" and ruling.holds is False:
+        name, ruling = "pn-counter", _apply("pn-counter", operations, terms)
+        if ruling.holds:
+            ruling.guess = Guess("only the final reads count, as in Maelstrom", False, "--model states the model")
+    if finals and name != "counter":
+        notes.append(f"The last read of each client is taken to be final: {finals:,} in all.")
+    if ruling.guess:
+        ruling.notes.append(f"A guess decides the verdict; {ruling.guess.advice}.")
     found = {each.key for each in operations}
     count = ruling.keys if found == {NO_KEY} else len(found)
     size = counted(len(operations), "operation") + (f" on {counted(count, 'key')}" if count else "")
-    if ruling.holds is None:
-        headline = f"Unknown: {size} could not be decided, model {name}."
-    else:
-        headline = f"{ruling.verdict or model.verdicts[not ruling.holds]}: {size}, model {name}."
+    headline = _headline(ruling, name, size)
     return replace(
         ruling, model=name, headline=headline, keys=count or len(found), history=operations, notes=notes + ruling.notes
     )
 
 
+def _of_workload(name: str | None, terms: Terms) -> Terms:
+    """The terms with what one of Maelstrom's workloads fixes."""
+    if name == "txn-rw-register" and not terms.assume:  # Maelstrom assumes the first, and records every write.
+        return replace(terms, assume=("wfr-keys", "complete-history"))
+    return replace(terms, initial=None) if name == "lin-kv" and terms.initial is msgspec.UNSET else terms
+
+
+def _apply(name: str, operations: list[Operation], terms: Terms) -> Ruling:
+    """The model's ruling. A history in which it had nothing to check does not pass."""
+    model = MODELS[name]
+    try:
+        ruling = _key_by_key(model, operations, terms) if model.by_key else model.judge(operations, terms)
+    except OutOfTime:
+        return Ruling(None, notes=["The time ran out; --timeout SECONDS sets another limit."])
+    if ruling.holds is False:
+        return ruling
+    done = [each for each in operations if each.outcome in ("ok", "refused")]
+    if not done:
+        return replace(ruling, holds=None, guess=None, vacuous="no operation succeeded")
+    if name != "kafka" and OBSERVERS & set(model.operations) and not any(map(_observes, done)):
+        return replace(ruling, holds=None, guess=None, vacuous="nothing was read")
+    return ruling
+
+
+def _observes(operation: Operation) -> bool:
+    if operation.f == "txn":
+        return any(step[0] in READS for step in listed_steps(operation.result))
+    return operation.f in OBSERVERS
+
+
+def _headline(ruling: Ruling, name: str, size: str) -> str:
+    if ruling.vacuous:
+        return f"Unknown, because {ruling.vacuous}: {size}, model {name}."
+    if ruling.holds is None:
+        return f"Unknown: {size} could not be decided, model {name}."
+    verdicts = MODELS[name].verdicts
+    verdict = ruling.verdict or verdicts[not ruling.holds]
+    if ruling.guess:
+        otherwise = "unknown" if ruling.guess.otherwise is None else verdicts[not ruling.guess.otherwise].lower()
+        verdict += f" if {ruling.guess.clause} (a guess; {otherwise} without it)"
+    return f"{verdict}: {size}, model {name}."
+
+
 def _check_terms(name: str, terms: Terms) -> None:
-    for option in ("initial", "ignore_nil_reads", "consistency", "assume"):
+    for option in ("initial", "ignore_nil_reads", "consistency", "assume", "total_amount", "allow_negative_balances"):
         if getattr(terms, option) != getattr(Terms(), option) and option not in MODELS[name].options:
             others = ", ".join(other for other, model in MODELS.items() if option in model.options)
             raise BadInput(f"--{option.replace('_', '-')} does not apply to the model {name}, only to {others}.")
@@ -172,24 +223,18 @@ def _check_terms(name: str, terms: Terms) -> None:
             raise BadInput(f'There is no assumption "{each}"; the model {name} has {", ".join(known)}.')
 
 
-def _own_name(f: str, known: tuple[str, ...]) -> str | None:
-    """What a model calls an operation; None if it has no such operation."""
-    groups = SYNONYMS[-1:] if known == ("txn",) else SYNONYMS[:-1]
-    return next((name for group in ((f,), *groups) if f in group for name in group if name in known), None)
-
-
 def _rename(operations: list[Operation], name: str) -> list[str]:
     """Give the operations the model's names for them. Returns a note if any had another. Raises BadLine."""
     known = MODELS[name].operations
     renamed: dict[str, str] = {}
     for place, each in enumerate(operations):
         if each.f not in known:
-            own = renamed.get(each.f) or _own_name(each.f, known)
+            own = renamed.get(each.f) or own_name(each.f, known)
             if own is None:
                 raise BadLine(each.began, _misfit(each.f, name, guess(operations)))
             renamed[each.f] = own
-            has_steps = own == "txn" and each.f in WRITES and each.outcome == "ok"  # The result of a write is not kept.
-            operations[place] = replace(each, f=own, result=each.argument if has_steps else each.result)
+            is_echo = own == "txn" and each.f in WRITES and each.outcome == "ok" and not listed_steps(each.result)
+            operations[place] = replace(each, f=own, result=each.argument if is_echo else each.result)
     return (
         [f"Operations: {', '.join(f'{f} is taken for {own}' for f, own in sorted(renamed.items()))}."]
         if renamed
@@ -200,8 +245,8 @@ def _rename(operations: list[Operation], name: str) -> list[str]:
 def _misfit(f: str, name: str, likely: str) -> str:
     """Why an operation cannot be judged by the model `name`, in a history that looks like the model `likely`."""
     known = MODELS[name].operations
-    hint = f"; this looks like --model {likely}" if _own_name(f, MODELS[likely].operations) else nearest(f, known)
-    if not hint and not any(_own_name(f, each.operations) for each in MODELS.values()):
+    hint = f"; this looks like --model {likely}" if own_name(f, MODELS[likely].operations) else nearest(f, known)
+    if not hint and not any(own_name(f, each.operations) for each in MODELS.values()):
         hint = "; no other model has it either"
     return f'"f" is {shown(f)}, but the model {name} has {", ".join(known)}{hint}'
 
@@ -216,7 +261,7 @@ def _on_keys(operations: list[Operation], keys: tuple[str, ...]) -> list[Operati
 
     def narrowed(value: Any) -> Value:
         steps = []
-        for step in _steps(value):
+        for step in listed_steps(value):
             if step[0] == "poll" and isinstance(step[-1], dict):
                 steps.append(["poll", {key: records for key, records in step[-1].items() if wanted(key)}])
             elif step[0] == "poll" or not step[1:] or wanted(step[1]):
@@ -242,79 +287,18 @@ def _key_by_key(model: Model, operations: list[Operation], terms: Terms) -> Ruli
         by_key.setdefault(each.key, []).append(each)
     rulings: dict[bool | None, list[tuple[Key, Ruling]]] = {False: [], None: [], True: []}
     for key, found in by_key.items():
-        ruling = model.judge(found, replace(terms, explain=False) if rulings[False] else terms)
+        try:
+            ruling = model.judge(found, replace(terms, explain=False) if rulings[False] else terms)
+        except OutOfTime:
+            if not rulings[False]:
+                raise
+            break
         rulings[ruling.holds].append((key, ruling))
         if rulings[False] and terms.fail_fast:
             break
     worst = rulings[False] or rulings[None] or rulings[True] or [(NO_KEY, Ruling(True))]
-    key, ruling = worst[0]
+    key, ruling = next((each for each in worst if each[1].guess), worst[0])
     if key != NO_KEY and not ruling.holds:
         more = f", the first of {len(worst):,} with this verdict" if worst[1:] else ""
         ruling.notes.insert(0, f"This concerns key {short(key)}{more}.")
     return ruling
-
-
-# ---------------------------------------------------------------- guessing
-
-
-def guess(operations: list[Operation]) -> str:
-    """The model that a history looks like."""
-    fs = {each.f for each in operations}
-    if fs & {"send", "poll", *logs.OWN_SENDS}:
-        return "kafka"
-    if "txn" in fs or (fs <= set(SYNONYMS[-1]) and operations and all(map(_is_transaction, operations))):
-        return _of_transactions(operations)
-    if fs & {"acquire", "lock"}:
-        tokens = [each.result for each in operations if each.f in ("acquire", "lock") and each.outcome == "ok"]
-        asked = any(each.argument is not None for each in operations if each.f in ("acquire", "lock"))
-        return "fencing-lock" if tokens and not asked and all(type(each) is int for each in tokens) else "mutex"
-    for f, name in (
-        ("broadcast", "broadcast"),
-        ("generate", "unique-ids"),
-        ("echo", "echo"),
-        ("enqueue", "queue"),
-        ("dequeue", "queue"),
-        ("release", "mutex"),
-    ):
-        if f in fs:
-            return name
-    if any(_own_name(f, ("add",)) for f in fs):
-        return _of_adds(operations)
-    if fs & {"read", "write"} and fs <= {"read", "write", "cas"}:
-        return "cas-register" if "cas" in fs else "register"
-    return "siblings" if looks_like_siblings(operations) else "kv"
-
-
-def _steps(value: Any) -> list[list[Any]]:
-    found = plain(value)
-    return [step for step in found if isinstance(step, list) and step] if isinstance(found, list) else []
-
-
-def _is_transaction(operation: Operation) -> bool:
-    """Some of Jepsen's workloads call a transaction `read` or `write`, after its steps."""
-    return any(len(step) == 3 and step[0] in SYNONYMS[-1] for step in _steps(operation.argument))
-
-
-def _of_transactions(operations: list[Operation]) -> str:
-    written: set[str] = set()
-    for each in operations:
-        for step in _steps(each.argument):
-            if step[0] in ("send", "poll"):
-                return "kafka"
-            if step[0] == "append":
-                return "list-append"
-            if step[0] == "write" or repr((each.key, step)) in written:
-                return "multi-register"
-            if step[0] == "w" and each.outcome != "fail":
-                written.add(repr((each.key, step)))
-    has_lists = not written and any(isinstance(step[-1], list) for each in operations for step in _steps(each.result))
-    return "list-append" if has_lists else "rw-register"
-
-
-def _of_adds(operations: list[Operation]) -> str:
-    reads = [each for each in operations if each.result is not None and _own_name(each.f, ("read",))]
-    if not reads:
-        return "set-full" if len({each.argument for each in operations}) == len(operations) else "counter"
-    if isinstance(reads[0].result, Compound):
-        return "set-full"
-    return "pn-counter" if any(FINAL in each.details for each in reads) else "counter"

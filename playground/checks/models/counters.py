@@ -4,13 +4,15 @@ outcome is unknown, may count."""
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from fractions import Fraction
 from itertools import accumulate
+from math import inf
 
 import msgspec
 
 from playground.checks.drawing import Proof, counted
-from playground.checks.model import end_of, number
+from playground.checks.model import end_of, exact, number, written
 from playground.checks.ruling import Ruling, Terms, ruled
 from playground.errors import BadInput
 from playground.histories.history import Operation
@@ -20,49 +22,65 @@ SHOWN = 6
 """The most adds of each sort, certain and possible, in a proof."""
 MOST_SUMS = 100_000
 """If the possible adds have more different sums, any value between the extremes is accepted."""
+WIDEST = 10**7
+"""Up to this range, the sums of whole numbers are the bits of one number, and there may be any number of them."""
+
+Amount = int | Fraction
 
 
-def _amount(add: Operation) -> float:
-    return 1 if add.argument is None else number(plain(add.argument), add)
+def _amount(add: Operation) -> Amount:
+    return 1 if add.argument is None else exact(number(plain(add.argument), add))
 
 
-def _running_sums(adds: list[Operation]) -> tuple[list[float], list[float]]:
+def _running_sums(adds: list[Operation]) -> tuple[list[Amount], list[Amount]]:
     """For each prefix, the sum of the negative amounts and that of the positive ones."""
-    amounts = [0, *map(_amount, adds)]
+    amounts: list[Amount] = [0, *map(_amount, adds)]
     return list(accumulate(min(each, 0) for each in amounts)), list(accumulate(max(each, 0) for each in amounts))
 
 
-def _is_a_sum(wanted: float, adds: list[Operation]) -> bool:
+def _is_a_sum(wanted: Amount, adds: list[Operation]) -> bool:
     """Whether some of the adds come to this amount."""
-    sums: set[float] = {0}
-    for amount in map(_amount, adds):
+    amounts = list(map(_amount, adds))
+    if (
+        all(each.denominator == 1 for each in (wanted, *amounts))
+        and sum(max(each, -each) for each in amounts) <= WIDEST
+    ):
+        bits, lowest = 1, sum(min(each, 0) for each in amounts)
+        for amount in amounts:
+            bits |= bits << abs(int(amount))
+        return wanted >= lowest and bool(bits >> int(wanted - lowest) & 1)
+    sums: set[Amount] = {0}
+    for amount in amounts:
         sums |= {each + amount for each in sums}
         if wanted in sums or len(sums) > MOST_SUMS:
             return True
     return wanted in sums
 
 
-def _wrong_reads(operations: list[Operation], reads: list[Operation], initial: float, exact: bool) -> Iterator[Proof]:
+def _wrong_reads(
+    operations: list[Operation], reads: Iterable[Operation], initial: Amount, is_final: bool
+) -> Iterator[Proof]:
     begun = [each for each in operations if each.f == "add" and each.outcome != "fail"]
     ended = sorted((each for each in begun if each.outcome == "ok"), key=end_of)
     (may_fall, may_rise), (fallen, risen) = _running_sums(begun), _running_sums(ended)
     for read in reads:
-        value = 0 if read.result is None else number(plain(read.result), read)
+        value = 0 if read.result is None else exact(number(plain(read.result), read))
         certain = bisect_left(ended, read.began, key=end_of)
         possible = bisect_left(begun, end_of(read), key=lambda each: each.began)
         low, high = initial + risen[certain] + may_fall[possible], initial + fallen[certain] + may_rise[possible]
         total = initial + risen[certain] + fallen[certain]
         if not low <= value <= high:
-            what = f"the counter was {low}" if low == high else f"the counter was between {low} and {high}"
-        elif exact and not _is_a_sum(value - total, [each for each in begun[:possible] if end_of(each) > read.began]):
+            what = f"the counter was {written(low) if low == high else f'between {written(low)} and {written(high)}'}"
+        elif is_final and not _is_a_sum(
+            value - total, [each for each in begun[:possible] if end_of(each) > read.began]
+        ):
             what = "no choice of the adds gives that"
         else:
             continue
         adds = ended[max(0, certain - SHOWN) : certain] + begun[max(0, possible - SHOWN) : possible]
-        proof = Proof.of("wrong-count", f"a read returned {value}, but {what}", read, *adds)
-        reason = (
-            f"{counted(certain, 'add')} had brought it to {total}, and {possible - certain:,} more may have counted."
-        )
+        proof = Proof.of("wrong-count", f"a read returned {written(value)}, but {what}", read, *adds)
+        others = f"{possible - certain:,} more may have counted"
+        reason = f"{counted(certain, 'add')} had brought it to {written(total)}, and {others}."
         excerpt = " Only the latest are shown." if len(proof.operations) <= possible else ""
         yield msgspec.structs.replace(proof, reasons=(reason + excerpt,))
 
@@ -71,11 +89,11 @@ def judge_counter(operations: list[Operation], terms: Terms, eventual: bool = Fa
     """Jepsen's counter: every read is within the bounds of its time. With `eventual`, Maelstrom's pn-counter: the final
     reads have a possible sum. They are those that say so, or else the one that began last."""
     initial = 0 if terms.initial is msgspec.UNSET else terms.initial
-    if not isinstance(initial, int | float):
+    if not isinstance(initial, int | float) or abs(initial) == inf:
         raise BadInput("--initial must be a number for a counter.")
     reads = [each for each in operations if each.f == "read" and each.outcome == "ok"]
     if not reads:
-        return Ruling(None if eventual else True, notes=["The counter was never read."])
+        return Ruling(None, vacuous="the counter was never read") if eventual else Ruling(True)
     if eventual:
         reads = [each for each in reads if FINAL in each.details] or reads[-1:]
-    return ruled(_wrong_reads(operations, reads, initial, exact=eventual))
+    return ruled(_wrong_reads(operations, terms.in_time(reads), exact(initial), is_final=eventual))

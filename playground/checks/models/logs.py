@@ -76,7 +76,7 @@ class _Clients:
         related = [each for each in others if each.value == record.value and each.offset != record.offset][:1]
         related += [each for each in others if each.offset == record.offset and each.value != record.value][:1]
         if anomaly == NONMONOTONIC_SEND:
-            own = [each for each in others if each.process == record.process and isinstance(each, Send)]
+            own = [each for each in others if each.process == record.process and type(each) is type(record)]
             related = [each for each in own if (each.at or 0) < at][-1:]
         sentence = f"{record.value} is at two offsets" if anomaly == DUPLICATE else finding.sentence
         return Proof.of(anomaly, sentence, *(self.origins[each.at or 0] for each in (record, *related)))

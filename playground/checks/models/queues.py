@@ -17,14 +17,14 @@ from playground.histories.reader import plain
 class _Traffic:
     """For each value, the enqueues that may have happened, by their beginnings, and the deliveries, by their ends."""
 
-    def __init__(self, operations: list[Operation]) -> None:
+    def __init__(self, operations: list[Operation], terms: Terms) -> None:
         self.enqueues: dict[Atom, list[Operation]] = {}
         self.deliveries: dict[Atom, list[Operation]] = {}
         self.unanswered = [each for each in operations if each.f != "enqueue" and each.outcome == "info"]
         for each in operations:
             if each.f == "enqueue" and each.outcome != "fail":
                 self.enqueues.setdefault(atom(each.argument), []).append(each)
-        for each in sorted(operations, key=end_of):
+        for each in terms.in_time(sorted(operations, key=end_of)):
             if each.f != "enqueue" and each.result is not None:
                 for value in elements(plain(each.result), each) if each.f == "drain" else [atom(each.result)]:
                     self.deliveries.setdefault(value, []).append(each)
@@ -56,7 +56,7 @@ def _lost(enqueues: list[Operation], drains: list[Operation]) -> Iterator[Proof]
 def judge_queue(operations: list[Operation], terms: Terms, total: bool = False) -> Ruling:
     """The model queue: each element comes out at most once, and by the last drain, unless an unanswered dequeue took
     it. With `total`, Jepsen's total-queue: each comes out at least once."""
-    traffic = _Traffic(operations)
+    traffic = _Traffic(operations, terms)
     drains = [each for each in operations if each.f == "drain" and each.outcome == "ok"]
     missing = traffic.missing(NEVER if total else drains[-1].began if drains else 0)
     unanswered = Counter(each.f for each in traffic.unanswered)
@@ -103,14 +103,14 @@ class _Fifo(Specification):
         return bool(call == ("dequeue", None))
 
     def removable(self, operations: list[Operation]) -> list[list[Operation]]:
-        traffic = _Traffic(operations)
+        traffic = _Traffic(operations, Terms())
         by_value = [found + traffic.deliveries.get(value, []) for value, found in traffic.enqueues.items()]
         return by_value + super().removable(operations)
 
 
 def judge_fifo_queue(operations: list[Operation], terms: Terms) -> Ruling:
     """The model fifo-queue. The usual violations need no search (Henzinger, Sezgin and Vafeiadis 2013)."""
-    traffic = _Traffic(operations)
+    traffic = _Traffic(operations, terms)
     queue = _Fifo(traffic)
     ruling = ruled(list(traffic.surplus(may_repeat=False)) or _overtaken(operations, traffic, queue))
     return linearizable(queue, operations, terms) if ruling.holds else ruling

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Hashable, Iterable, Iterator
 from itertools import islice
 from typing import Any
@@ -13,9 +14,9 @@ from playground.checks.drawing import counted, proof_of, short
 from playground.checks.linearizability import judge
 from playground.checks.model import IMPOSSIBLE, NEVER, Atom, arguments, changes, element, end_of, expected, observes
 from playground.checks.objects import UNDECIDED, Specification, linearizable, start_of
-from playground.checks.ruling import Ruling, Terms
-from playground.checks.transactions.analysis import NO_ORDER, READS, WRITES, steps_of
-from playground.checks.transactions.levels import forbidden, level_named
+from playground.checks.ruling import Guess, Ruling, Terms, ruled
+from playground.checks.transactions.analysis import READS, WRITES, altered_steps, steps_of
+from playground.checks.transactions.levels import STRICT, forbidden, level_named
 from playground.checks.transactions.rw_register import analyse_registers
 from playground.histories.edn import key_text
 from playground.histories.formats import BadLine, shown
@@ -32,30 +33,42 @@ Access = tuple[Operation, bool, Atom, Atom]
 """An operation, whether it writes or reads, the key and the value."""
 
 
-def _initial(accesses: Iterable[Access], terms: Terms) -> tuple[Any, list[str]]:
-    """What the registers start with, and a note if that was inferred.
+def _blank(accesses: Iterable[Access]) -> tuple[Atom, int] | None:
+    """The blank that the registers seem to start with, and the line that shows it.
 
-    It is a blank if null is never read, and the blank is read before a write has completed or one of it has begun.
+    Null is never read, and the blank is read before a write has completed or one of it has begun.
     """
-    if terms.initial is not msgspec.UNSET:
-        return terms.initial, []
     changed: dict[Atom, int] = {}
     written: dict[tuple[Atom, Atom], int] = {}
     early = []
-    for each, writes, key, value in accesses if terms.is_from_jepsen else ():
+    for each, writes, key, value in accesses:
         if writes:
             changed[key] = min(changed.get(key, NEVER), end_of(each))
             if value in BLANKS:
                 written.setdefault((key, value), each.began)
         elif value is None:
-            return None, []
+            return None
         elif value in BLANKS and each.began < changed.get(key, NEVER):
             early.append((each, key, value))
-    for each, key, value in early:
-        if end_of(each) < written.get((key, value), NEVER):
-            reason = f"line {each.ended} finds it before it is written; --initial null says otherwise"
-            return value, [f"The initial value is taken to be {short(value)}, because {reason}."]
-    return None, []
+    found = ((value, end_of(each)) for each, key, value in early if end_of(each) < written.get((key, value), NEVER))
+    return next(found, None)
+
+
+def _initial(accesses: Iterable[Access], terms: Terms) -> tuple[Any, list[str], Guess | None]:
+    """What the registers start with, notes, and the guess if it is one. Without that, the history is illegal."""
+    if terms.initial is not msgspec.UNSET:
+        return terms.initial, [], None
+    if (blank := _blank(accesses)) is None:
+        return None, [], None
+    value, reason = short(blank[0]), f"line {blank[1]} finds it before it is written"
+    if not terms.is_from_jepsen:
+        return (
+            None,
+            [f"The initial value is null. If it is {value}, use --initial {shlex.quote(value)}: {reason}."],
+            None,
+        )
+    guess = Guess(f"the initial value is {value}", False, "--initial states it")
+    return blank[0], [f"The initial value is taken to be {value}, because {reason}."], guess
 
 
 def _accesses(operations: list[Operation]) -> Iterator[Access]:
@@ -82,9 +95,23 @@ def judge_registers(operations: list[Operation], terms: Terms) -> Ruling:
             raise BadLine(each.began, f'an append needs a string as "value", not {shown(plain(each.argument))}')
         if each.f == "delete":
             operations[place] = replace(each, f="put", argument=None, result=None)
+    if not terms.doubts_refusals or not any(each.outcome == "refused" for each in operations):
+        return _judge_keys(operations, terms)
+    ruling = _judge_keys(
+        [replace(each, outcome="fail") if each.outcome == "refused" else each for each in operations], terms
+    )
+    if ruling.holds and _judge_keys(operations, replace(terms, explain=False)).holds is False:
+        advice = "Knossos reads a failed cas so, while in Porcupine it has found another value"
+        ruling.guess = Guess("a cas that failed says nothing about the value", False, advice)
+    return ruling
+
+
+def _judge_keys(operations: list[Operation], terms: Terms) -> Ruling:
     if ignores_nil := _ignores_nil(_accesses(operations), terms):
         operations = [each for each in operations if each.f != "get" or each.result is not None]
-    initial, notes = _initial(_accesses(operations), terms)
+    initial, notes, guess = _initial(_accesses(operations), terms)
+    if ignores_nil and not terms.ignore_nil_reads:
+        guess = Guess("reads of null are ignored", False, "--ignore-nil-reads states that")
     found = judge(operations, terms.expired, terms.steps, terms.explain, element(initial), terms.fail_fast)
     witness = found.witness
     if ignores_nil:
@@ -100,7 +127,10 @@ def judge_registers(operations: list[Operation], terms: Terms) -> Ruling:
     if witness:
         possible = [msgspec.Raw(value.encode()) for value in witness.possible]
         facts["witness"] = {"possible": possible, "prefix": witness.prefix, "minimal": witness.minimal}
-    return Ruling(found.linearizable, [proof_of(witness)] if witness else [], notes, facts)
+    ruling = Ruling(found.linearizable, [proof_of(witness)] if witness else [], notes, facts)
+    if ruling.holds and ignores_nil and not any(each.outcome != "info" and observes(each) for each in operations):
+        return replace(ruling, holds=None, vacuous="no read returned a value")
+    return replace(ruling, guess=guess if ruling.holds else None)
 
 
 class _Registers(Specification):
@@ -173,34 +203,29 @@ def judge_multi_register(operations: list[Operation], terms: Terms) -> Ruling:
     """The model multi-register. Values may be written any number of times."""
     done = [each for each in operations if each.outcome != "fail"]
     accesses = [(each, writes, key, element(value)) for each in done for writes, key, value in steps_of(each, WRITES)]
-    initial, notes = _initial(accesses, terms)
+    if not (altered := ruled(altered_steps(done))).holds:
+        return altered
+    initial, notes, guess = _initial(accesses, terms)
     asked = [key for each in done for _, key, _ in steps_of(replace(each, outcome="info"), WRITES)]
     registers = _Registers([key for _, _, key, _ in accesses] + asked, initial, terms.ignore_nil_reads)
     ruling = linearizable(registers, done, terms)
     notes += [NIL_IGNORED] if terms.ignore_nil_reads else []
-    return replace(ruling, notes=notes + ruling.notes, keys=len(registers.places))
+    return replace(
+        ruling, notes=notes + ruling.notes, keys=len(registers.places), guess=guess if ruling.holds else None
+    )
 
 
 def judge_rw_register(operations: list[Operation], terms: Terms) -> Ruling:
-    """The model rw-register.
-
-    A history passes if an order of versions is found that explains it. That there is none is only held against it if
-    something is assumed about that order.
-    """
+    """The model rw-register. A history passes if an order of versions is found that explains it."""
     ruling, reads_are_traced = analyse_registers(operations, terms)
-    level, assumed = level_named(terms.consistency), any(name.endswith("-keys") for name in terms.assume)
-    if NO_ORDER in ruling.facts["anomalies"] and not assumed:
-        notes = [
-            "The known dependencies have no forbidden cycle, but no order of versions explains the reads.",
-            "For the proof, state what the store promises: --assume wfr-keys, sequential-keys or linearizable-keys.",
-        ]
-        return Ruling(None, notes=notes, facts={"consistency": level}, keys=ruling.keys)
+    level = level_named(terms.consistency)
     if not ruling.holds or reads_are_traced or "G-single" not in forbidden(level):
         return ruling
-    if assumed:
-        return replace(ruling, verdict=f"No violation of {level} found")
     steps = terms.steps or 100_000 + 20 * len(operations)
-    if judge_multi_register(operations, replace(terms, initial=None, explain=False, steps=steps)).holds:
+    as_a_whole = judge_multi_register(operations, replace(terms, initial=None, steps=steps))
+    if as_a_whole.holds:
         return ruling
-    ruling.notes.append("No violation was found, but some reads do not tell which write they saw.")
+    if as_a_whole.holds is False and level == STRICT:
+        return replace(as_a_whole, verdict=f"Not {level}", facts={"consistency": level})
+    ruling.notes.append("No violation was found, but null is written, so some reads do not tell which write they saw.")
     return replace(ruling, holds=None)

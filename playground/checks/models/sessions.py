@@ -26,24 +26,24 @@ CAUSAL = SESSION | READ_FROM
 def judge_sessions(operations: list[Operation], terms: Terms) -> Ruling:
     """The model session."""
     done = [each for each in operations if each.outcome == "ok" or (each.f, each.outcome) == ("put", "info")]
-    return ruled(islice(_Sessions(done, element(terms.initial)).violations(), 1))
+    return ruled(islice(_Sessions(done, terms).violations(), 1))
 
 
 class _Sessions:
     """Operations are known by their places."""
 
-    def __init__(self, operations: list[Operation], initial: Atom) -> None:
-        self.operations, self.initial = operations, initial
+    def __init__(self, operations: list[Operation], terms: Terms) -> None:
+        self.operations, self.terms, self.initial = operations, terms, element(terms.initial)
         self.graph: Graph = [{} for _ in operations]
         self.writers: dict[tuple[Atom, Atom], int] = {}
-        self.writes: dict[Atom, dict[object, list[int]]] = {}
-        """By key and session."""
+        self.last_writes: dict[object, int] = {}
+        """By session."""
         for place, each in enumerate(operations):
             if each.f == "put":
                 value = atom(each.argument)
-                if self.writers.setdefault((each.key, value), place) != place or value == initial:
+                if self.writers.setdefault((each.key, value), place) != place or value == self.initial:
                     raise BadLine(each.began, f"the key had {short(value)} before, and this model needs unique writes")
-                self.writes.setdefault(each.key, {}).setdefault(self._session(place), []).append(place)
+                self.last_writes[self._session(place)] = place
         for first, then in process_order(operations):
             link(self.graph, first, then, SESSION)
 
@@ -77,20 +77,35 @@ class _Sessions:
             )
 
     def _known_writes(self) -> Iterator[tuple[int, int]]:
-        """Each read with each session's last write to its key in its past, by vector clocks."""
+        """Each read with the last write to its key in its past, for each chain of writes, by vector clocks.
+
+        A chain is the writes of one session. When that has ended, a session that knows them all may continue it, or
+        else the clocks would grow with every crash of a client.
+        """
         component = components(self.graph)
-        clocks: dict[int, dict[object, int]] = {}
-        for place in sorted(range(len(component)), key=lambda place: -component[place]):
+        order = sorted(range(len(component)), key=lambda place: -component[place])
+        clocks: dict[int, dict[int, int]] = {}
+        chains: dict[object, int] = {}
+        ended: dict[int, int] = {}
+        writes: dict[tuple[Atom, int], list[int]] = {}
+        for time, place in enumerate(self.terms.in_time(order)):
             clock, operation = clocks.pop(place, {}), self.operations[place]
-            if operation.f == "put":
-                clock[self._session(place)] = place
-            else:
-                for session, writes in self.writes.get(operation.key, {}).items():
-                    if count := bisect_right(writes, clock.get(session, -1)):
-                        yield place, writes[count - 1]
+            if operation.f == "get":
+                for chain, last in clock.items():
+                    if count := bisect_right(times := writes.get((operation.key, chain), ()), last):
+                        yield place, order[times[count - 1]]
+            elif self.graph[place]:
+                session = self._session(place)
+                if session not in chains:
+                    chains[session] = next((chain for chain, last in clock.items() if ended.get(chain) == last), time)
+                    ended.pop(chains[session], None)
+                clock[chains[session]] = time
+                writes.setdefault((operation.key, chains[session]), []).append(time)
+                if self.last_writes[session] == place:
+                    ended[chains[session]] = time
             for successor in self.graph[place]:
                 other = clocks.setdefault(successor, {})
-                other |= {session: last for session, last in clock.items() if last > other.get(session, -1)}
+                other |= {chain: last for chain, last in clock.items() if last > other.get(chain, -1)}
 
     def _turns(self, places: list[int]) -> list[Operation]:
         """The operations of a path, without those that it merely passes within a session."""

@@ -20,7 +20,8 @@ def _content(read: Operation) -> list[Atom]:
 class _Set:
     """The history of one set. The final reads are those that say so, or else the one that began last."""
 
-    def __init__(self, operations: list[Operation]) -> None:
+    def __init__(self, operations: list[Operation], terms: Terms) -> None:
+        self.terms = terms
         self.reads = [each for each in operations if each.f == "read" and each.outcome == "ok"]
         self.finals = [each for each in self.reads if FINAL in each.details] or self.reads[-1:]
         self.adds: dict[Atom, Operation] = {}
@@ -41,7 +42,7 @@ class _Set:
     def surplus(self, reads: list[Operation], may_repeat: bool) -> Iterator[Proof]:
         """Elements that these reads should not have. The others are known from then on."""
         seen: set[Atom] = set()
-        for read in sorted(reads, key=end_of):
+        for read in self.terms.in_time(sorted(reads, key=end_of)):
             content = Counter(_content(read))
             if not may_repeat and content.total() > len(content):
                 value, count = content.most_common(1)[0]
@@ -59,7 +60,7 @@ class _Set:
         """Elements that one of these reads lacks, although they were known before it began. Each is reported once."""
         waiting = sorted(self.known, key=lambda value: -end_of(self.known[value]))
         due: set[Atom] = set()
-        for read in reads:
+        for read in self.terms.in_time(reads):
             while waiting and end_of(self.known[waiting[-1]]) < read.began:
                 due.add(waiting.pop())
             for value in sorted(due.difference(_content(read)), key=lambda value: self.adds[value].began):
@@ -72,15 +73,17 @@ def judge_set(operations: list[Operation], terms: Terms, full: bool = False, may
     """The model set, which judges the final reads; with `full`, set-full, which follows each element through all."""
     if terms.consistency not in (None, "eventual", "linearizable"):
         raise BadInput(f'The consistency of a set is eventual or linearizable, not "{terms.consistency}".')
-    history = _Set(operations)
+    history = _Set(operations, terms)
     if not history.reads:
-        return Ruling(None, notes=["The set was never read."])
+        return Ruling(None, vacuous="the set was never read")
     proofs = list(history.surplus(history.reads if full else history.finals, may_repeat))
     proofs += history.missing(history.finals, "lost", "a final read")
     stale = list(history.missing(history.reads, "stale", "a later read")) if full and not proofs else []
     if terms.consistency == "linearizable":
         proofs, stale = proofs + stale, []
     ruling = ruled(proofs)
+    if ruling.holds and full and not history.known:
+        return Ruling(None, vacuous="no element is known to have been added")
     if stale:
         ruling.notes.append(f"{counted(len(stale), 'element')} appeared late; --consistency linearizable forbids that.")
     if late := sum(end_of(each) > end_of(history.finals[-1]) for each in history.known.values()):
@@ -93,7 +96,7 @@ def judge_ids(operations: list[Operation], terms: Terms) -> Ruling:
     first: dict[Atom, Operation] = {}
     return ruled(
         Proof.of("duplicate", f"the id {short(each.result)} was given out twice", each, earlier)
-        for each in operations
+        for each in terms.in_time(operations)
         if each.outcome == "ok" and (earlier := first.setdefault(atom(each.result), each)) is not each
     )
 
@@ -105,5 +108,5 @@ def judge_echo(operations: list[Operation], terms: Terms) -> Ruling:
         sent, answer = plain(operation.argument), plain(operation.result)
         return bool(answer == sent or (isinstance(answer, dict) and answer.get("echo") == sent))
 
-    wrong = (each for each in operations if each.outcome == "ok" and not is_echo(each))
+    wrong = (each for each in terms.in_time(operations) if each.outcome == "ok" and not is_echo(each))
     return ruled(Proof.of("wrong-echo", "the answer is not what was sent", each) for each in wrong)

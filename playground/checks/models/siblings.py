@@ -41,7 +41,18 @@ def _is_list(value: object) -> bool:
 def judge_siblings(operations: list[Operation], terms: Terms) -> Ruling:
     """The model siblings, for one key."""
     gets = (each for each in operations if each.f == "get" and each.outcome == "ok")
-    return ruled(filter(None, map(_Key(operations).judge, gets)))
+    return ruled(filter(None, map(_Key(operations).judge, terms.in_time(gets))))
+
+
+class _Writes:
+    """Some writes, by invocation."""
+
+    def __init__(self, writes: list[Operation]) -> None:
+        self.writes, self._ends = writes, [-1, *accumulate(map(end_of, writes), max)]
+
+    def last_end(self, get: Operation) -> int:
+        """The latest end of those that the get may have seen; -1 if there are none."""
+        return self._ends[bisect_left(self.writes, end_of(get), key=lambda each: each.began)]
 
 
 class _Key:
@@ -49,28 +60,29 @@ class _Key:
 
     def __init__(self, operations: list[Operation]) -> None:
         writes = [each for each in operations if each.f != "get" and each.outcome != "fail"]
-        self.puts: dict[Atom, list[Operation]] = {}
+        puts: dict[Atom, list[Operation]] = {}
         for each in writes:
             if each.f == "put":
-                self.puts.setdefault(atom(each.argument), []).append(each)
-        self.deletes = [each for each in writes if each.f == "delete"]
+                puts.setdefault(atom(each.argument), []).append(each)
+        self.puts = {value: _Writes(found) for value, found in puts.items()}
+        self.deletes = _Writes([each for each in writes if each.f == "delete"])
         self.ended = sorted((each for each in writes if each.outcome == "ok"), key=end_of)
         self.newest = list(accumulate(self.ended, _newer))
         """For each write in `ended`, the newest write among it and its predecessors."""
 
     def judge(self, get: Operation) -> Proof | None:
         """The violation by `get`, if there is one."""
-        newest = max((end_of(each) for each in self.deletes if each.began < end_of(get)), default=-1)
+        newest = self.deletes.last_end(get)
         for value in _values(get):
-            ends = [end_of(each) for each in self.puts.get(value, ()) if each.began < end_of(get)]
-            if not ends:
+            end = self.puts[value].last_end(get) if value in self.puts else -1
+            if end < 0:
                 return Proof.of("unexpected", f"a get found {value_text(value)}, which had not been written", get)
-            newest = max(newest, *ends)
+            newest = max(newest, end)
         place = bisect_left(self.ended, get.began, key=end_of)
         missed = self.newest[place - 1] if place else None
         if missed is None or newest >= missed.began:
             return None
-        older = (each for value in _values(get) for each in self.puts[value][:1])
+        older = (self.puts[value].writes[0] for value in _values(get))
         return Proof.of("stale", f"a get missed the {words(missed)}, and found no later value", get, missed, *older)
 
 

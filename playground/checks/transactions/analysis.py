@@ -6,7 +6,8 @@ outcome counts as committed once one of its writes has been read; what it read i
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from itertools import islice
 from typing import Any
 
 from playground.checks.drawing import WITH_STEPS, Proof, short
@@ -14,6 +15,7 @@ from playground.checks.graph import Graph, components, link, process_order, real
 from playground.checks.model import Atom, element
 from playground.checks.objects import UNDECIDED
 from playground.checks.ruling import Ruling, Terms
+from playground.checks.transactions.bundles import Bundle, Reason, edges_on_cycles, with_hubs
 from playground.checks.transactions.cycles import NAMES, ORDERS, PROCESS, REALTIME, RW, WR, WW, Cycle, anomalous_cycles
 from playground.checks.transactions.levels import PARTLY_CHECKED, boundary, forbidden, level_named
 from playground.checks.transactions.version_order import DeadEnd, VersionOrder
@@ -32,6 +34,8 @@ MEANINGS = {
 NO_ORDER, ALTERED = "no-version-order", "altered-steps"
 STEPS, STEPS_PER_TRANSACTION = 5_000_000, 200
 """The limit of the search for an order of versions. A step takes about a microsecond."""
+DENSE = 4
+"""Edges for each reader and writer from which on they form a bundle."""
 MOST_DEAD_ENDS = 12
 """How many of them a proof spells out."""
 
@@ -86,18 +90,19 @@ def _answers_step(asked: list[Any], done: list[Any]) -> bool:
 class Analysis:
     """The transactions of a history, which are known by their places in `operations`."""
 
-    def __init__(self, operations: list[Operation], writes: tuple[str, ...]) -> None:
-        self.operations = operations
-        self.steps = [steps_of(each, writes) for each in operations]
+    def __init__(self, operations: list[Operation], writes: tuple[str, ...], terms: Terms) -> None:
+        self.operations, self.terms = operations, terms
+        self.steps = [steps_of(each, writes) for each in terms.in_time(operations)]
         self.committed = [each.outcome == "ok" for each in operations]
         self.writers: dict[Atom, dict[Atom, int]] = {}
         """By key and value."""
         self.written: list[dict[Atom, list[Atom]]] = [{} for _ in operations]
         """For each transaction, the values that it wrote to each key."""
-        self.proofs: dict[str, Proof] = {}
+        self.proofs = {each.anomaly: each for each in islice(altered_steps(terms.in_time(operations)), 1)}
         self.unordered: dict[Atom, dict[int, list[int]]] = {}
         """By key: the committed writers whose order the reads may leave open, each with the readers of its version."""
         self._graph: Graph = [{} for _ in operations]
+        self._bundles: list[Bundle] = []
         self._reasons: dict[tuple[int, int, int], tuple[str, tuple[Any, ...], int | None]] = {}
         self._updated: dict[tuple[Atom, Hashable], int] = {}
         for place, steps in enumerate(self.steps):
@@ -144,6 +149,16 @@ class Analysis:
             link(self._graph, first, then, kind)
             self._reasons.setdefault((first, then, kind), (why, values, by))
 
+    def missed(self, readers: Sequence[int], writers: Mapping[int, Reason]) -> None:
+        """Each of these committed transactions read a version that is older than the write of each of the others."""
+        writers = {place: reason for place, reason in writers.items() if self.committed[place]}
+        if len(readers) * len(writers) > DENSE * (len(readers) + len(writers)):
+            self._bundles.append(Bundle(readers, writers))
+            readers = [each for each in dict.fromkeys(readers) if each in writers][:2]
+        for reader in readers:
+            for writer, (why, values) in writers.items():
+                self.depend(reader, writer, RW, why, *values)
+
     def saw(self, reader: int, key: Atom, value: Atom) -> None:
         """A committed transaction saw a value, so it was written, and its writer was not aborted."""
         writer = self.writers[key].get(value)
@@ -168,19 +183,23 @@ class Analysis:
                 "lost-update", (place, other), "{b} and {a} both read {1} in key {0} and then wrote it", key, value
             )
 
-    def ruling(self, terms: Terms) -> Ruling:
+    def ruling(self) -> Ruling:
         """Add the orders of processes and of real time, look for cycles, and rule by the consistency model.
 
         A history is only valid if the writes whose order is open can be given one.
         """
-        level = level_named(terms.consistency)
+        terms, level = self.terms, level_named(self.terms.consistency)
         places = [place for place, committed in enumerate(self.committed) if committed]
         for kind, order in ((PROCESS, process_order), (REALTIME, realtime_order)):
-            for first, then in order([self.operations[place] for place in places]):
+            for first, then in terms.in_time(order([self.operations[place] for place in places])):
                 link(self._graph, places[first], places[then], kind)
-        for anomaly, cycle in anomalous_cycles(self._graph).items():
+        for reader, writer, bundle in list(edges_on_cycles(self._graph, self._bundles, terms.in_time)):
+            why, values = bundle.writers[writer]
+            self.depend(reader, writer, RW, why, *values)
+        for anomaly, cycle in anomalous_cycles(self._graph, terms.expired).items():
             self.proofs[anomaly] = self._explained(anomaly, cycle)
         proofs = [proof for anomaly, proof in self.proofs.items() if anomaly in forbidden(level)]
+        proofs += islice(self._fractured_reads(), level == "read-atomic")
         holds, doubts = (False, []) if proofs else self._order_versions(level, terms)
         proofs += [self.proofs[NO_ORDER]] if NO_ORDER in self.proofs else []
         violated, standing = boundary(self.proofs, level if proofs else "")
@@ -197,18 +216,25 @@ class Analysis:
         verdict = f"Not {level}" if proofs else level.capitalize()
         return Ruling(holds, proofs, notes + doubts, facts, verdict, keys=len(self.writers))
 
+    def _fractured_reads(self) -> Iterator[Proof]:
+        """Transactions that saw one write of another and missed a second."""
+        for writer, edges in enumerate(self._graph):
+            for reader, kind in edges.items():
+                if kind & WR and self._graph[reader].get(writer, 0) & RW:
+                    yield self._explained("G-single", [(writer, WR), (reader, RW)])
+
     def _order_versions(self, level: str, terms: Terms) -> tuple[bool | None, list[str]]:
         """Whether some order of versions satisfies the model, with a note if that stays open."""
         banned = forbidden(level)
         if "G-single" not in banned and level not in PARTLY_CHECKED:
             return True, []  # Any order will do in which the reads point forwards.
-        if not self._has_choices() and ("G-single" in banned or "G-single" not in self.proofs):
+        if not self._has_choices(banned) and ("G-single" in banned or "G-single" not in self.proofs):
             return True, []
         ends = [each.ended or each.began for each in self.operations]
         likely = sorted(range(len(ends)), key=ends.__getitem__)
         steps = terms.steps or STEPS + STEPS_PER_TRANSACTION * len(ends)
         for suffix, order in reversed(ORDERS.items()):  # A stronger model leaves fewer choices, and often holds too.
-            search = VersionOrder(likely, self.unordered, snapshots="G2-item" not in banned)
+            search = VersionOrder(likely, self.unordered, "G2-item" not in banned, self._bundles)
             exists = search.exists(self._graph, WW | WR | RW | order, steps, terms.expired)
             if exists or f"G0{suffix}" in banned:
                 break
@@ -219,10 +245,11 @@ class Analysis:
         self.proofs[NO_ORDER] = self._without_order(search.dead_ends)
         return False, []
 
-    def _has_choices(self) -> bool:
+    def _has_choices(self, banned: frozenset[str]) -> bool:
         """Whether an open order matters. Writers without readers that share no cycle can go in topological order."""
         rivals = [writers for writers in self.unordered.values() if len(writers) > 1]
-        component = components(self._graph) if rivals else []
+        order = max(order for suffix, order in ORDERS.items() if f"G0{suffix}" in banned)
+        component = components(with_hubs(self._graph, self._bundles), WW | WR | RW | order) if rivals else []
         return any(any(each.values()) or len({component[place] for place in each}) < len(each) for each in rivals)
 
     def _without_order(self, dead_ends: list[DeadEnd]) -> Proof:

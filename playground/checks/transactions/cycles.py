@@ -11,10 +11,12 @@ needs a search from each rw edge, and only once a cycle without adjacent rw edge
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import islice
 
 from playground.checks.graph import Graph, components, cycles, way_back
+from playground.checks.ruling import OutOfTime
+from playground.checks.search import never
 from playground.checks.transactions.levels import CYCLES
 
 WW, WR, PROCESS, REALTIME, RW = 1, 2, 4, 8, 16
@@ -28,8 +30,11 @@ Cycle = list[tuple[int, int]]
 """Each vertex with the kind of its edge to the next."""
 
 
-def anomalous_cycles(graph: Graph) -> dict[str, Cycle]:
-    """A cycle for each anomaly. One with a suffix is left out if one as bad needs less order."""
+def anomalous_cycles(graph: Graph, expired: Callable[[], bool] = never) -> dict[str, Cycle]:
+    """A cycle for each anomaly. One with a suffix is left out if one as bad needs less order.
+
+    Raises OutOfTime.
+    """
     component = components(graph)
     graph = [
         {to: kind for to, kind in edges.items() if component[to] == component[at]} for at, edges in enumerate(graph)
@@ -38,8 +43,10 @@ def anomalous_cycles(graph: Graph) -> dict[str, Cycle]:
     limit = len(CYCLES) if any(graph) else 0
     for suffix, order in ORDERS.items():
         shortest: dict[int, Cycle] = {}
-        for kinds, candidates in islice(_searches(graph, order), limit):
+        for kinds, candidates in islice(_searches(graph, order, expired), limit):
             for vertices in islice(candidates, CANDIDATES):
+                if expired():
+                    raise OutOfTime
                 cycle = _labelled(graph, vertices, kinds)
                 if (rank := _rank(cycle)) < limit:
                     shortest[rank] = min(shortest.get(rank, cycle), cycle, key=len)
@@ -48,18 +55,18 @@ def anomalous_cycles(graph: Graph) -> dict[str, Cycle]:
     return found
 
 
-def _searches(graph: Graph, order: int) -> Iterator[tuple[int, Iterator[list[int]]]]:
+def _searches(graph: Graph, order: int, expired: Callable[[], bool]) -> Iterator[tuple[int, Iterator[list[int]]]]:
     """For each kind of cycle in turn: its kinds of edges, and cycles that are at least as bad."""
     flow = WW | WR | order
     yield WW | order, cycles(graph, WW | order, WW)
     yield flow, cycles(graph, flow, WR)
-    doubled = _without_adjacent_rw(graph, flow)
-    yield flow | RW, _with_one_rw(graph, flow, components(doubled))
+    doubled = without_adjacent_rw(graph, flow)
+    yield flow | RW, _with_one_rw(graph, flow, components(doubled), expired)
     yield flow | RW, map(_simple, cycles(doubled, through=RW))
     yield flow | RW, cycles(graph, flow | RW, RW)
 
 
-def _without_adjacent_rw(graph: Graph, flow: int) -> Graph:
+def without_adjacent_rw(graph: Graph, flow: int) -> Graph:
     """The graph with each vertex v twice: an rw edge arrives at 2v + 1, from which none leaves."""
     doubled: Graph = []
     for edges in graph:
@@ -68,11 +75,15 @@ def _without_adjacent_rw(graph: Graph, flow: int) -> Graph:
     return doubled
 
 
-def _with_one_rw(graph: Graph, flow: int, doubled_component: list[int]) -> Iterator[list[int]]:
+def _with_one_rw(
+    graph: Graph, flow: int, doubled_component: list[int], expired: Callable[[], bool]
+) -> Iterator[list[int]]:
     component = components(graph, flow)
     for source, edges in enumerate(graph):
         for target, kind in edges.items():
             suspect = kind & (RW | flow) == RW and doubled_component[2 * source] == doubled_component[2 * target + 1]
+            if suspect and expired():
+                raise OutOfTime
             if suspect and (cycle := way_back(graph, source, target, flow, component)):
                 yield cycle
 

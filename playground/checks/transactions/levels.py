@@ -17,7 +17,7 @@ CYCLES = ("G0", "G1c", "G-single", "G-nonadjacent", "G2-item")
 """The kinds of cycles, the worst first."""
 
 LEVELS = {
-    "read-uncommitted": ("", "G0 duplicate-elements cyclic-versions garbage-read"),
+    "read-uncommitted": ("", "G0 duplicate-elements cyclic-versions garbage-read altered-steps"),
     "read-committed": ("read-uncommitted", "G1a G1b G1c dirty-update incompatible-order future-read"),
     "monotonic-atomic-view": ("read-committed", ""),
     "read-atomic": ("monotonic-atomic-view", "internal"),

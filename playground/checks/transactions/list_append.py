@@ -23,9 +23,9 @@ Read = tuple[int, list[Atom]]
 
 def judge_lists(operations: list[Operation], terms: Terms) -> Ruling:
     """The model list-append."""
-    analysis = Analysis(operations, APPENDS)
+    analysis = Analysis(operations, APPENDS, terms)
     reads: dict[Atom, list[Read]] = {}
-    for place in range(len(operations)):
+    for place in terms.in_time(range(len(operations))):
         _follow(analysis, place, reads)
     lists = [_List(analysis, key, found) for key, found in reads.items()]
     for each in lists:
@@ -37,7 +37,7 @@ def judge_lists(operations: list[Operation], terms: Terms) -> Ruling:
     for key, writers in analysis.writers.items():
         unseen = (place for value, place in writers.items() if value not in seen.get(key, ()))
         analysis.unordered[key] = {place: [] for place in unseen if analysis.committed[place]}
-    return analysis.ruling(terms)
+    return analysis.ruling()
 
 
 def _follow(analysis: Analysis, place: int, reads: dict[Atom, list[Read]]) -> None:
@@ -80,7 +80,7 @@ class _List:
 
     def check_reads(self) -> None:
         analysis, key, checked = self.analysis, self.key, 0
-        for reader, found in self.reads:
+        for reader, found in analysis.terms.in_time(self.reads):
             new = found
             if found == self.order[: len(found)]:
                 new, checked = found[checked:], max(checked, len(found))
@@ -137,11 +137,14 @@ class _List:
         for later in unseen if order else ():
             why = "{c} read key {0} with {a}'s {1} and without {b}'s {2}"
             analysis.depend(writer(order[-1]), writer(later), WW, why, key, order[-1], later, by=self.seen[order[-1]])
-        for reader, found in self.reads:
+        why, complete = "{a} read key {0} without {b}'s {1}", []
+        for reader, found in analysis.terms.in_time(self.reads):
             if found:
                 analysis.depend(
                     writer(found[-1]), reader, WR, "{b} read the {1} that {a} appended to key {0}", key, found[-1]
                 )
-            if found == order[: len(found)]:
-                for missed in order[len(found) : len(found) + 1] or unseen:
-                    analysis.depend(reader, writer(missed), RW, "{a} read key {0} without {b}'s {1}", key, missed)
+            if found == order:
+                complete.append(reader)
+            elif found == order[: len(found)]:
+                analysis.depend(reader, writer(order[len(found)]), RW, why, key, order[len(found)])
+        analysis.missed(complete, {self.writers[value]: (why, (key, value)) for value in unseen})

@@ -13,7 +13,8 @@ from playground.checks.graph import Graph, cycles, link, process_order, realtime
 from playground.checks.model import Atom, element
 from playground.checks.ruling import Ruling, Terms
 from playground.checks.transactions.analysis import WRITES, Analysis
-from playground.checks.transactions.cycles import RW, WR, WW
+from playground.checks.transactions.bundles import Reason
+from playground.checks.transactions.cycles import WR, WW
 from playground.histories.history import Operation
 
 ASSUMPTIONS = {
@@ -25,20 +26,24 @@ ASSUMPTIONS = {
 
 
 def analyse_registers(operations: list[Operation], terms: Terms) -> tuple[Ruling, bool]:
-    """The ruling, and whether every read tells which write it saw."""
-    analysis = Analysis(operations, WRITES)
+    """The ruling, and whether every read tells which write it saw.
+
+    A read of a value that nobody wrote is an anomaly if anything is assumed. Otherwise it leaves the verdict open.
+    """
+    analysis = Analysis(operations, WRITES, terms)
     registers = {key: _Register(analysis, key) for key in analysis.writers}
-    for place, steps in enumerate(analysis.steps):
+    for place, steps in enumerate(terms.in_time(analysis.steps)):
         for is_write, key, value in steps:
             registers[key].take(place, is_write, element(value))
-    for register in registers.values():
+    for register in terms.in_time(registers.values()):
         register.add_dependencies(terms.assume)
-    garbage = None if "complete-history" in terms.assume else analysis.proofs.pop("garbage-read", None)
-    ruling = analysis.ruling(terms)
+    garbage = None if terms.assume else analysis.proofs.pop("garbage-read", None)
+    ruling = analysis.ruling()
     ruling.notes += [f"Assumed: {ASSUMPTIONS[name]} ({name})." for name in terms.assume]
     if garbage is not None:
-        ruling.notes.append(f"{garbage.sentence} As in Elle, this is no anomaly, unless you --assume complete-history.")
-    return ruling, garbage is None and not any(None in each for each in analysis.writers.values())
+        ruling.holds = ruling.holds and None
+        ruling.notes.append(f"{garbage.sentence} Elle allows that; --assume complete-history does not.")
+    return ruling, not any(None in each for each in analysis.writers.values())
 
 
 class _Register:
@@ -82,12 +87,15 @@ class _Register:
         self.analysis.unordered[key] = {
             place: [] if value is None else readers.get(value, []) for value, place in self.installed().items()
         }
+        newer: dict[Atom, dict[int, Reason]] = {}
         for (old, new), (source, _, _) in self._version_order(assume).items():
             why = f"{{1}} in key {{0}}, and {{b}} wrote {{2}}, which is newer ({source})"
             if old is not None:
                 depend(writer(old), writer(new), WW, "{a} wrote " + why, key, old, new)
-            for reader in readers.get(old, ()):
-                depend(reader, writer(new), RW, "{a} read " + why, key, old, new)
+            if new in self.writers:
+                newer.setdefault(old, {})[self.writers[new]] = "{a} read " + why, (key, old, new)
+        for old, writers in newer.items():
+            self.analysis.missed(readers.get(old, ()), writers)
 
     def _version_order(self, assume: tuple[str, ...]) -> dict[tuple[Atom, Atom], tuple[str, int, int]]:
         """Pairs of an older and a newer version, with the assumption and the two transactions that show it."""

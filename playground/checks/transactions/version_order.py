@@ -16,6 +16,7 @@ from typing import NamedTuple
 
 from playground.checks.graph import Graph
 from playground.checks.model import Atom
+from playground.checks.transactions.bundles import Bundle
 from playground.checks.transactions.cycles import RW
 
 Versions = Mapping[Atom, Mapping[int, Sequence[int]]]
@@ -88,10 +89,17 @@ class _Order:
 class VersionOrder:
     """The search. `likely` has all transactions in the order to try first."""
 
-    def __init__(self, likely: Sequence[int], versions: Versions, snapshots: bool) -> None:
+    def __init__(
+        self, likely: Sequence[int], versions: Versions, snapshots: bool, bundles: Sequence[Bundle] = ()
+    ) -> None:
         self._versions = versions
         self._width = 2 if snapshots else 1
-        self._order = _Order([self._width * each + half for each in likely for half in range(self._width)])
+        self._first_hub = self._width * len(likely)
+        self._hubs = [(each.readers if snapshots else each.only_readers, each.writers) for each in bundles]
+        places = {self._width * each + half: at for at, each in enumerate(likely) for half in range(self._width)}
+        for hub, (readers, _) in enumerate(self._hubs, self._first_hub):  # It goes behind its last reader.
+            places[hub] = max((places[self._commit(each)] for each in readers), default=0)
+        self._order = _Order(sorted(places, key=places.__getitem__))
         self._choices: list[_Choice] = []
         self.dead_ends: list[DeadEnd] = []
         """After the verdict False: cycles of which every order has one."""
@@ -131,6 +139,9 @@ class VersionOrder:
                     yield self._commit(first), self._snapshot(then)
                 elif kind & RW:
                     yield self._snapshot(first), self._commit(then)
+        for hub, (readers, writers) in enumerate(self._hubs, self._first_hub):
+            yield from ((self._snapshot(each), hub) for each in readers)
+            yield from ((hub, self._commit(each)) for each in writers)
 
     def _time(self, transaction: int) -> int:
         return self._order.place[self._commit(transaction)]
@@ -160,7 +171,8 @@ class VersionOrder:
             if target in edges[source]:
                 continue
             if path := self._order.add(source, target, depth):
-                cycle = tuple(dict.fromkeys(vertex // self._width for vertex in (source, *path)))
+                vertices = (vertex for vertex in (source, *path) if vertex < self._first_hub)
+                cycle = tuple(dict.fromkeys(vertex // self._width for vertex in vertices))
                 depths = {depth, *(edges[at][to] for at, to in pairwise(path))} - {KNOWN}
                 return _Conflict(depths, [DeadEnd(choice.key, choice.first, choice.then, cycle)])
             choice.edges.append((source, target))

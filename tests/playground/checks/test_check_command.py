@@ -47,14 +47,14 @@ def stale(tmp_path: Path) -> str:
 
 def test_what_jepsens_nemesis_did_is_passed_over_though_it_has_no_key(tmp_path: Path) -> None:
     nemesis = '{"process": "nemesis", "type": "info", "f": "start-partition", "value": {"n1": ["n2"]}}'
-    path = file(tmp_path, nemesis, *STALE[:2], nemesis, *STALE[2:4])
+    path = file(tmp_path, nemesis, *STALE[:2], nemesis, *STALE[4:])
     text = "Linearizable: 2 operations on 1 key, model kv.\n  Events of the nemesis are skipped: 2."
     assert run_check(path, Options()) == (0, text)
 
 
 def test_a_linearizable_history_is_answered_with_0(tmp_path: Path) -> None:
     path = tmp_path / "good.jsonl"
-    path.write_text("\n".join(STALE[:4]))
+    path.write_text("\n".join(STALE[:2] + STALE[4:]))
     assert run_check(str(path), Options()) == (0, "Linearizable: 2 operations on 1 key, model kv.")
 
 
@@ -138,17 +138,20 @@ def of_a_service(service: str, process: int, f: str, value: object) -> tuple[str
     return line(process, "invoke", f, called, service=service), line(process, "ok", f, value, service=service)
 
 
+RAFT = (*of_a_service("raft", 0, "put", 1), *of_a_service("raft", 0, "get", 1))
+
+
 def test_equal_keys_of_different_services_are_different_keys(tmp_path: Path) -> None:
-    path = file(tmp_path, *of_a_service("raft", 0, "put", 1), *of_a_service("paxos", 0, "get", None))
+    path = file(tmp_path, *RAFT, *of_a_service("paxos", 0, "get", None))
     assert run_check(path, Options()) == (
         0,
-        "raft: Linearizable: 1 operation on 1 key, model kv.\npaxos: Linearizable: 1 operation on 1 key, model kv.",
+        "raft: Linearizable: 2 operations on 1 key, model kv.\npaxos: Linearizable: 1 operation on 1 key, model kv.",
     )
 
 
 def test_one_wrong_service_is_enough_and_is_named(tmp_path: Path) -> None:
     wrong = of_a_service("paxos", 0, "get", 7)
-    path = file(tmp_path, *of_a_service("raft", 0, "put", 1), *wrong)
+    path = file(tmp_path, *RAFT, *wrong)
     code, text = run_check(path, Options(json=True))
     answer = json.loads(text)
     assert (code, answer["verdict"]) == (1, "fail")
@@ -159,13 +162,13 @@ def test_one_wrong_service_is_enough_and_is_named(tmp_path: Path) -> None:
 
 
 def test_a_client_may_be_busy_with_two_services_at_once(tmp_path: Path) -> None:
-    (raft, raft_ends), (ring, ring_ends) = of_a_service("raft", 0, "put", 1), of_a_service("ring", 0, "put", 2)
+    (raft, raft_ends), (ring, ring_ends) = of_a_service("raft", 0, "get", None), of_a_service("ring", 0, "get", None)
     assert run_check(file(tmp_path, raft, ring, raft_ends, ring_ends), Options())[0] == 0
 
 
 def test_a_service_that_no_model_knows_can_be_left_out(tmp_path: Path) -> None:
     keeper = line(0, "invoke", "create", "", service="keeper")
-    path = file(tmp_path, *of_a_service("raft", 0, "put", 1), keeper)
+    path = file(tmp_path, *RAFT, keeper)
     with pytest.raises(BadInput, match=r'only that service is judged, and not "keeper"\.$'):
         run_check(path, Options())
     assert run_check(path, Options(service="raft"))[0] == 0

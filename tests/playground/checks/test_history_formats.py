@@ -97,7 +97,7 @@ def test_what_clojure_prints_besides_edn_is_read() -> None:
     text = (
         '{:a #object[Socket 0x1f "n1"], :b #{3N 1.5M} #_ :c #_ [1] :d "two\nlines" :e #<Foo x> 1 \\a :f #:ns{:g ##Inf}}'
     )
-    expected = {"a": ["Socket", "0x1f", "n1"], "b": [1.5, 3], "d": "two\nlines", "e": "#<Foo x>", "1": "a"}
+    expected = {"a": ["Socket", 31, "n1"], "b": [1.5, 3], "d": "two\nlines", "e": "#<Foo x>", "1": "a"}
     assert list(edn.elements(enumerate(text.encode().splitlines(True), 1), msgspec.json.decode)) == [
         (1, expected | {"f": {"g": "##Inf"}})
     ]
@@ -136,9 +136,11 @@ def test_a_history_with_any_values_gets_a_verdict_or_a_sentence(tmp_path: Path) 
         assert judged.text(Options()).partition(":")[0] in rulings_html(list(judged.rulings.items()))
 
 
-def test_a_failed_cas_found_another_value_only_in_porcupines_logs(checked: Checked) -> None:
-    text = done("write", "1") + done("cas", "[1 2]", type="fail")
-    assert [checked(text)[0], checked("\n".join(map(as_log, edn.values(text))))[0]] == [0, 1]
+def test_in_porcupines_logs_the_verdict_says_if_it_depends_on_what_a_failed_cas_means(checked: Checked) -> None:
+    text = done("write", "1") + done("cas", "[1 2]", type="fail") + done("read", "nil", "1")
+    assert checked(text, "-q") == (0, "Linearizable: 3 operations, model cas-register.\n")
+    code, output = checked("\n".join(map(as_log, edn.values(text))), "-q")
+    assert (code, "(a guess; not linearizable without it)" in output) == (0, True)
 
 
 def test_keys_are_taken_out_of_tuples_and_can_be_chosen(checked: Checked) -> None:
@@ -192,7 +194,7 @@ def test_any_other_initial_value_must_be_given(checked: Checked) -> None:
 
 
 def test_a_read_of_nil_counts_unless_it_is_to_be_ignored(checked: Checked) -> None:
-    lost = done("write", "1") + done("read", "nil")
+    lost = done("write", "1") + done("read", "nil", "1") + done("read", "nil")
     assert [checked(lost)[0], checked(lost, "--ignore-nil-reads")[0], checked(lost, "--initial", "0")[0]] == [1, 0, 0]
 
 
@@ -211,8 +213,8 @@ def test_a_history_of_our_own_brokers_is_judged_as_far_as_their_clients_have_rea
     assert _main(["check", "own"]) == 3
 
 
-def test_a_history_in_which_only_the_nemesis_acts_is_valid(checked: Checked) -> None:
-    assert checked("[{:process :nemesis, :type :info, :f :kill}]")[0] == 0
+def test_a_history_in_which_only_the_nemesis_acts_has_no_verdict(checked: Checked) -> None:
+    assert checked("[{:process :nemesis, :type :info, :f :kill}]")[0] == 3
 
 
 def test_transactions_need_no_process_no_f_and_no_invocation(checked: Checked) -> None:
@@ -232,10 +234,11 @@ def test_a_read_that_has_steps_is_a_transaction(checked: Checked) -> None:
 
 def test_many_files_are_judged_in_one_process(checked: Checked) -> None:
     Path("bad").write_text(done("read", "nil", "3"))
-    code, output = checked(done("write", "1"), "bad", "h")
+    good = done("read", "nil")
+    code, output = checked(good, "bad", "h")
     assert (code, output.splitlines()[-1]) == (1, "Of 3 histories: 2 valid, 1 not valid.")
-    assert len(checked(done("write", "1"), "bad", "h", "--fail-fast", "--json")[1].splitlines()) == 2
-    code, output = checked(done("write", "1"), "none", "bad")
+    assert len(checked(good, "bad", "h", "--fail-fast", "--json")[1].splitlines()) == 2
+    code, output = checked(good, "none", "bad")
     assert (code, "1 valid, 1 not valid, 1 unreadable" in output) == (2, True)
 
 

@@ -36,6 +36,12 @@ def test_a_model_agrees_with_its_reference(case: str) -> None:
     assert min(counts["valid"], counts["not valid"]) > counts.total() / 20
 
 
+@pytest.mark.parametrize("case", ["list-append", "serializable", "snapshot", "register-snapshot", "assumed-order"])
+def test_bundles_of_dependencies_give_the_verdicts_of_single_ones(case: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(analysis, "DENSE", 0)
+    assert compare(case, 300)["not valid"]
+
+
 def test_every_model_has_a_reference_and_is_in_the_help() -> None:
     assert set(MODELS) <= set(CASES) & set(HELP.replace(",", " ").split())
 

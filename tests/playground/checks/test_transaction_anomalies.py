@@ -78,7 +78,7 @@ def test_an_anomaly_planted_among_good_transactions_violates_its_models_and_no_w
 
 
 def test_every_anomaly_of_lists_is_planted() -> None:
-    assert forbidden(STRICT) - set(PLANTED) == {"cyclic-versions"}
+    assert forbidden(STRICT) - set(PLANTED) == {"cyclic-versions", "altered-steps"}
 
 
 def test_a_cycle_leaves_out_the_transactions_that_merely_pass_the_time() -> None:
@@ -90,13 +90,14 @@ def test_a_cycle_leaves_out_the_transactions_that_merely_pass_the_time() -> None
     ("text", "assume", "holds"),
     [
         ("wx1 > wx2 > rx2", "", True),
-        ("wx1 > wx2 > rx1", "", None),
+        ("wx1 > wx2 > rx1", "", False),
         ("wx1 > wx2 > rx1", "sequential-keys", False),
         ("wx1 , wx2 , rx1", "sequential-keys", False),
         ("wx1 > wx2 > rx1", "linearizable-keys", False),
         ("wx1 > rx1 wx2 > rx1", "wfr-keys", False),
         ("wx1 > rx", "", False),
-        ("wx1 > rx7", "linearizable-keys", True),
+        ("wx1 > rx7", "", None),
+        ("wx1 > rx7", "linearizable-keys", False),
         ("wx1 > rx7", "complete-history", False),
     ],
 )
@@ -115,8 +116,8 @@ def test_write_skew_breaks_snapshot_isolation_if_both_also_append_to_a_list_that
     )
 
 
-def test_a_fractured_read_is_not_called_read_atomic() -> None:
-    assert check(history("ax1 ay1 | rx1 ry"), consistency="read-atomic").holds is None
+def test_a_fractured_read_is_not_read_atomic() -> None:
+    assert check(history("ax1 ay1 | rx1 ry"), consistency="read-atomic").holds is False
 
 
 @pytest.mark.parametrize("level", [STRICT, "serializable", "snapshot-isolation"])

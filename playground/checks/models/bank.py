@@ -1,0 +1,65 @@
+"""The model bank, after Jepsen's test of that name: transfers move money between accounts, and a read has all balances.
+
+Every read must come to the same total, which snapshot isolation is enough for.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from fractions import Fraction
+from typing import Any
+
+from playground.checks.drawing import Proof, short
+from playground.checks.model import exact, number, written
+from playground.checks.ruling import Guess, Ruling, Terms, ruled
+from playground.histories.formats import BadLine, shown
+from playground.histories.history import Operation
+from playground.histories.reader import plain
+
+
+def _balances(read: Operation) -> dict[str, Any]:
+    """By account. Jepsen's first tests read a list. Raises BadLine."""
+    found = plain(read.result)
+    if isinstance(found, list):
+        return {str(account): balance for account, balance in enumerate(found)}
+    if found is not None and not isinstance(found, dict):
+        raise BadLine(read.ended or 0, f"in this model a read returns the balance of each account, not {shown(found)}")
+    return found or {}
+
+
+def _total(read: Operation) -> int | Fraction:
+    return sum(exact(number(each, read)) for each in _balances(read).values() if each is not None)
+
+
+def _wrong_balances(read: Operation, terms: Terms) -> Iterator[Proof]:
+    for account, balance in _balances(read).items():
+        if terms.accounts and account not in terms.accounts:
+            yield Proof.of("unexpected-key", f"a read has the account {short(account)}, which does not exist", read)
+        elif balance is None:
+            yield Proof.of("nil-balance", f"a read has no balance for account {short(account)}", read)
+        elif balance < 0 and not terms.allow_negative_balances:
+            yield Proof.of("negative-value", f"a read has the balance {balance} in account {short(account)}", read)
+
+
+def judge_bank(operations: list[Operation], terms: Terms) -> Ruling:
+    """The model bank. Unless the total is stated, it is the one that most reads have."""
+    reads = [each for each in operations if each.f == "read" and each.outcome == "ok"]
+    totals = [_total(each) for each in terms.in_time(reads)]
+    if not reads:
+        return Ruling(True)
+    is_stated = terms.total_amount is not None
+    total = Counter(totals).most_common(1)[0][0] if terms.total_amount is None else terms.total_amount
+    usual = [] if is_stated else [reads[totals.index(total)]]
+    proofs: list[Proof] = []
+    for read, found in zip(terms.in_time(reads), totals, strict=True):
+        proofs += _wrong_balances(read, terms)
+        if found != total:
+            clause = f"the balances of a read come to {written(found)}, and the total is {written(total)}"
+            proofs.append(Proof.of("wrong-total", clause, read, *usual))
+    ruling = ruled(proofs)
+    if ruling.holds and not is_stated:
+        ruling.guess = Guess(f"the total is {written(total)}", None, "--total-amount states the total")
+    if any(each.anomaly == "negative-value" for each in ruling.proofs):
+        ruling.notes.append("If accounts may be overdrawn, use --allow-negative-balances.")
+    return ruling

@@ -1,0 +1,59 @@
+"""The model long-fork, after Jepsen's test of that name: each key is written once, and reads have a group of keys.
+
+Two reads fork if each has a write that the other lacks, so that they disagree about the order of these writes. Parallel
+snapshot isolation allows that, and snapshot isolation does not. Reads of one group have no fork if and only if each has
+all writes of the next smaller one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import pairwise
+
+from playground.checks.drawing import Proof, short
+from playground.checks.model import Atom, element
+from playground.checks.ruling import Ruling, Terms, ruled
+from playground.checks.transactions.analysis import WRITES, altered_steps, steps_of
+from playground.histories.formats import BadLine
+from playground.histories.history import Operation
+
+Read = tuple[Operation, dict[Atom, Atom]]
+"""A transaction and the keys in which it found a value."""
+
+
+def judge_long_fork(operations: list[Operation], terms: Terms) -> Ruling:
+    """The model long-fork. Raises BadLine if a key is written twice."""
+    writers: dict[Atom, Operation] = {}
+    groups: dict[frozenset[Atom], list[Read]] = {}
+    for each in terms.in_time(operations):
+        steps = steps_of(each, WRITES) if each.outcome != "fail" else []
+        for key in (key for writes, key, _ in steps if writes):
+            if writers.setdefault(key, each) is not each:
+                earlier = f"key {short(key)} was already written in line {writers[key].began}"
+                raise BadLine(each.began, f"{earlier}, and this model needs one write for each key")
+        if steps and not any(writes for writes, _, _ in steps):
+            found = {key: element(value) for _, key, value in steps if value is not None}
+            groups.setdefault(frozenset(key for _, key, _ in steps), []).append((each, found))
+    forks = [proof for reads in terms.in_time(groups.values()) for proof in _forks(reads, writers)]
+    ruling = ruled([*forks, *altered_steps(operations)])
+    ruling.keys = len(set(writers).union(*groups))
+    if ruling.holds and not any(len(keys) > 1 and len(reads) > 1 for keys, reads in groups.items()):
+        ruling.holds, ruling.vacuous = None, "no group of keys was read twice"
+    elif ruling.holds and sum(map(len, groups)) > len(set[Atom]().union(*groups)):
+        ruling.holds = None
+        ruling.notes.append("The groups of keys overlap, and only reads of the same group were compared.")
+    return ruling
+
+
+def _forks(reads: list[Read], writers: dict[Atom, Operation]) -> Iterator[Proof]:
+    for (one, fewer), (other, more) in pairwise(sorted(reads, key=lambda read: len(read[1]))):
+        for key, value in fewer.items():
+            if key not in more:
+                second = next(each for each in more if each not in fewer)
+                clause = f"one read has key {short(key)} without key {short(second)}, and another has the opposite"
+                writes = (writers[each] for each in (key, second) if each in writers)
+                yield Proof.of("long-fork", clause, other, one, *writes)
+                break
+            if more[key] != value:
+                clause = f"key {short(key)} is written once, and was read as {short(value)} and as {short(more[key])}"
+                yield Proof.of("garbage-read", clause, other, one)

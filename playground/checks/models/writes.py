@@ -1,0 +1,55 @@
+"""What it means if the `ok` of a write has another value than its invocation.
+
+Knossos believes the completion, and other tools the invocation. A value of another kind is the store's answer, such as
+"OK" or a version, unless reads return it: then it is what the store keeps. With a value of the same kind, nobody can
+tell which was written.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from playground.checks.drawing import counted
+from playground.histories.formats import BadLine, shown
+from playground.histories.history import Argument, Compound, Operation
+from playground.histories.reader import plain
+
+WRITES = frozenset(("put", "cas", "append", "add", "enqueue"))
+
+
+def _kind(value: Argument) -> str:
+    if isinstance(value, tuple | Compound):
+        return "[" if isinstance(value, tuple) else value.text[0]
+    return "number" if type(value) in (int, float) else type(value).__name__
+
+
+def _contradicts(write: Operation) -> bool:
+    asked, answer = plain(write.argument), plain(write.result)
+    if isinstance(asked, dict) and isinstance(answer, dict):
+        return any(answer.get(name, value) != value for name, value in asked.items())
+    return _kind(write.argument) == _kind(write.result) and str(answer).lower() != "ok"
+
+
+def settle_results(operations: list[Operation], ignore: bool) -> list[str]:
+    """Decide in place what each write wrote. Returns notes. Raises BadLine, unless the results are to be ignored."""
+    places = [
+        place
+        for place, each in enumerate(operations)
+        if each.result is not None and each.f in WRITES and each.result != each.argument
+    ]
+    if not places or ignore:
+        return []
+    read = {each.result for each in operations if each.f == "get" and isinstance(each.result, Compound)}
+    read -= {each.argument for each in operations if isinstance(each.argument, Compound)}
+    is_kept = any(operations[place].f == "put" and operations[place].result in read for place in places)
+    for place in places:
+        each = operations[place]
+        if _contradicts(each):
+            asked, answer = shown(plain(each.argument)), shown(plain(each.result))
+            values = f"{answer}, but its invocation in line {each.began} has {asked}"
+            raise BadLine(each.ended or 0, f"this {each.f} ends with {values}; --ignore-write-results takes the latter")
+        if is_kept and each.f == "put":
+            operations[place] = replace(each, argument=each.result, result=None)
+    which = "completion counts, because reads return it" if is_kept else "invocation counts"
+    where = f"{counted(len(places), 'write')}, first in line {operations[places[0]].ended}"
+    return [f"The completion has another value than the invocation in {where}; the {which}."]
