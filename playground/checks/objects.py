@@ -91,6 +91,8 @@ class _Search:
         """For each return: the open steps by their ends, and the bits of the unknown steps that have begun."""
         self.unknown: dict[Hashable, int] = {}
         """The bits of the steps with an unknown end, by call."""
+        self._unknown_calls: list[Hashable] = []
+        """Their calls, by bit."""
         self.seen: dict[tuple[int, int, Hashable], list[int]] = {}
         self.visited = len(operations)
         self._prepare(operations)
@@ -113,6 +115,7 @@ class _Search:
                 under_way = sorted((*under_way, step), key=lambda other: other.ends)
             elif not step.reads:
                 self.unknown[call] = self.unknown.get(call, 0) | (begun + 1)
+                self._unknown_calls.append(call)
                 begun = 2 * begun + 1
 
     def run(self, steps: float, terms: Terms) -> bool | None:
@@ -148,9 +151,13 @@ class _Search:
                 tried.add((step.call, step.optional))
                 if (following := after(state, step.call)) is not IMPOSSIBLE:
                     yield number, done | step.bit, used, following
-        for call, bits in self.unknown.items():
-            if (left := bits & begun & ~used) and (following := after(state, call)) not in (IMPOSSIBLE, state):
-                yield number, done, used | (left & -left), following
+        left = begun & ~used
+        while left:
+            bit = left & -left
+            call = self._unknown_calls[bit.bit_length() - 1]
+            left &= ~self.unknown[call]
+            if (following := after(state, call)) not in (IMPOSSIBLE, state):
+                yield number, done, used | bit, following
 
     def dead_end(self) -> tuple[int, list[Hashable]]:
         """After the verdict False: the position of the return that no order gets past, and the states before it."""

@@ -15,9 +15,9 @@ from playground.histories.stores import HEAD, stated_in
 from playground.outside.escaping import brief
 
 TYPE = "(?:invoke|ok|fail|info)"
-PROCESS = r"""(?P<process>-?\d{1,18}|"[^"]+"|(?!:type\b)[:\w][-\w./:]*)"""
+PROCESS = r"""(?P<process>-?\d{1,18}|"[^"]+"|(?!:type\b)[:\w][-\w./]*)"""
 COLUMNS = rf"(?:\[\s*\d+\s*\]\s*)?{PROCESS}\s+(?P<type>:\w+(?=\t)|:?{TYPE})\s+:?(?P<f>\S+)\s*(?P<rest>.*)"
-ALONE = re.compile(rf"\s*(?:\d+[:.|]?\s+)??{COLUMNS}")
+ALONE = re.compile(rf"\s*(?:\d+[\s:.|]\s*)??{COLUMNS}")
 LOGGED = re.compile(rf"jepsen\.[-\w.]+:?(?:\s+-)?\s+{COLUMNS}")
 LOGGER = re.compile(r"\b(?:INFO|WARN|ERROR|DEBUG)\b.*\b(?:jepsen|maelstrom|knossos|elle)\b")
 LIKE_AN_EVENT = re.compile(rf"(?<!:type)(?:\t:{TYPE}(?:\t|$)|\s:{TYPE} +:\w)|^\s*\d+\s+:\w+(?:\s+:|\s*$)")

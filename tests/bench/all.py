@@ -48,6 +48,7 @@ BENCHES = (
     "broker_throughput.py",
     "keeper_checker.py",
     "history_checker.py",
+    "checker_growth.py",
     "serving.py",
     "five_systems.py",
     "paxos_vs_raft.py",

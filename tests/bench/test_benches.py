@@ -33,6 +33,7 @@ SMALL = {
     "broker_throughput.py": (["--batches", "4"], "produce and consume"),
     "keeper_checker.py": (["--operations", "4000"], "wanted 30 s in all"),
     "history_checker.py": (["--operations", "1000", "--rows", "EDN"], "Linearizable: 1,000 operations"),
+    "checker_growth.py": (["--operations", "50", "--models", "list-append"], "all lost"),
     "serving.py": (["--connections", "4", "--rate", "20", "--seconds", "0.5"], "requests a second"),
     "five_systems.py": (["--seconds", "1", "--nodes", "3", "--systems", "raft", "ring"], "side by side"),
     "paxos_vs_raft.py": (["--seconds", "1"], "per committed command"),

@@ -208,7 +208,10 @@ def judge_multi_register(operations: list[Operation], terms: Terms) -> Ruling:
     initial, notes, guess = _initial(accesses, terms)
     asked = [key for each in done for _, key, _ in steps_of(replace(each, outcome="info"), WRITES)]
     registers = _Registers([key for _, _, key, _ in accesses] + asked, initial, terms.ignore_nil_reads)
-    ruling = linearizable(registers, done, terms)
+    # A transaction with an unknown end whose writes nobody read may as well have done nothing.
+    read = {(key, value) for _, writes, key, value in accesses if not writes}
+    seen = {each.began for each, writes, key, value in accesses if writes and (key, value) in read}
+    ruling = linearizable(registers, [each for each in done if each.outcome == "ok" or each.began in seen], terms)
     notes += [NIL_IGNORED] if terms.ignore_nil_reads else []
     return replace(
         ruling, notes=notes + ruling.notes, keys=len(registers.places), guess=guess if ruling.holds else None
