@@ -30,7 +30,7 @@ class Growth:
 
         def add() -> None:
             done = [run.do(command, "key").text for command in machine.commands]
-            self._voice.say(done[0] if len(done) == 1 else f"Added {machine.name}.")
+            self._voice.say(done[0])
 
         self._voice.attempt(add)
 

@@ -42,6 +42,9 @@ FOOTER = (
 )  # fmt: skip
 """Actions in the order of the footer, each with its rank and label."""
 
+ECHOES = 5
+"""A message that only repeats one of so many latest commands is left out, because the story tells of the command."""
+
 MESSAGE_SECONDS = 8.0
 LONGEST_FRAME = 0.1
 
@@ -130,7 +133,8 @@ class DashboardView(View):
         status = controls.status
         if status.times_said != self._said[0]:
             self._said = status.times_said, now
-        is_echo = any(each.text == status.plain for each in run.session.interventions[-1:])  # The story tells it.
+        said = status.plain.removesuffix(": ok")
+        is_echo = any(each.text == said for each in run.session.interventions[-ECHOES:])
         is_old = now - self._said[1] > MESSAGE_SECONDS and not run.standing
         view.message, view.is_refusal = "" if is_echo or is_old else status.plain, status.is_warning
 

@@ -47,7 +47,7 @@ def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_
     assert "0→109" in after
     position = board.run.session.world.machine("n1", "ring").state.storage.position
     homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
-    assert f"109 of 720 copies moved; mod n: {sum(len(new - old) for old, new in homes)}" in after
+    assert f"109 copies moved (hash mod n: {sum(len(new - old) for old, new in homes)})" in after
     assert f"{before}→{held(board, 'n2')}" in board.text("ring", (27, 14)), "A figure is never cut short."
 
 

@@ -28,7 +28,9 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     committed = max(logs.values(), key=lambda row: row.commit_index, default=None)
 
     def draw_log(row: Canvas, name: str) -> None:
-        if name in logs and committed is not None:
+        if name in views and name not in (*views[name].voters, *views[name].learners) and not views[name].last_index:
+            row.fitted(0, 0, "not a member")
+        elif name in logs and committed is not None:
             columns = row.width - (len(OPEN) + 1 if row.width > 30 else 0)
             entries = _entries(logs[name], committed, last, columns, authors)
             draw_entries(row, entries, OPEN, sum(not each.is_final for each in entries if each) > IN_TRANSIT)

@@ -72,8 +72,9 @@ def draw_moved(canvas: Canvas, scene: Scene, spread: Spread) -> None:
         return
     if canvas.height < 2 or is_modulo:
         verb = "move" if spread.is_moving else "moved"
-        other = "" if is_modulo else f"; mod n: {plan.moves_of_modulo}"
-        options = (f"{moved} of {whole} copies {verb}{other}", f"{moved} {verb}{other}")
+        other = "" if is_modulo else f" (hash mod n: {plan.moves_of_modulo})"
+        shortest = f"{moved} {verb}{other.replace('hash ', '')}"
+        options = (f"{moved} of {whole} copies {verb}{other}", f"{moved} copies {verb}{other}", shortest)
         text = next((each for each in options if len(each) <= canvas.width), options[-1])
         canvas.fitted(0, canvas.height - 1, text, colors.text)
         canvas.explain("mod n", colors.text, "the copies that would move if keys were placed by hash mod n")

@@ -139,7 +139,9 @@ def _activity(canvas: Canvas, band: Band, scene: Scene, spread: Spread) -> None:
             if accesses is log.writes and spread.is_moving and access.node not in key.before:
                 spread_out = crc32(key.name.encode()) % 5 / 20  # The keys of one message would fly as one.
                 share = max(0.0, min(1.0, (age - spread_out) / 0.8))
-                x, y = between(_place(band, key), middle, share if joins or not node else 1 - share)
+                is_between_others = joins and access.node != node  # With hash mod n, most copies move so.
+                start, end = (_place(band, key), middle) if joins else (middle, _place(band, key))
+                x, y = between(start, band.point(key.place, band.hole) if is_between_others else end, share)
                 canvas.sign(int(x), int(y), "●", canvas.color_of(access.node), "a copy of a key that moves")
             elif few or (age < 0.4 and accesses is log.writes):
                 x, y = _place(band, key)
