@@ -45,7 +45,7 @@ MOST_OPTIONS = 9
 BUDGET = Range(0, 1_000)
 PATIENCE = 10_000_000
 """The default time limit of a solution: ten virtual seconds."""
-PANES = ("map", "overview", "service", "events", "inspect", "time", "diagram")
+PANES = ("tile", "map", "overview", "service", "events", "inspect", "time", "diagram")
 SHOWABLE = ("service", "pane", "node", "key", "events", "moment", "diagram", "operations", "check", "value")
 SETTING = re.compile(r"set\s+[\w.]+\s*=")
 """A command may begin with `set` too."""

@@ -27,6 +27,9 @@ from tui.live.live import LiveRun
 LOSS = 0.6
 """Seconds for which a lost message is shown: half of them on its way, half where it ended."""
 
+LONGEST_FRAME = 0.1
+"""Seconds. After a longer gap, animations go on from where they were."""
+
 PAINTERS: dict[str, Callable[[Canvas, Picture], None]] = {
     layout.HEADER: draw_header,
     layout.ABOUT: draw_about,
@@ -43,6 +46,12 @@ class Board:
         self._time = ScreenTime()
         self._memories: dict[str, Memory] = {}
         self._run: LiveRun | None = None
+        self._clock = 0.0
+
+    def film(self, run: LiveRun, view: Viewpoint, clock: float) -> Picture:
+        """The next picture of a live screen. `clock` is the real time in seconds."""
+        seconds, self._clock = min(LONGEST_FRAME, clock - self._clock), clock
+        return self.take(run, view, None if run.standing else seconds)
 
     def take(self, run: LiveRun, view: Viewpoint, seconds: float | None = None) -> Picture:
         """A picture of the run as it is now, `seconds` after the last one; None for a still picture."""

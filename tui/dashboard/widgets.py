@@ -31,8 +31,8 @@ class PartClicked(Message):
 class Part(CellWidget):
     """Shows what `painter` draws for `part`."""
 
-    def __init__(self, part: str, painter: Painter, glyphs: Glyphs) -> None:
-        super().__init__(glyphs, id=f"board-{part}")
+    def __init__(self, part: str, painter: Painter, glyphs: Glyphs, id: str = "") -> None:
+        super().__init__(glyphs, id=id or f"board-{part}")
         self.part, self._painter = part, painter
         self.marks = Marks()
 

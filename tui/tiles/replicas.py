@@ -19,7 +19,7 @@ TALLEST = 17
 STATE = 11
 """Columns for a server's role, in a row that must show it because there is no graph."""
 
-BESIDE = 64
+BESIDE = 60
 """In a low tile of this many columns, the rows stand beside the graph."""
 
 

@@ -46,7 +46,6 @@ ECHOES = 5
 """A message that only repeats one of so many latest commands is left out, because the story tells of the command."""
 
 MESSAGE_SECONDS = 8.0
-LONGEST_FRAME = 0.1
 
 
 class DashboardView(View):
@@ -66,7 +65,8 @@ class DashboardView(View):
         self.viewpoint = Viewpoint((), title=controls.camera.heading, description=description, keys=controls.key_names)
         self._board = Board()
         self._picture: Picture | None = None
-        self._shown_at, self._said = perf_counter(), (0, 0.0)
+        self._said = (0, 0.0)
+        """The number of the status line's latest message, and when it came."""
         names = (*PAINTERS, *map(layout.tile_id, range(len(self._services))))
         self.parts = {name: Part(name, self._paint, glyphs) for name in names}
         self._container = Parts(tuple(self.parts.values()), self._regions)
@@ -111,9 +111,8 @@ class DashboardView(View):
         lively = [name for name in view.tiles if run.monitor.services[name].latest.episode]
         if not everything and not (lively and self._controls.screen.is_active):
             return
-        seconds, self._shown_at = None if run.standing else min(LONGEST_FRAME, now - self._shown_at), now
         self._aim(now)
-        self._picture = self._board.take(run, view, seconds)
+        self._picture = self._board.film(run, view, now)
         for name, part in self.parts.items():
             if everything or service_in(name, view) in lively:
                 part.repaint()

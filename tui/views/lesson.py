@@ -5,6 +5,7 @@ The lesson has a column of its own. On a small screen it alternates with the clu
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable
 
 from textual.content import Content
@@ -16,6 +17,8 @@ from playground.language import Ask, parse
 from playground.lessons import LessonPlayer, Stage
 from playground.lessons.sheet import Passage, Sheet, diagram_of, moment_of, sheet
 from tui.control.controls import Controls
+from tui.dashboard.single import SingleTile
+from tui.dashboard.widgets import PartClicked
 from tui.drawing.glyphs import SETS
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
@@ -27,6 +30,9 @@ from tui.widgets.cells import CellWidget
 from tui.widgets.containers import Column, Row
 from tui.widgets.space_time import Plot, paint_diagram
 from tui.widgets.tutor import Tutor
+
+MAP = re.compile(r"\bmap\b")
+"""A lesson that speaks of the map keeps it in sight."""
 
 STRIP = 6
 """Rows of the lesson under the cluster on a small screen, with its border."""
@@ -57,7 +63,10 @@ class LessonView(DetailView):
         self.player, self._turned, self._closing_words = player, turned, closing_words
         self.tutor = Tutor(controls.config.glyphs == "ascii", id="tutor")
         self._illustration = Illustration(SETS[controls.config.glyphs], id="diagram")
-        self.panes |= {"tutor": self.tutor, "diagram": self._illustration}
+        self._tile = SingleTile(SETS[controls.config.glyphs])
+        self.panes |= {"tutor": self.tutor, "diagram": self._illustration, "tile": self._tile.widget}
+        self._picture = "map" if any(MAP.search(page.text) for page in player.lesson.pages) else "tile"
+        """The pane that shows the cluster unless a page asks for another."""
         self.is_reading = True
         """Whether the whole lesson is shown, and not only its strip."""
         self.featured = ""
@@ -70,7 +79,7 @@ class LessonView(DetailView):
 
     def columns(self) -> Iterable[Widget]:
         """The lesson needs the whole height, so the events cannot have the whole width."""
-        left = self.column("left", "map", "overview", "diagram")
+        left = self.column("left", "map", "tile", "overview", "diagram")
         yield Row(self.tutor, left, self.column("side", *self.systems, "events", "inspect"), id="body")
         yield Column(self.controls.console.new_widget(), id="below")
 
@@ -102,7 +111,17 @@ class LessonView(DetailView):
         if frame is not None:
             self._arrange()
             self._show_page(is_new)
+        if self._tile.widget.display:
+            shown, selection = self._past or run, self.selection
+            self._tile.show(shown, selection.service, selection.node, selection.items(shown))
         return frame
+
+    def on_part_clicked(self, event: PartClicked) -> None:
+        """A click in the tile selects a node or a key."""
+        if event.target is not None and event.target.kind == "item":
+            self.selection.choose(event.target.value, self._past or self.run)
+        self.selection.select(event.target.value if event.target is not None else "")
+        self.controls.voice.paint()
 
     def _show_page(self, is_new: bool) -> None:
         player, (body, task) = self.player, sheet(self.player)
@@ -152,17 +171,18 @@ class LessonView(DetailView):
         )
         wanted = self.featured if self.pane in ("map", "tutor") else self.pane
         wanted = self.selection.system if wanted == "service" else wanted
-        wanted = wanted if wanted not in ("", "time") and wanted in self.panes else "map"
+        wanted = wanted if wanted not in ("", "time") and wanted in self.panes else self._picture
         if self.screen.has_class("full") or self.screen.has_class("narrow"):
             has_events = wanted != "events" and not self.screen.has_class("full") and rows >= 15
             return {} if self.is_open else {wanted: 0} | ({"events": 4} if has_events else {})
         events = max(5, rows // 6)
         if wanted == "events":
-            return {"map": 0, "events": rows // 2}
-        if rows < 28 or wanted == "diagram":
+            return {self._picture: 0, "events": rows // 2}
+        if rows < 28 or wanted in ("diagram", "tile"):
             return {wanted: 0, "events": events}
-        second = self.selection.system if wanted == "map" else wanted
-        return {"map": 0, second: (rows - events) * (4 if wanted == "map" else 6) // 10, "events": events}
+        if wanted == "map":
+            return {"map": 0, "tile": (rows - events) * 4 // 10, "events": events}
+        return {self._picture: 0, wanted: (rows - events) // 2, "events": events}
 
     def _arrange(self) -> None:
         """Styles that are set here take precedence over the layouts of main.tcss."""
@@ -195,7 +215,8 @@ class LessonView(DetailView):
     def go_to(self, pane: str) -> None:
         """On a small screen, a pane of the cluster takes the place of the lesson."""
         if pane != self.pane:
-            self.is_reading, self.featured = pane == "tutor" or not self.screen.has_class("narrow"), ""
+            self.is_reading = pane == "tutor" or not self.screen.has_class("narrow")
+            self.featured = "map" if pane == "map" and self.pane != "tutor" else ""
         self.pane = pane
         self._arrange()
         super().go_to(pane)
