@@ -9,8 +9,8 @@ from playground.errors import BadInput
 from playground.outside.input_file import MB, written
 
 ALWAYS_ALLOWED = 4 * MB
-GROWTH = 200
-"""How many times its own size a file or line may become, through all its layers. Real runs stay below 50."""
+GROWTH = 100
+"""How many times its own size a file or line may become, through all its layers. Real runs stay below 25."""
 
 
 class Damaged(BadInput):

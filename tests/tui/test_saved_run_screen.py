@@ -62,8 +62,9 @@ def test_open_passes_the_saved_run_and_its_bug_to_the_screen(monkeypatch):
     seen = []
 
     async def show(app, ending):
-        async with app.run_test(size=(120, 36)) as pilot:
-            await pilot.pause()
+        async with app.run_test(size=(120, 36)) as pilot, asyncio.timeout(300):
+            while "This is not the saved run" not in shown(app):
+                await pilot.pause(0.02)
             seen.append((type(app.screen), app.main.run.session.plant))
         return 0
 

@@ -22,8 +22,8 @@ from playground.systems.maelstrom.settings import Setup
 
 Transcript = dict[int, Output]
 
-MOST = 400 * MB
-"""Bytes of an unpacked transcript: what real runs put into a recording of the largest size."""
+MOST = 250 * MB
+"""Bytes of an unpacked transcript. Ordinary ones compress fivefold, so this fills a recording of the largest size."""
 WHAT = "the transcript of what the nodes wrote"
 
 
