@@ -43,6 +43,7 @@ nav:
       - guide/teach.md
       - teaching.md
       - guide/time.md
+      - guide/saved-runs.md
       - guide/shrink.md
       - guide/why.md
       - guide/show.md
@@ -74,6 +75,7 @@ nav:
       - reference/checks.md
       - reference/limits.md
       - reference/api.md
+      - reference/promises.md
   - Design:
       - design/architecture.md
       - design/speed.md

@@ -99,8 +99,7 @@ class PlaygroundApp(App[int]):
         if lines:
             from tui.screens.saved_run import SavedRun
 
-            # A sheet stays blank unless the main screen has had its first frame.
-            self.main.call_after_refresh(self.push_screen, SavedRun(self.main.controls, lines))
+            self.push_screen(SavedRun(self.main.controls, lines))
 
     def _collect_lazily(self) -> None:
         self._until_closed.enter_context(with_lazy_collector())
