@@ -15,7 +15,7 @@ from playground.outside.escaping import visible
 from playground.runs.statistics import latencies, percentile
 from playground.systems.maelstrom.client import ClientLives, WindDown
 from playground.systems.maelstrom.local_services import contents
-from playground.systems.maelstrom.server import Lives, Server
+from playground.systems.maelstrom.server import FLOODED, Lives, Server
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.workloads import MaelstromReading, json_of
 from playground.systems.system import Section
@@ -37,13 +37,21 @@ def lives(world: World, service: str) -> list[Lives]:
     return [each for each in factories if isinstance(each, Lives)]
 
 
-def overload(world: World, service: str, lately: bool = False) -> str:
-    """A clause if the computer has been too slow for programs in real time: at any moment, or `lately`. Else empty."""
-    guests = [each.guest.slowdown for each in servers(world, service).values() if each.guest is not None]
-    slowdown = max(guests if lately else [each.slowdown for each in lives(world, service)], default=1.0)
+def overload(world: World, service: str) -> str:
+    """A clause if the computer has at some time been too slow for programs in real time; else empty."""
+    slowdown = max(each.slowdown for each in lives(world, service))
     if slowdown < TOO_SLOW:
         return ""
     return f"this computer did not keep up, so the programs' own timers ran up to {slowdown:.0f} times too fast"
+
+
+def excuse(world: World, service: str) -> str:
+    """The same, if that can be why the cluster has not settled: it is still slow, or retries flooded a server."""
+    found = servers(world, service).values()
+    if any(each.end and FLOODED not in each.end for each in found):
+        return ""
+    is_hampered = any(each.end or (each.guest is not None and each.guest.slowdown >= TOO_SLOW) for each in found)
+    return overload(world, service) if is_hampered else ""
 
 
 def repeated_requests(world: World, service: str) -> list[str]:

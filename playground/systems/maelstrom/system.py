@@ -27,7 +27,7 @@ from playground.systems.maelstrom.client import Call, ClientLives, FinalRead, Wi
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED
 from playground.systems.maelstrom.guests.neighbours import neighbours
 from playground.systems.maelstrom.guests.transcript import known, packed
-from playground.systems.maelstrom.ledger import Ledger, lives, overload, section, servers
+from playground.systems.maelstrom.ledger import Ledger, excuse, lives, section, servers
 from playground.systems.maelstrom.server import DIES, LEADS, RESIGNS, Lives
 from playground.systems.maelstrom.settings import NAME, RANGES, MaelstromClientSettings, MaelstromSettings, Setup, check
 from playground.systems.maelstrom.settling import Settling, repair_time
@@ -179,5 +179,5 @@ SYSTEM = System(
     judges=judges,
     settling=Settling,
     repair_time=repair_time,
-    excuse=partial(overload, lately=True),
+    excuse=excuse,
 )
