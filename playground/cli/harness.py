@@ -6,12 +6,13 @@ import os
 import re
 import shlex
 from collections.abc import Callable, Iterator
+from math import isnan
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 import click
 
 from playground.cli.commands import Commands, a_seed
-from playground.cli.terminal import tell
+from playground.cli.terminal import say, tell
 from playground.errors import BadInput, nearest
 from playground.outside.escaping import brief, visible
 from playground.outside.ranges import CLIENTS, NODES
@@ -47,7 +48,7 @@ class Flags(NamedTuple):
     rate: float
     latency: int
     latency_dist: str
-    nemesis: str
+    nemesis: str | None
     nemesis_interval: float
     topology: str
     availability: str | None
@@ -58,6 +59,8 @@ class Flags(NamedTuple):
 
     def changes(self) -> str:
         """The same in the words of `--with`. Raises BadInput."""
+        if isnan(self.rate + self.nemesis_interval):
+            raise BadInput("--rate and --nemesis-interval take a number, not nan")
         names = self._names()
         servers = self.node_count or len(names)
         clients = self._clients(servers)
@@ -98,7 +101,7 @@ class Flags(NamedTuple):
             mean = f"{self.latency}ms"
             shapes = {"constant": mean, "uniform": f"0ms..{2 * self.latency}ms", "exponential": f"exponential {mean}"}
             yield f"server_latency={shapes[self.latency_dist]}"
-        faults = self.nemesis.replace(",", " ").split()
+        faults = (self.nemesis or "").replace(",", " ").split()
         if wrong := next((each for each in faults if each != "partition"), None):
             hint = nearest(wrong, ["partition"]) or "; it has only partition, and --with faults=kill has others"
             raise BadInput(f'--nemesis has no fault "{brief(wrong)}"{hint}')
@@ -158,9 +161,12 @@ class Log(NamedTuple):
             tell(f"{seen.at / 1e6:10.6f} s  {seen.node}  {visible(line)}")
 
 
-@click.group(OWN_CODE, cls=Commands)
-def harness() -> None:
+@click.group(OWN_CODE, cls=Commands, invoke_without_command=True)
+@click.pass_context
+def harness(context: click.Context) -> None:
     """Test a program with Maelstrom's own command line."""
+    if context.invoked_subcommand is None:
+        say(context.get_help())
 
 
 def _ignoring(command: F) -> F:
@@ -186,8 +192,13 @@ def _number(name: str, default: float | None, least: float, most: float, help: s
 @_number("--time-limit", 60, 1, DAY, "Seconds for which clients make requests.")
 @_number("--rate", 5, 0.0, 10_000, "Requests of all clients in a second, roughly.")
 @_number("--latency", 0, 0, 60_000, "Mean milliseconds between two nodes, or a node and a service.")
-@click.option("--latency-dist", type=click.Choice(("constant", "uniform", "exponential")), default="constant")
-@click.option("--nemesis", default="", metavar="partition", help="Partition the network and heal it, in turns.")
+@click.option(
+    "--latency-dist",
+    type=click.Choice(("constant", "uniform", "exponential")),
+    default="constant",
+    help="How latencies vary.",
+)
+@click.option("--nemesis", metavar="partition", help="Partition the network and heal it, in turns.")
 @_number("--nemesis-interval", 10, 0.001, DAY, "Mean seconds between two steps of the nemesis.")
 @click.option("--topology", type=click.Choice(TOPOLOGIES), default="grid", help="The neighbours in broadcast.")
 @click.option("--availability", metavar="total|0..1", help="The share of requests that must succeed.")

@@ -65,6 +65,8 @@ class WorkloadSpec(Record, frozen=True):
     """The client nodes that take part; empty for all."""
     concurrency: int = 1
     think: Microseconds = 50_000
+    paced: bool = False
+    """Whether `think` counts from the start of a request, so that a closed loop keeps its rate as long as it can."""
     rate: int = 10
     keys: int = 5
     skew: float = 0.0
@@ -255,7 +257,8 @@ class Workload(WallClock):
         self._life = 0
         self._dice = Dice(seed, "workload", name)
         self._count = 0
-        self._loops: dict[int, int] = {}
+        self._loops: dict[int, tuple[int, int]] = {}
+        """By request: its closed loop, and when it began."""
         self._asked: dict[int, Record] = {}
         """Requests in progress."""
         self._is_over = False
@@ -315,7 +318,7 @@ class Workload(WallClock):
         if self.spec.kind == "open":
             effects.append(self._pause(loop))
         else:
-            self._loops[request_id] = int(loop.removeprefix(NEXT))
+            self._loops[request_id] = int(loop.removeprefix(NEXT)), now
         return [*effects, *self._answered(self.client.handle(Asked(request_id, command), now), now)]
 
     def _end(self, now: int) -> Sequence[Effect]:
@@ -328,8 +331,8 @@ class Workload(WallClock):
         effects = self.client.handle(Asked(-self._count, command), now)
         return [Invoke(-self._count, command), *self._answered(effects, now)]
 
-    def _pause(self, loop: str) -> SetTimer:
-        return SetTimer(loop, self._gap // 2, self._gap + self._gap // 2)
+    def _pause(self, loop: str, passed: int = 0) -> SetTimer:
+        return SetTimer(loop, max(0, self._gap // 2 - passed), max(0, self._gap + self._gap // 2 - passed))
 
     def _answered(self, effects: Sequence[Effect], now: int) -> Sequence[Effect]:
         """The client's effects, and the next operation of each loop whose last one has ended."""
@@ -338,7 +341,8 @@ class Workload(WallClock):
             if type(effect) is Answer and effect.request_id in self._asked:
                 self.operations.learn(self._asked.pop(effect.request_id), effect.result)
                 if effect.request_id in self._loops:
-                    more.append(self._pause(f"{NEXT} {self._loops.pop(effect.request_id)}"))
+                    loop, began = self._loops.pop(effect.request_id)
+                    more.append(self._pause(f"{NEXT} {loop}", now - began if self.spec.paced else 0))
         return [*effects, *more] if more else effects
 
     # ------------------------------------------------------------ what to do next

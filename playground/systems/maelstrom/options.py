@@ -30,8 +30,6 @@ FAULTS = {"partition": PARTITIONS, "none": ()}
 NEMESIS_INTERVAL = 10 * SECOND
 """Maelstrom's. A run of less than three times that has a third of its length, so that it sees the network heal."""
 RATE = Range(0, 10_000)
-ROUND_TRIP = MS
-"""What a client allows for a reply when it aims at a rate, microseconds."""
 
 SHORTHANDS = ("nodes", "concurrency", "rate", "time", "latency", "server_latency", "faults", "nemesis_interval")
 OF_THE_WORKLOAD = {"read": "get", "write": "put", "cas": "cas", "keys": "keys"}
@@ -123,14 +121,14 @@ def _load(spec: Spec, nodes: int, asked: dict[str, str]) -> Iterator[str]:
     if "rate" in asked:
         rate = _rate(asked["rate"])
     elif work is not None and clients != before:
-        rate = before * (work.concurrency * SECOND / (work.think + ROUND_TRIP) if is_closed else work.rate)
+        rate = before * (work.concurrency * SECOND / max(MS, work.think) if is_closed else work.rate)
     else:
         return
     if not rate:
         yield f"{table}.start={write_duration(int(TIME.most))}"
     elif work is not None and is_closed:
-        think = max(ROUND_TRIP // 2, round(clients * work.concurrency * SECOND / rate) - ROUND_TRIP)
-        yield f"{table}.think={write_duration(think)}"
+        think = round(clients * work.concurrency * SECOND / rate)
+        yield from (f"{table}.think={write_duration(think)}", f"{table}.paced=true")
     else:
         yield f"{table}.rate={max(1, round(rate / clients))}"
 

@@ -84,6 +84,31 @@ def test_a_program_that_writes_by_itself_leaves_lockstep(program) -> None:
     assert "has timers of its own, so it ran in real time: not reproducible" in section.lines[0]
 
 
+@pytest.mark.parametrize(
+    "timer",
+    [
+        "threading.Timer(0.3, reply, [m], {'id': count}).start()",
+        "threading.Thread(target=lambda m=m, n=count: (time.sleep(0.3), reply(m, id=n))).start()",
+        "import select; select.select([], [], [], 0.3); reply(m, id=count)",
+        "import signal; signal.signal(14, lambda *_: reply(m, id=count)); signal.setitimer(0, 0.3)",
+    ],
+)
+def test_lockstep_does_not_outrun_a_timer_of_the_program(program, timer: str) -> None:
+    result = run(scenario("unique-ids", None, "nodes=1,rate=0", "wait 1ms", program(timer)))
+    assert failures(result) == {}
+    assert result.stats.operations_unknown == 0
+    assert not result.sections[0].facts.reproducible
+
+
+def test_a_program_that_is_never_idle_leaves_lockstep(program) -> None:
+    command = Command(program("threading.Thread(target=lambda: all(iter(lambda: 1, 0))).start()"), lockstep=True)
+    guest, line = Program(command), '{"src": "c1", "body": {"type": "%s", "msg_id": 1}}'
+    assert not guest.react(Input(line % "init", 0, 0)).real_time
+    guest._patience = 0.1
+    output = guest.react(Input(line % "generate", 0, 0))
+    assert (output.end, output.real_time) == ("", True)
+
+
 def test_a_restart_is_a_new_process_and_the_failure_shrinks_to_it(program) -> None:
     steps = "wait 150ms; pause n0; wait 10ms; resume n0; restart n0; wait 10ms"
     running = played(scenario("unique-ids", None, "nodes=1,availability=0", steps, program("reply(m, id=count)")))
