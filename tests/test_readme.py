@@ -187,7 +187,7 @@ def words_for(default: object) -> set[str]:
     ("table", "record", "elsewhere"),
     [
         ("[workload]", WorkloadSpec, ("n", "r", "w")),
-        ("[chaos]", Chaos, ("kinds", "like")),
+        ("[chaos]", Chaos, ("kinds", "like", "nemesis")),
         ("[expect]", Expectations, ()),
     ],
 )
