@@ -11,8 +11,10 @@ from textual.dom import DOMNode
 from playground.errors import BadInput, nearest
 from playground.outside.folders import state_folder
 from tui.control.playback import Playback
+from tui.control.selection import Selection
 from tui.control.views import Views
 from tui.control.voice import Voice
+from tui.input.actions import in_view
 from tui.input.history import TypedLines
 from tui.input.transcript import Transcript
 
@@ -30,9 +32,17 @@ class ConsoleControl:
     its widgets; otherwise one is added below them when the console is first opened.
     """
 
-    def __init__(self, screen: DOMNode, views: Views, transcript: Transcript, playback: Playback, voice: Voice) -> None:
+    def __init__(
+        self,
+        screen: DOMNode,
+        views: Views,
+        transcript: Transcript,
+        playback: Playback,
+        selection: Selection,
+        voice: Voice,
+    ) -> None:
         self._screen, self._views, self._playback, self._voice = screen, views, playback, voice
-        self.transcript = transcript
+        self._selection, self.transcript = selection, transcript
         self.readers: list[Reader] = [verbs(help=_explain)]
         self._widgets: dict[str, Console] = {}
 
@@ -97,7 +107,7 @@ class ConsoleControl:
             if (answer := read(text)) is not None:
                 return answer
         run = self._playback.run
-        return f"{run.now / 1e6:.3f} s  {run.do(text).text}"
+        return f"{run.now / 1e6:.3f} s  {run.do(in_view(run.session, text, self._selection.service)).text}"
 
 
 def verbs(**table: Callable[[str], str]) -> Reader:

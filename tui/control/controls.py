@@ -46,7 +46,7 @@ class Controls:
         self.selection = selection = Selection(playback, voice)
         self.camera = Camera(playback, selection, heading)
         self.jobs = Jobs(screen, playback, voice)
-        self.console = console = ConsoleControl(screen, self.views, transcript, playback, voice)
+        self.console = console = ConsoleControl(screen, self.views, transcript, playback, selection, voice)
         self.touring = Touring(screen, playback, selection, voice, self.key_names)
         self.faults = Faults(playback, selection, self.camera, voice, self.menus)
         partitions = Partitions(screen, playback, selection, self.touring, config, console.action_console)

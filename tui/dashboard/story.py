@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from itertools import islice
 
 from playground.status.values import Line
 from tui.dashboard.narrative import lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, health_color
 from tui.drawing.canvas import Canvas
+from tui.drawing.names import color_names
 from tui.drawing.paper import clip
-from tui.drawing.theme import ink
 
 NEW = 1.5
 """Seconds for which a new sentence is bright."""
-
-WORD = re.compile(r"[\w.-]*\w")
 
 
 def draw_story(canvas: Canvas, picture: Picture) -> None:
@@ -30,11 +27,13 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
     if view.message:
         row = canvas.part(is_boxed, canvas.height - 1, canvas.width - 2 * is_boxed, 1)
         row.text(0, 0, f" {clip(view.message, row.width - 2)} ", colors.gold if view.is_refusal else colors.sky, True)
+    servers = tuple(name for name, each in picture.machines.items() if each.hue is not None)
     lines = _window(picture, inner.height)
     who = max(3, *(len(picture.called(each)) for each in view.tiles))
     when = len(f"{picture.run.now / 1e6:.2f} s")
     for y, line in enumerate(lines):
         _line(inner.part(0, y, inner.width, 1), picture, line, when, who)
+    color_names(canvas.page, servers, canvas.look)
 
 
 def _hint(view: Viewpoint) -> str:
@@ -78,7 +77,4 @@ def _line(row: Canvas, picture: Picture, line: Line, when: int, who: int) -> Non
     x = row.text(x + 1, 0, (picture.called(line.service) if line.service else actor).ljust(who), color, True) + 1
     text, is_new = clip(line.text, row.width - x), picture.age(line.at) < NEW
     row.text(x, 0, text, colors.bright if is_new or not line.service else colors.text, bold=not line.service)
-    for word in WORD.finditer(text if text.isascii() else ""):
-        if word[0] in row.machines:
-            row.put(x + word.start(), 0, word[0], ink(row.color_of(word[0]), row.ground, bold=True))
     row.target(0, 0, row.width, "line", f"{line.at} {line.text}")

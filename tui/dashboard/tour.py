@@ -79,7 +79,7 @@ class Tour:
 
     def __init__(self, service: str, keys: Mapping[str, str]) -> None:
         self._service = service
-        self._keys = {"library": "L", **keys, "restart": keys["kill"], "cut": "Enter"}
+        self._keys = {**keys, "restart": keys["kill"], "cut": "Enter"}
         self._place = 0
         self._since: int | None = None
         """When the present step's key was pressed; None while the step asks for it."""

@@ -17,6 +17,7 @@ from textual.theme import Theme
 from textual.widget import Widget
 
 from tui.drawing.glyphs import UNICODE, Glyphs, in_ascii
+from tui.drawing.names import color_names
 from tui.drawing.paper import Paper, Row, clip, strip_of
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix, palette_of
@@ -109,7 +110,10 @@ class CellWidget(Widget):
         size = self.size
         if self._frame is None or not size.area or not self.is_attached:
             return
-        self.display_page(self.paint(self._frame, size, self.look) if size.width >= MIN_WIDTH else self._blank(size))
+        look = self.look
+        page = self.paint(self._frame, size, look) if size.width >= MIN_WIDTH else self._blank(size)
+        color_names(page, tuple(node.name for node in self._frame.servers), look)
+        self.display_page(page)
 
     def display_page(self, page: Paper) -> None:
         """Show a page of the widget's size."""

@@ -1,11 +1,13 @@
 """The dashboard under keys and mouse, from the first picture through the tour."""
 
 import pytest
-from helpers.screen.piloting import let_pass, newcomer, press, shown, texts
+from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts
 
 from tui.control.views import DASHBOARD, DETAIL
 from tui.dashboard.widgets import Part
+from tui.drawing.style import Look
 from tui.screens.causes import Causes
+from tui.widgets.cluster_map import MapPane
 
 SECOND = 1_000_000
 
@@ -48,6 +50,9 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
             "kill", "restart", "partition", "heal", "add", "consume",
         ]  # fmt: skip
         assert app.main.run.is_past
+        await press(pilot, "L")
+        assert app.main.controls.touring.tour is None
+        assert " lessons, " in shown(app).splitlines()[0]
 
 
 async def test_digits_and_clicks_put_machines_on_sides_and_the_old_letters_still_work():
@@ -105,3 +110,20 @@ async def test_a_sentence_leads_to_its_moment_and_to_its_cause():
         assert isinstance(app.screen, Causes)
         await press(pilot, "escape", "enter")
         assert (app.main.run.now, app.main.run.is_past) == (line.at, True)
+
+
+async def test_the_console_takes_what_people_type_first_and_a_node_keeps_its_colour_when_zoomed_in():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        await pilot.pause()
+        session = app.main.run.session
+        app.main.selection.look_at("paxos")
+        leader = session.leader("paxos")
+        assert leader != session.leader("raft")
+        for line in ("kill leader", "cut n1 n2", "add node"):
+            answer(app, line)
+        assert texts(app) == [f"kill {leader}", "cut n1 -- n2", "ring: add node n6 on app1"]
+        await press(pilot, "enter")
+        pane = app.main.query_one(MapPane)
+        x, y = next((row.index(" n2 ") + 1, y) for y, row in enumerate(pane.plain.splitlines()) if " n2 " in row)
+        assert next(iter(pane.render_line(y).crop(x, x + 2))).style.color.name == Look().node_hue(1)
