@@ -223,6 +223,14 @@ def _check_terms(name: str, terms: Terms) -> None:
             raise BadInput(f'There is no assumption "{each}"; the model {name} has {", ".join(known)}.')
 
 
+ON_ZNODES = ("create", "exists", "stat", "ls", "acl", "sync", "multi", "watch", "elect", "join", "guarded")
+"""Operations on a path by which a keeper's history is recognised."""
+NO_MODEL_OF_ZNODES = (
+    'this is a history of znodes, as a keeper writes it, and there is no model for those; "playground run" checks a '
+    "keeper while it runs"
+)
+
+
 def _rename(operations: list[Operation], name: str) -> list[str]:
     """Give the operations the model's names for them. Returns a note if any had another. Raises BadLine."""
     known = MODELS[name].operations
@@ -230,6 +238,8 @@ def _rename(operations: list[Operation], name: str) -> list[str]:
     for place, each in enumerate(operations):
         if each.f not in known:
             own = renamed.get(each.f) or own_name(each.f, known)
+            if own is None and any(op.f in ON_ZNODES and str(op.key).startswith("/") for op in operations):
+                raise BadLine(each.began, f'"f" is {shown(each.f)}: {NO_MODEL_OF_ZNODES}')
             if own is None:
                 raise BadLine(each.began, _misfit(each.f, name, guess(operations)))
             renamed[each.f] = own
