@@ -69,8 +69,10 @@ class ElectionReporter(Reporter):
         self._has_quorum = True
         self._rounds: list[int] = []
         """The terms that were campaigned for since the last leader was lost."""
+        self._caller = ""
+        """Who called the last of them, by the story."""
         self._rivals: list[str] = []
-        """The candidates of the last of these terms."""
+        """Its candidates."""
         self._deposed: list[str] = []
         """The leaders that can commit nothing, and have not stepped down."""
         self._away: dict[str, int | None] = {}
@@ -135,7 +137,7 @@ class ElectionReporter(Reporter):
     def _election(self, everyone: dict[str, Voter], eligible: list[str]) -> Status:
         timers = ((self.world.timer(name, self.service, self.timer), name) for name in eligible)
         due, first = min(((timer.due, name) for timer, name in timers if timer is not None), default=(0, ""))
-        if name := _favourite(everyone, eligible):
+        if name := _favourite(everyone, eligible, self._caller):
             headline = f"election, {self.term_noun} {everyone[name].aim}"
             return Status(Health.DOWN, headline, self._campaign(name, everyone), "election", due=due)
         old = self._leader_told[0]
@@ -256,12 +258,12 @@ class ElectionReporter(Reporter):
                 self.say(f"{name} has heard no leader{waited} and calls an election.", (name,), Health.DOWN)
             else:
                 self.say(f"{name} calls an election without waiting for its timer.", (name,), Health.DEGRADED)
-            self._rounds.append(own.aim)
+            self._rounds, self._caller = [*self._rounds, own.aim], name
         elif not leader and own.aim > self._rounds[-1] and len(self._rounds) < MOST_ROUNDS:
             again = f"{name} tries {self.term_noun} {own.aim}"
             what = f"{listed(self._rivals)} split the {self.vote_noun}s of" if self._rivals[1:] else "Nobody has won"
             self.say(f"{what} {self.term_noun} {self._rounds[-1]}, so {again}.", (name,), Health.DOWN)
-            self._rounds.append(own.aim)
+            self._rounds, self._caller = [*self._rounds, own.aim], name
 
     def _tell_members(self, own: Voter, leader: str) -> None:
         (voters, learners), now = self._members, self.world.now
@@ -283,10 +285,12 @@ class ElectionReporter(Reporter):
                     )
 
 
-def _favourite(everyone: dict[str, Voter], eligible: list[str]) -> str:
-    """The candidate that is furthest in its campaign; empty if there is none."""
+def _favourite(everyone: dict[str, Voter], eligible: list[str], caller: str) -> str:
+    """The candidate that is furthest in its campaign, and of equals the `caller`; empty if there is none."""
     stages = (ASKING, CANDIDATE, ELECTED)
-    running = [
-        (stages.index(own.role), own.aim, own.votes, name) for name, own in everyone.items() if own.role in stages
-    ]
-    return max((each for each in running if each[-1] in eligible), default=(0, 0, 0, ""))[-1]
+    ranks = {
+        name: (stages.index(own.role), own.aim, own.votes * (own.role != ASKING), name == caller)
+        for name, own in everyone.items()
+        if own.role in stages and name in eligible
+    }
+    return max(ranks, key=ranks.__getitem__, default="")

@@ -90,8 +90,10 @@ class Monitor:
         return reporter.title if reporter.title and service == reporter.system.name else service
 
     def episode_of(self, packet: Arrival) -> str:
-        """What a message under way is part of, such as "election"; empty for routine."""
-        return self.services[packet.service].reporter.episode_of(packet)
+        """What a message under way is part of, such as "election"; empty for routine, or if it will be lost."""
+        reporter = self.services[packet.service].reporter
+        noun = reporter.episode_of(packet)
+        return noun if noun and reporter.servers.hears(packet.target, packet.source) else ""
 
     def is_ready(self, service: str, has_workload: bool) -> bool:
         """Whether a new service has started: it is healthy, and has served its workload's first request."""

@@ -35,8 +35,10 @@ class Outages:
         self._open = 0
         self._used: dict[str, int] = {}
         """By client: when one of its requests last began or ended."""
-        self._unserved: dict[str, None] = {}
-        """The clients that have asked in vain since the last success."""
+        self._unserved: dict[str, int] = {}
+        """By client: when it first asked since the last success."""
+        self._is_certain = False
+        """Whether all clients have been affected at some moment since then."""
         self._asked = 0
         """How many requests have begun since then."""
         self._since = self._last_end = 0
@@ -78,9 +80,11 @@ class Outages:
 
     def _ask(self, client: str, at: int) -> None:
         if not self._unserved:
-            self._since, self._asked = at, 0
+            self._since, self._asked, self._is_certain = at, 0, False
+        elif at - self._since >= self.patience:
+            self._is_certain = self._affects_all(at)
         self._asked += 1
-        self._unserved[client] = None
+        self._unserved.setdefault(client, at)
         self._used[client] = at
 
     def _stretch(self, now: int) -> range:
@@ -90,7 +94,11 @@ class Outages:
         return not self._open and now - self._last_end > SILENCE
 
     def _affects_all(self, now: int) -> bool:
-        return all(client in self._unserved or now - at > SILENCE for client, at in self._used.items())
+        """A request that has only just begun proves nothing."""
+        return self._is_certain or all(
+            now - self._unserved[client] >= self.patience // 2 if client in self._unserved else now - at > SILENCE
+            for client, at in self._used.items()
+        )
 
     def _close(self, at: int, has_waited: bool) -> range:
         is_long = bool(self._unserved) and at - self._since >= self.patience

@@ -65,7 +65,7 @@ class BrokerReporter(Reporter):
         """A decision of the controller travels in the same messages as its heartbeats."""
         if self._fencing and type(packet.message) is MetadataQuorum:
             return "fail-over" * isinstance(packet.message.message, AppendEntries | AppendEntriesResponse)
-        return super().episode_of(packet) if self.servers.reached(packet.target, (packet.source,)) else ""
+        return super().episode_of(packet)
 
     def is_ready(self) -> bool:
         return self._groups.is_ready()

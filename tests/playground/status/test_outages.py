@@ -44,6 +44,10 @@ def observed(requests):
             id="the other client has not tried",
         ),
         pytest.param([("c2", 0, 5, OK), ("c1", 10, None, OK), ("c2", 500, None, OK)], 990, id="it has tried too"),
+        pytest.param([("c2", 0, 5, OK), ("c1", 10, None, OK), ("c2", 990, None, OK)], 0, id="it has only just tried"),
+        pytest.param(
+            [("c1", 10, None, OK), ("c1", 20, None, OK), ("c2", 500, 510, OK)], 500, id="a newcomer is served first"
+        ),
     ],
 )
 def test_an_outage_lasts_from_the_first_request_in_vain_to_the_next_success(requests, outage):
