@@ -9,7 +9,9 @@ from __future__ import annotations
 
 from array import array
 from bisect import bisect_left
-from itertools import pairwise
+from itertools import compress, islice, pairwise
+from operator import gt
+from typing import Any
 
 from playground.histories.events import NEMESIS, BadLine, Events, Line, Remarks
 from playground.histories.history import Operation
@@ -40,8 +42,8 @@ class _Stamps:
     def __init__(self) -> None:
         self.positions, self.values = array("q"), array("d")
 
-    def add(self, position: int, value: object) -> None:
-        if isinstance(value, int | float) and 0 <= value < LATEST:
+    def add(self, position: int, value: Any) -> None:
+        if (value.__class__ is int or value.__class__ is float) and 0 <= value < LATEST:
             self.positions.append(position)
             self.values.append(value)
 
@@ -51,7 +53,7 @@ class _Stamps:
 
     def steps_back(self) -> list[int]:
         """The positions at which the value is lower than before."""
-        return [self.positions[place] for place, (old, new) in enumerate(pairwise(self.values), 1) if new < old]
+        return list(compress(islice(self.positions, 1, None), map(gt, self.values, islice(self.values, 1, None))))
 
 
 class Chronology:

@@ -31,37 +31,55 @@ NEW_RUN = re.compile(r"jepsen\.core\b.*Running test")
 
 def column_events(lines: Lines, remarks: Remarks) -> Events:
     """The events in the lines. Raises BadLine."""
-    keywords, head, skipped = Keywords(), [], []
-    has_events = is_log = False
+    keywords, others = Keywords(), _OtherLines()
+    pattern = None
     for number, raw in lines:
         text = raw.decode().rstrip()
-        found = LOGGED.search(text) or ALONE.match(text)
-        if found and (found["type"][0] == ":" or (found.re is ALONE and not is_log)):
-            has_events, is_log = True, is_log or found.re is LOGGED
-            line = keywords.plain(number, _event(number, found))
-            if OLD_LOGGER.match(text):
-                remarks.format = ETCD_LOG
-                line.refused = line.type == "fail" and bool(WITHOUT_ERROR.fullmatch(found["rest"]))
-            yield number, line
+        found = LOGGED.search(text) or (None if pattern is LOGGED else ALONE.match(text))
+        if not found or (found["type"][0] != ":" and (found.re is LOGGED or others.is_log)):
+            others.take(number, text, follows_events=pattern is not None)
             continue
-        is_log = is_log or bool(LOGGER.search(text[:300]))
-        if LIKE_AN_EVENT.search(text) and (not is_log or "\t:" in text):
-            raise BadLine(number, f"this looks like an event, but is not like `3 :ok :read 1`: {brief(text.strip())}")
-        if has_events and NEW_RUN.search(text[:300]):
-            raise BadLine(number, "a second run begins here; check the history of each run by itself")
-        if not has_events and number <= HEAD:
-            head.append(text)
-        if text:
-            skipped.append(number)
-    if not has_events and is_log:
-        raise BadLine(1, "this log of Jepsen has no operations")
-    if not has_events:
-        raise BadLine(1, f"this is not JSON, EDN or a log of Jepsen; a history has events like {EXAMPLE}")
-    remarks.stated = stated_in("\n".join(head), "the log")
-    if skipped:
-        remarks.notes[f"Lines that are not events are skipped: {len(skipped):,}, the first at line {skipped[0]}."] = (
+        pattern, line = found.re, keywords.plain(number, _event(number, found))
+        if OLD_LOGGER.match(text):
+            remarks.format = ETCD_LOG
+            line.refused = line.type == "fail" and bool(WITHOUT_ERROR.fullmatch(found["rest"]))
+        yield number, line
+    if pattern is None:
+        raise others.without_events()
+    remarks.stated = stated_in("\n".join(others.head), "the log")
+    if others.count:
+        remarks.notes[f"Lines that are not events are skipped: {others.count:,}, the first at line {others.first}."] = (
             None
         )
+
+
+class _OtherLines:
+    """The lines that are not events. `head` has those before the first event, where a log states its test."""
+
+    def __init__(self) -> None:
+        self.head: list[str] = []
+        self.count = self.first = 0
+        self.is_log = False
+
+    def take(self, number: int, text: str, follows_events: bool) -> None:
+        """Raises BadLine if the line must not be skipped."""
+        self.is_log = self.is_log or bool(LOGGER.search(text[:300]))
+        if LIKE_AN_EVENT.search(text) and (not self.is_log or "\t:" in text):
+            raise BadLine(number, f"this looks like an event, but is not like `3 :ok :read 1`: {brief(text.strip())}")
+        if follows_events and NEW_RUN.search(text[:300]):
+            raise BadLine(number, "a second run begins here; check the history of each run by itself")
+        if not follows_events and number <= HEAD:
+            self.head.append(text)
+        if text:
+            self.count, self.first = self.count + 1, self.first or number
+
+    def without_events(self) -> BadLine:
+        """The error for a file that has only such lines."""
+        if self.is_log:
+            return BadLine(self.first, "this log of Jepsen has no operations")
+        if any(text.lstrip().startswith(("{", "[")) for text in self.head[1:]):
+            return BadLine(self.first, f"{brief(self.head[0])} is not JSON or EDN; remove what precedes the events")
+        return BadLine(self.first, f"this is not JSON, EDN or a log of Jepsen; a history has events like {EXAMPLE}")
 
 
 def _event(number: int, found: re.Match[str]) -> Line:

@@ -38,6 +38,9 @@ OTHER_NAMES = {
 }
 """What people also call the fields that decide a verdict."""
 MOST_NAMED = 8
+WITH_TEXT, QUOTE = frozenset((str, list, dict)), ord('"')
+
+_encode = msgspec.json.Encoder().encode
 
 
 class BadLine(BadInput):
@@ -181,19 +184,17 @@ class Keywords:
             line.process = line.process.lstrip(KEYWORD_MARK)
         if line.service:
             line.service = line.service.lstrip(KEYWORD_MARK)
-        counts = line.type in ("invoke", "ok") and line.process != NEMESIS
-        if line.key.__class__ in (str, list, dict):
-            line.key = self._unmarked(number, line.key, self._first[0] if counts else {})
-        if line.value.__class__ in (str, list, dict):
-            line.value = self._unmarked(number, line.value, self._first[1] if counts else {})
+        if line.key.__class__ in WITH_TEXT and QUOTE in (text := _encode((line.key,))):
+            line.key = self._unmarked(number, line, text, self._first[0])
+        if line.value.__class__ in WITH_TEXT and QUOTE in (text := _encode((line.value,))):
+            line.value = self._unmarked(number, line, text, self._first[1])
         return line
 
-    def _unmarked(self, number: int, value: Any, first: dict[bytes, int]) -> Any:
-        text = msgspec.json.encode([value])
-        if b'"' not in text:
-            return value
-        for mark, word in self.WORD.findall(text):
-            if word not in self.STEPS or value.__class__ is str:
+    def _unmarked(self, number: int, line: Line, text: bytes, first: dict[bytes, int]) -> Any:
+        """The value that `text` has in a list."""
+        is_compared = line.type in ("invoke", "ok") and line.process != NEMESIS
+        for mark, word in self.WORD.findall(text) if is_compared else ():
+            if word not in self.STEPS or text.startswith(b'["'):
                 earlier = first.setdefault(word, number if mark else -number)
                 if (earlier > 0) != bool(mark):
                     name, (string, keyword) = brief(word.decode()), sorted((earlier, number if mark else -number))

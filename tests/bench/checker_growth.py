@@ -67,13 +67,14 @@ class Store:
                 return ("transfer", {"from": "a", "to": "b", "amount": 0}) if writes else ("read", None)
             case "unique-ids" | "echo":
                 return ("echo", number) if self.model == "echo" else ("generate", None)
-            case "append" if writes and number % 10:
-                return "append", f"{number} "
-            case "kv" | "cas-register" if writes:
-                return self.random.choice((("put", number % 5), ("cas", [number % 5, number % 3])))
-            case "siblings" if writes and number % 3 == 0:
-                return "delete", None
-        return ("put", str(number)) if writes else ("get", None)
+        return self._write(number) if writes else ("get", None)
+
+    def _write(self, number: int) -> tuple[str, Any]:
+        if self.model == "append" and number % 10:
+            return "append", f"{number} "
+        if self.model in ("kv", "cas-register"):
+            return self.random.choice((("put", number % 5), ("cas", [number % 5, number % 3])))
+        return ("delete", None) if self.model == "siblings" and number % 3 == 0 else ("put", str(number))
 
     def answer(self, f: str, value: Any, process: int) -> Any:
         keeps = self.random.random() >= self.loss

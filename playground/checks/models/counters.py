@@ -95,5 +95,7 @@ def judge_counter(operations: list[Operation], terms: Terms, eventual: bool = Fa
     if not reads:
         return Ruling(None, vacuous="the counter was never read") if eventual else Ruling(True)
     if eventual:
-        reads = [each for each in reads if FINAL in each.details] or reads[-1:]
+        finals = [each for each in operations if each.f == "read" and FINAL in each.details] or reads[-1:]
+        if not (reads := [each for each in finals if each.outcome == "ok"]):
+            return Ruling(None, vacuous="no final read succeeded")
     return ruled(_wrong_reads(operations, terms.in_time(reads), exact(initial), is_final=eventual))

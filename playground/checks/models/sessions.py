@@ -22,6 +22,9 @@ from playground.histories.history import Operation
 SESSION, READ_FROM, OVERWRITTEN = 1, 2, 4
 CAUSAL = SESSION | READ_FROM
 
+Clock = dict[object, tuple[int, int]]
+"""By session: the last of its writes that is known, and the operation with which it became known."""
+
 
 def judge_sessions(operations: list[Operation], terms: Terms) -> Ruling:
     """The model session."""
@@ -36,14 +39,14 @@ class _Sessions:
         self.operations, self.terms, self.initial = operations, terms, element(terms.initial)
         self.graph: Graph = [{} for _ in operations]
         self.writers: dict[tuple[Atom, Atom], int] = {}
-        self.last_writes: dict[object, int] = {}
-        """By session."""
+        self.writes: dict[object, dict[Atom, list[int]]] = {}
+        """By session and key."""
         for place, each in enumerate(operations):
             if each.f == "put":
                 value = atom(each.argument)
                 if self.writers.setdefault((each.key, value), place) != place or value == self.initial:
                     raise BadLine(each.began, f"the key had {short(value)} before, and this model needs unique writes")
-                self.last_writes[self._session(place)] = place
+                self.writes.setdefault(self._session(place), {}).setdefault(each.key, []).append(place)
         for first, then in process_order(operations):
             link(self.graph, first, then, SESSION)
 
@@ -77,35 +80,38 @@ class _Sessions:
             )
 
     def _known_writes(self) -> Iterator[tuple[int, int]]:
-        """Each read with the last write to its key in its past, for each chain of writes, by vector clocks.
+        """Each read with each session's last write to its key in its past, by vector clocks.
 
-        A chain is the writes of one session. When that has ended, a session that knows them all may continue it, or
-        else the clocks would grow with every crash of a client.
+        What a process reads or writes is thereby ordered after all writes to that key that it knows. So it can forget a
+        session once it has moved on in each of that session's keys. Otherwise the clocks would grow with every crash.
         """
         component = components(self.graph)
-        order = sorted(range(len(component)), key=lambda place: -component[place])
-        clocks: dict[int, dict[int, int]] = {}
-        chains: dict[object, int] = {}
-        ended: dict[int, int] = {}
-        writes: dict[tuple[Atom, int], list[int]] = {}
-        for time, place in enumerate(self.terms.in_time(order)):
+        clocks: dict[int, Clock] = {}
+        latest: dict[object, dict[Atom, tuple[int, object]]] = {}
+        """By process and key: its latest operation, and the session whose write that has left in the key."""
+        for place in self.terms.in_time(sorted(range(len(component)), key=lambda place: -component[place])):
             clock, operation = clocks.pop(place, {}), self.operations[place]
-            if operation.f == "get":
-                for chain, last in clock.items():
-                    if count := bisect_right(times := writes.get((operation.key, chain), ()), last):
-                        yield place, order[times[count - 1]]
-            elif self.graph[place]:
-                session = self._session(place)
-                if session not in chains:
-                    chains[session] = next((chain for chain, last in clock.items() if ended.get(chain) == last), time)
-                    ended.pop(chains[session], None)
-                clock[chains[session]] = time
-                writes.setdefault((operation.key, chains[session]), []).append(time)
-                if self.last_writes[session] == place:
-                    ended[chains[session]] = time
-            for successor in self.graph[place]:
+            if operation.f == "put":
+                clock[self._session(place)] = place, place
+            else:
+                for session, (last, _) in clock.items():
+                    if count := bisect_right(writes := self.writes[session].get(operation.key, ()), last):
+                        yield place, writes[count - 1]
+            left = place if operation.f == "put" else self._source(place)
+            if operation.outcome == "ok" and left is not None:
+                own = latest.setdefault(operation.process, {})
+                own[operation.key] = place, self._session(left)
+                clock = {name: known for name, known in clock.items() if self._still_matters(name, known[1], own)}
+            for successor, kind in self.graph[place].items():
                 other = clocks.setdefault(successor, {})
-                other |= {chain: last for chain, last in clock.items() if last > other.get(chain, -1)}
+                for session, (last, since) in clock.items():
+                    if last > other.get(session, (-1,))[0]:
+                        other[session] = last, since if kind & SESSION else successor
+
+    def _still_matters(self, session: object, since: int, latest: dict[Atom, tuple[int, object]]) -> bool:
+        return any(
+            key not in latest or latest[key][0] < since or latest[key][1] == session for key in self.writes[session]
+        )
 
     def _turns(self, places: list[int]) -> list[Operation]:
         """The operations of a path, without those that it merely passes within a session."""

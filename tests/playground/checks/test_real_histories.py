@@ -134,6 +134,8 @@ def test_how_a_file_was_saved_does_not_change_its_verdict(saved: str, checked) -
         (in_edn(STALE).replace(":value", ":payload"), 'an invocation of write needs a "value"'),
         (in_edn(events("0 write 1 2 | 1 read nil 1")), "line 2: this put ends with 2, but its invocation"),
         (in_edn(STALE[:1]).replace("1}", '{:a 1, "a" 2}}'), "a map has the key a twice"),
+        ("```json\n" + WRITTEN["JSON lines"], "line 1: ```json is not JSON or EDN"),
+        ('{"process": 0, "type": "invoke", "f": "create", "key": "/a"}', "a request to ZooKeeper"),
         ('0\t:invoke\t:add\t[:a "a"]\n', "the keyword :a"),
     ],
     ids=count(),
@@ -233,6 +235,11 @@ def test_final_reads_are_recognised_in_columns_which_cannot_mark_them(checked) -
 
     assert [checked(counter(each), model="g-counter")[0] for each in (2, 0)] == [0, 1]
     assert checked(counter(2))[1].startswith("Valid if only the final reads count")
+
+
+def test_a_counter_whose_final_reads_time_out_is_not_judged_by_an_earlier_read() -> None:
+    final = [{"process": 0, "type": type, "f": "read", "final?": True} for type in ("invoke", "info")]
+    assert check(events("0 add 2 2 | 1 read nil 0") + final, "g-counter").vacuous == "no final read succeeded"
 
 
 def test_a_bank_has_the_total_and_the_accounts_that_its_log_states(tmp_path: Path) -> None:
