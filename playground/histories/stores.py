@@ -20,11 +20,12 @@ from playground.outside.input_file import opened
 HISTORIES = ("history.edn", "history.json", "history.jsonl", "history.txt", "jepsen.log")
 """In the order of preference: the earlier ones have more of each event."""
 BINARY_STORES = ("test.jepsen", "test.fressian")
-MAELSTROM = (
+FOLDER_NAMES = (
     *("broadcast", "echo", "g-counter", "g-set", "kafka", "lin-kv", "pn-counter", "unique-ids"),
     *("txn-list-append", "txn-rw-register"),
 )
-WORKLOADS = (*MAELSTROM, "bank", "long-fork", "list-append", "rw-register")
+"""Maelstrom names the folder of a test after its workload."""
+WORKLOADS = (*FOLDER_NAMES, "bank", "long-fork", "list-append", "rw-register")
 """Names that mean the same in every test. Others, such as `set` and `append`, do not."""
 HEAD = 1_000
 """The lines of a log in which the options are looked for."""
@@ -74,7 +75,7 @@ def stated_beside(path: str) -> Stated:
             head = b"".join(line for _, line in islice(text_lines(source, log.name, {}), HEAD))
             if (stated := stated_in(head.decode(), log.name)) != Stated(log.name):
                 return stated
-    is_in_a_store = run.parent.name in MAELSTROM and re.match(r"\d{8}T\d{6}", run.name)
+    is_in_a_store = run.parent.name in FOLDER_NAMES and re.match(r"\d{8}T\d{6}", run.name)
     return Stated("the name of the folder", run.parent.name) if is_in_a_store else Stated()
 
 

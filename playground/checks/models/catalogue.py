@@ -241,7 +241,7 @@ def _rename(operations: list[Operation], name: str) -> list[str]:
             if own is None and any(op.f in ON_ZNODES and str(op.key).startswith("/") for op in operations):
                 raise BadLine(each.began, f'"f" is {shown(each.f)}: {NO_MODEL_OF_ZNODES}')
             if own is None:
-                raise BadLine(each.began, _misfit(each, name, guess(operations)))
+                raise BadLine(each.began, _misfit(each.f, name, guess(operations)))
             renamed[each.f] = own
             is_echo = own == "txn" and each.f in WRITES and each.outcome == "ok" and not listed_steps(each.result)
             operations[place] = replace(each, f=own, result=each.argument if is_echo else each.result)
@@ -252,12 +252,9 @@ def _rename(operations: list[Operation], name: str) -> list[str]:
     )
 
 
-def _misfit(operation: Operation, name: str, likely: str) -> str:
+def _misfit(f: str, name: str, likely: str) -> str:
     """Why an operation cannot be judged by the model `name`, in a history that looks like the model `likely`."""
-    f, known = operation.f, MODELS[name].operations
-    if str(operation.key).startswith("/") and not own_name(f, MODELS[likely].operations):
-        unknown = f"{shown(f)} of {shown(operation.key)} looks like a request to ZooKeeper, for which there is no model"
-        return f"{unknown}; `playground run` checks such requests while it runs them"
+    known = MODELS[name].operations
     hint = f"; this looks like --model {likely}" if own_name(f, MODELS[likely].operations) else nearest(f, known)
     if not hint and not any(own_name(f, each.operations) for each in MODELS.values()):
         hint = "; no other model has it either"

@@ -135,7 +135,6 @@ def test_how_a_file_was_saved_does_not_change_its_verdict(saved: str, checked) -
         (in_edn(events("0 write 1 2 | 1 read nil 1")), "line 2: this put ends with 2, but its invocation"),
         (in_edn(STALE[:1]).replace("1}", '{:a 1, "a" 2}}'), "a map has the key a twice"),
         ("```json\n" + WRITTEN["JSON lines"], "line 1: ```json is not JSON or EDN"),
-        ('{"process": 0, "type": "invoke", "f": "create", "key": "/a"}', "a request to ZooKeeper"),
         ('0\t:invoke\t:add\t[:a "a"]\n', "the keyword :a"),
     ],
     ids=count(),
