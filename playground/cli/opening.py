@@ -64,8 +64,9 @@ class Opened(NamedTuple):
             yield
         except BadInput as error:
             if self.divergence is None:
-                may_lack_bug = isinstance(error, NothingFails) and not self.plant
-                raise with_advice(error, self.stored) if self.stored and may_lack_bug else error from None
+                if self.stored is not None and isinstance(error, NothingFails) and not self.plant:
+                    raise with_advice(error, self.stored) from None
+                raise
             tell(f"playground: in today's run, which is not the saved one: {error}")
             raise click.exceptions.Exit(ANOTHER_RUN) from None
 

@@ -17,7 +17,7 @@ from playground.outside.escaping import visible
 from playground.outside.output_file import Output, outputs
 from playground.recording import Recording, Stored
 from playground.release import this_release
-from playground.runs.run import SECOND, Run, played_by_itself
+from playground.runs.run import LIVENESS, SECOND, STEPS, Run, played_by_itself
 from playground.stored.as_typed import AsTyped
 from playground.stored.comparing import Comparison, Divergence, compare
 from playground.stored.saving import of_the_systems, verdict_of
@@ -83,7 +83,7 @@ class _Replay:
                 self._drive(running)
                 self._running = running
         except RunFailed:
-            if found := self.divergence or comparison.divergence:
+            if found := comparison.divergence if is_whole else self.divergence:
                 tell("\n".join((str(found), *account(self._stored, found))))
             raise
         if is_whole or self._running is None:
@@ -157,12 +157,24 @@ class _Replay:
             first, *others = verdict_lines(origin.verdict, origin.checks)
             yield f"This is the saved run ({about(self._stored)}); its {first}"
             yield from (f"  {each}" for each in others)
+            yield from self._second_opinion(running)
         yield f"digest {running.digest}"
+
+    def _second_opinion(self, running: Run) -> Iterator[str]:
+        """Another release may have corrected a check, or added one, and so judge the same run otherwise."""
+        origin = self._stored.origin
+        if origin.release == this_release():
+            return
+        verdict, checks = verdict_of(of_the_systems(running.result().checks))
+        before = {each.name for each in origin.checks if each.held is False} - {LIVENESS, STEPS}
+        if before != {each.name for each in checks if each.held is False}:
+            yield "Today's checks judge this run otherwise:"
+            yield from (f"  {each}" for each in verdict_lines(verdict, checks))
 
 
 def _state(running: Run) -> Iterator[str]:
     session = running.session
-    yield f"seed {session.seed}, {len(session.interventions)} interventions, {session.world.now / SECOND:.6f} s"
+    yield f"seed {visible(str(session.seed))}, {len(session.interventions)} interventions, {session.world.now / SECOND:.6f} s"
     for service in session.spec.services:
         before = f"{service.name}, " if len(session.spec.services) > 1 else ""
         yield from (

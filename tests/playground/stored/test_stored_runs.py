@@ -60,7 +60,10 @@ def test_a_recording_holds_its_release_verdict_and_typed_commands():
     assert 32 <= len(found.checkpoints) <= 64
     assert found.history.content("") == Path("history.jsonl").read_bytes()
     assert found.events.content("") == Path("events.jsonl").read_bytes()
-    assert (recording.interventions[0].typed, recording.interventions[0].text) == ("put x 1 on c1", "raft: put x 1 on c1")
+    assert (recording.interventions[0].typed, recording.interventions[0].text) == (
+        "put x 1 on c1",
+        "raft: put x 1 on c1",
+    )
 
 
 @pytest.mark.parametrize("options", [(), ("--as-typed",), ("--until", "300ms"), ("--until", "2s")])
@@ -192,7 +195,17 @@ def test_the_saved_history_and_events_are_handed_out_instead_of_todays():
 @patches_the_simulator
 def test_other_code_with_the_same_run_is_no_divergence(stale):
     with other_code():
-        assert playground("replay", stale["file"]).code == 0
+        ran = playground("replay", stale["file"])
+    assert (ran.code, "otherwise" in ran.out) == (0, False)
+
+
+@patches_the_simulator
+def test_a_check_that_has_changed_its_mind_is_reported_beside_the_saved_verdict():
+    saved(STALE)
+    edit(lambda found: found["origin"].update(checks=[]))
+    with other_code():
+        ran = playground("replay", "run.json")
+    assert "its verdict: pass\nToday's checks judge this run otherwise:\n  verdict: fail\n  ✗ linearizable" in ran.out
 
 
 @patches_the_simulator
@@ -314,7 +327,7 @@ def test_no_text_of_a_file_begins_a_line():
     text = "\n::warning::injected"
 
     def change(found):
-        found["seed"], found["origin"]["release"]["code"] = 2, text
+        found["seed"], found["origin"]["release"]["code"] = text, text
         found["origin"]["checks"][0].update(name=text, detail=text)
 
     edit(change)
