@@ -174,7 +174,8 @@ class _Replay:
 
 def _state(running: Run) -> Iterator[str]:
     session = running.session
-    yield f"seed {visible(str(session.seed))}, {len(session.interventions)} interventions, {session.world.now / SECOND:.6f} s"
+    seed = visible(str(session.seed))
+    yield f"seed {seed}, {len(session.interventions)} interventions, {session.world.now / SECOND:.6f} s"
     for service in session.spec.services:
         before = f"{service.name}, " if len(session.spec.services) > 1 else ""
         yield from (
