@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from itertools import dropwhile, groupby, pairwise
+from itertools import groupby, pairwise
 
 from playground.events.happening import Sort
 from playground.status.values import Health
@@ -47,10 +47,14 @@ def _lane(lane: Canvas, picture: Picture, service: str, span: int) -> None:
     if width < 2:
         return
     cells: list[Health | None] = [None] * width
-    first_fault = next((at for at, _ in run.log.faults if at > 0), run.now)
-    # Until its first election no service works, and that is no outage.
-    changes = dropwhile(lambda each: each[1] is not Health.OK and each[0] < first_fault, run.monitor.lane(service))
-    for (begin, health), (end, _) in pairwise((*changes, (run.now, Health.OK))):
+    changes = run.monitor.lane(service)
+    # Until its first election no service works. That is no outage, unless a fault has come first.
+    works = (at for at, health in changes if health is Health.OK)
+    start = min(next(works, run.now), next((at for at, _ in run.log.faults if at > 0), run.now))
+    for (changed, health), (end, _) in pairwise((*changes, (run.now + 1, Health.OK))):
+        begin = max(start, changed)
+        if end <= begin or start == run.now:
+            continue
         for x in range(begin * width // span, min(width - 1, end * width // span) + 1):
             shown = cells[x]  # A short outage must not vanish in a cell that was mostly healthy.
             cells[x] = health if shown is None or health.is_worse_than(shown) else shown

@@ -23,6 +23,10 @@ BESIDE = 60
 """In a low tile of this many columns, the rows stand beside the graph."""
 
 
+ROWS = 16
+"""The least columns for the rows beside a graph."""
+
+
 def draw_replicas(
     canvas: Canvas, scene: Scene, members: Sequence[Member], spokes: Sequence[graph.Spoke],
     draw_row: Callable[[Canvas, str], None], heading: str,
@@ -30,19 +34,19 @@ def draw_replicas(
     """Draw as much as fits. `draw_row` fills a server's row, and `heading` says what the rows are."""
     rows = rows_needed(scene)
     above = canvas.height - len(scene.moment.servers) - 1
-    half = canvas.width * 11 // 20
+    half = max(3 * graph.ROOM, canvas.width * 11 // 20)
     if graph.fits(canvas, scene, above) and (canvas.width < BESIDE or above >= 12):
         height = min(TALLEST, above - (above > 11))
         top = (above - height) // 2
         graph.draw_graph(canvas.part(0, top, canvas.width, height), scene, members, spokes)
         table = canvas.part(0, above, canvas.width, canvas.height)
-    elif canvas.width >= BESIDE and graph.fits(canvas.part(0, 0, half, canvas.height), scene, canvas.height):
+    elif canvas.width >= half + ROWS and graph.fits(canvas.part(0, 0, half, canvas.height), scene, canvas.height):
         graph.draw_graph(canvas.part(0, 0, half, min(TALLEST, canvas.height)), scene, members, spokes)
         table = canvas.part(half + 3, (min(TALLEST, canvas.height) - rows - 1) // 2, canvas.width, canvas.height)
     else:
         _rows_alone(canvas, scene, members, draw_row, heading)
         return
-    table.fitted(0, 0, heading)
+    table.fitted(0, 0, heading if len(heading) <= table.width else heading.partition(":")[0])
     draw_rows(table.part(0, 1, table.width, table.height), scene, draw_row)
 
 

@@ -83,7 +83,8 @@ class DashboardView(View):
         self._controls.run.watched = (self._selection.service,)
 
     def about(self) -> About:
-        return ABOUT
+        """A scenario's description may be cut short on the screen, so help has all of it."""
+        return replace(ABOUT, text=self.viewpoint.description or ABOUT.text)
 
     def footer(self, keys: tuple[Key, ...]) -> tuple[Key, ...]:
         return self._footer
