@@ -128,7 +128,7 @@ async def test_keys_scroll_under_the_question_and_alternate_with_the_cluster() -
             await reader.press(key)
             assert ("Sentence 0" in reader.sees, "kill n1" in reader.sees) == (is_top, True)
         await reader.press("t")
-        assert all(reader.screen.query_one(pane).size.height for pane in ("#map", "#events"))
+        assert all(reader.screen.query_one(pane).size.height for pane in ("#tile", "#events"))
         await reader.press("t")
         assert ("Sentence 34" in reader.sees, reader.screen.run.now) == (True, 0)
 
@@ -157,7 +157,7 @@ async def test_another_cluster_and_the_next_lesson_get_their_own_panes() -> None
     written("The next.\n", name="next")
     async with reading(written(f'{ELECT}```cluster\n[cluster]\nservices = ["ring"]\n```\nA ring.\n')) as reader:
         await reader.press("n", "n")
-        assert reader.screen.query_one("#ring").size.height
+        assert reader.screen.query_one("#tile").plain.startswith("╭ ring ")
         await reader.press("n", "n")
         assert reader.sees.startswith("The next.")
 

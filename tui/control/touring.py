@@ -10,7 +10,6 @@ from textual.dom import DOMNode
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
-from tui.dashboard.narrative import as_typed
 from tui.dashboard.tour import Tour, action_of
 from tui.input.actions import consumers
 from tui.live.live import LiveRun
@@ -70,9 +69,9 @@ class Touring:
         if tour is None:
             return
         done = run.session.interventions
-        for number in range(self._commands, len(done)):
-            verb, *nodes = done[number].text.split()
-            tour.acted(action_of(as_typed(run, number)), run, nodes[0] if verb == "kill" else "")
+        for command in done[self._commands :]:
+            verb, *nodes = command.text.split()
+            tour.acted(action_of(command.typed or command.text), run, nodes[0] if verb == "kill" else "")
         self._commands = len(done)
         tour.follow(run)
         subject = tour.subject(run)

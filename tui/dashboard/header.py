@@ -22,7 +22,7 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
         left.put(
             x,
             0,
-            clip(f" A check failed: {verdict.violation} ", left.width - x),
+            clip(f" {_failure(picture)}: {verdict.violation} ", left.width - x),
             ink(colors.ink, colors.vermilion, True),
         )
         return
@@ -35,6 +35,11 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     for fact in (f"{verdict.watched} checks pass" if verdict.watched else "", f"seed {run.session.seed}"):
         if fact and x + len(fact) <= left.width:
             x = left.text(x, 0, fact) + 2
+
+
+def _failure(picture: Picture) -> str:
+    how = f" ({picture.view.keys['violation']} explains it)" if picture.view.keys else ""
+    return f"{'As expected, a' if picture.run.expects_failure else 'A'} check failed{how}"
 
 
 def _health(picture: Picture) -> tuple[Health, str]:

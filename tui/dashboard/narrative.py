@@ -8,6 +8,8 @@ from heapq import merge
 from playground.status.values import Line
 from tui.live.live import LiveRun
 
+RAN = 'Ran "'
+
 RECENT = 40
 """Commands. Earlier ones are in the event log."""
 
@@ -18,19 +20,19 @@ def lines_of(run: LiveRun, services: tuple[str, ...]) -> Iterator[Line]:
     return merge(told, _commands(run), key=lambda line: -line.at)
 
 
-def as_typed(run: LiveRun, number: int) -> str:
-    """The run's command with this number, as it was given."""
-    return run.branches.current.typed.get(number) or run.session.interventions[number].text
+def is_request(line: Line) -> bool:
+    """Whether the line only tells of a client's request. Unlike a fault, that is not what other lines react to."""
+    return not line.service and line.text.startswith(RAN)
 
 
 def _commands(run: LiveRun) -> Iterator[Line]:
     done = run.session.interventions
     faults = {line.at for line in run.monitor.story if not line.service} if done else set()
-    for number in reversed(range(max(0, len(done) - RECENT), len(done))):
-        if done[number].at not in faults:
-            client = done[number].text.rpartition(" on ")[2]
+    for command in reversed(done[-RECENT:]):
+        if command.at not in faults:
+            client = command.text.rpartition(" on ")[2]
             nodes = (client,) if client in run.session.spec.clients else ()
-            yield Line(done[number].at, "", _sentence(as_typed(run, number), client), nodes)
+            yield Line(command.at, "", _sentence(command.typed or command.text, client), nodes)
 
 
 def _sentence(command: str, client: str) -> str:
@@ -42,4 +44,4 @@ def _sentence(command: str, client: str) -> str:
         case ["load", factor]:
             return f"Set the load to {factor} times the usual rate."
         case _:
-            return f'Ran "{command}".'
+            return f'{RAN}{command}".'

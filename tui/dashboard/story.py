@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import islice
 
 from playground.status.values import Line
-from tui.dashboard.narrative import lines_of
+from tui.dashboard.narrative import is_request, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, health_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
@@ -56,6 +56,8 @@ def _window(picture: Picture, rows: int) -> list[Line]:
         return latest[first : first + rows][::-1]
     newest: dict[str, int] = {}
     for place, line in enumerate(latest):
+        if is_request(line):
+            continue
         newest.setdefault(line.service, place)
         if not line.service:
             break
@@ -73,8 +75,9 @@ def _line(row: Canvas, picture: Picture, line: Line, when: int, who: int) -> Non
     x = row.text(0, 0, f"{line.at / 1e6:.2f} s".rjust(when), colors.bright if is_selected else colors.dim, is_selected)
     row.text(x, 0, row.look.glyphs.pointer if is_selected else "", colors.bright)
     actor = "you" if picture.run.branches.scenario is None else "step"
+    is_fault = not line.service and not is_request(line)
     color = health_color(row, line.health) if line.service else colors.bright
     x = row.text(x + 1, 0, (picture.called(line.service) if line.service else actor).ljust(who), color, True) + 1
     text, is_new = clip(line.text, row.width - x), picture.age(line.at) < NEW
-    row.text(x, 0, text, colors.bright if is_new or not line.service else colors.text, bold=not line.service)
+    row.text(x, 0, text, colors.bright if is_new or is_fault else colors.text, bold=is_fault)
     row.target(0, 0, row.width, "line", f"{line.at} {line.text}")

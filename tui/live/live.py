@@ -132,6 +132,12 @@ class LiveRun:
         return Verdict(rules, str(violations[0]) if violations else "")
 
     @property
+    def expects_failure(self) -> bool:
+        """Whether a scenario plays that shows how a check fails."""
+        scenario = self.branches.scenario
+        return scenario is not None and bool(scenario.expect.fails)
+
+    @property
     def violation_count(self) -> int:
         """How often an invariant has been broken so far."""
         return sum(len(judge.violations) for judge in self.judges)

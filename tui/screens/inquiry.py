@@ -80,7 +80,8 @@ class Inquiry:
         is_new = run.violation_count and not run.branches.current.is_reported
         if is_new and self._screen.is_active and run.rushing_to is None:
             run.branches.current.is_reported = True
-            if self.opens_violations and (run.story is None or run.story.can_go_back()):
+            is_part_of_the_show = run.expects_failure and self._controls.views.current.has_header
+            if self.opens_violations and not is_part_of_the_show and (run.story is None or run.story.can_go_back()):
                 self._screen.call_after_refresh(self.action_violation)
 
     def action_compare(self) -> None:

@@ -7,12 +7,14 @@ from typing import Any, ClassVar
 
 from algorithms.machine import counted
 from algorithms.ring import rules
+from algorithms.ring.commands import FILES, Read
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.membership import DEAD, SUSPECTED
 from algorithms.ring.messages import Accept, Accepted, Store
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring
+from algorithms.ring.view import RingClientView
 from nodes.agenda import Arrival
 from nodes.observation import Turn
 from playground.status.reporter import Reporter
@@ -72,6 +74,7 @@ class RingReporter(Reporter):
 
     title = "the ring"
     cues = (rules.SUSPECTED, rules.DEAD, rules.ALIVE, rules.HINTS_DELIVERED, rules.EPOCH)
+    blocking = ("file-put", "file-get")  # A large file takes long in a healthy ring; `_transfer` looks at its chunks.
     episodes: ClassVar = dict.fromkeys((Accept, Accepted), "rebalance")
 
     def __init__(self, *given: Any) -> None:
@@ -115,8 +118,23 @@ class RingReporter(Reporter):
             return Status(Health.DEGRADED, "catching up", sentence, "hand-off")
         if any(state.proposal is not None for state in seen.states.values()):
             return Status(Health.OK, "changing members", "The nodes agree on the ring's new members.", "rebalance")
+        if transfer := self._transfer():
+            return transfer
         copies = min(self.settings.n, len(seen.present))
         return Status(Health.OK, "healthy", f"Each key lives on {copies} of the {counted(len(seen.present), 'node')}.")
+
+    def _transfer(self) -> Status | None:
+        """A client is writing or reading a file. It is stuck if it has had to ask for a chunk again."""
+        views = (self.world.view(client, self.service) for client in self.clients)
+        for view in (each for each in views if isinstance(each, RingClientView)):
+            if chunks := [each for each in view.outstanding if getattr(each.command, "key", "").startswith(FILES)]:
+                if any(each.tries > 1 for each in chunks):
+                    return Status(
+                        Health.DEGRADED, f"{view.name} is stuck", f"{view.name} waits for a chunk of its file."
+                    )
+                verb = "reads" if isinstance(chunks[0].command, Read) else "writes"
+                return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")
+        return None
 
     def _detection(self, seen: Picture, undecided: list[str]) -> Status:
         headline = self.servers.short_absence(seen.missing)

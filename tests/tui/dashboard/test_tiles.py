@@ -188,3 +188,26 @@ def test_every_scenario_can_be_watched_at_every_size(name):
             board.do(then=100 * MS)
             size = ((80, 22), (120, 34), (200, 58), (45, 30))[step // 3 % 4]
             assert {cell_len(line) <= size[0] for line in board.frame(size).splitlines()} == {True}
+
+
+def played(name):
+    scenario = load(name)
+    return closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True)))
+
+
+def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
+    with played("file-on-three-nodes-slowly") as board:
+        board.do(then=1_300 * MS)
+        assert "✓ healthy" in board.text("ring")
+        assert "c1 writes a file" in board.text("ring")
+        board.do("partition c1 | A B C", then=1_500 * MS)
+        assert "c1 is stuck" in board.text("ring")
+
+
+def test_with_acks_1_the_tile_shows_more_acknowledged_records_than_the_new_leader_has():
+    with played("two-designs-acks-all-and-acks-1") as board:
+        board.do(then=1_900 * MS)
+        assert "□□□□□" in row(board.text("acks_1"), "n1 ")
+        board.do(then=2_000 * MS)
+        counts = [re.search(r"(\d+) acknowledged, (\d+) in", board.text(each)).groups() for each in board.view.tiles]
+    assert [int(told) > int(kept) for told, kept in counts] == [False, True]

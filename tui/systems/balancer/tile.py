@@ -41,4 +41,4 @@ def _queue(row: Canvas, scene: Scene, queue: Queue, most: int) -> None:
     x = row.text(row.text(0, 0, "▮" * full, color), 0, "·" * (width - full), colors.faint)
     row.explain("▮", color, "jobs in a worker's queue")
     x = row.text(x, 0, f"{queue.jobs:>3} ", colors.text)
-    row.text(x, 0, word or f"{queue.served} done", colors.gold if word else colors.dim)
+    row.text(x, 0, word or "queued", colors.gold if word else colors.dim)

@@ -12,6 +12,7 @@ from tui.drawing.words import counted
 from tui.frame.scene import Scene
 from tui.systems.broker.builder import take_broker
 from tui.systems.broker.frame import BrokerFrame, PartitionFace, ReplicaFace, Standing
+from tui.systems.broker.replica_logs import draw_logs
 from tui.systems.broker.wiring import Group, draw_reader, draw_wires, group_of, width_of_wires
 
 LAG_SCALE = 40
@@ -20,7 +21,8 @@ LAG_SCALE = 40
 WIRED = 35
 """A narrower tile names each partition's consumer instead of drawing wires."""
 
-KEY = (("♛", "leader"), ("✕", "down"), ("~", "out of sync"), ("+", "copying"), ("-", "leaving"), ("▮", "unread"))
+KEY = (("♛", "leader"), ("✕", "down"), ("~", "out of sync"), ("+", "copying"), ("-", "leaving"), ("▮", "unread"),
+       ("□", "not replicated"))  # fmt: skip
 """The signs that the tile explains in its last row, if they are in it."""
 
 
@@ -39,7 +41,13 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     shown = partitions if len(partitions) <= rows else partitions[: max(0, rows - 1)]
     labels = [f"p{each.number}" if len(topics) == 1 else f"{each.topic[:6]}/{each.number}" for each in shown]
     title = topics[0].topic if len(topics) == 1 else "topics"
+    tallest = 2 + max(len(each.replicas) for each in partitions)
+    has_logs = len(partitions) * tallest < rows
+    pitch = tallest if has_logs else pitch
     _table(canvas.part(0, 0, canvas.width, rows + 1), scene, shown, labels, title, group, pitch)
+    for place, partition in enumerate(shown if has_logs else ()):
+        width = canvas.width - (width_of_wires(group, canvas.width > 50) + 1 if group.readers else 0)
+        draw_logs(canvas.part(0, 3 + place * pitch, width, tallest - 2), partition)
     if len(shown) < len(partitions):
         canvas.text(0, rows, f"and {len(partitions) - len(shown)} more partitions")
     _notes(canvas.part(0, canvas.height - notes, canvas.width, notes), scene, broker, group)
@@ -141,6 +149,10 @@ def _notes(canvas: Canvas, scene: Scene, broker: BrokerFrame, group: Group) -> N
         x = canvas.text(0, y, prefix)
         x = canvas.text(x, y, state, colors.gold if group.is_rebalancing else colors.text, group.is_rebalancing)
         canvas.text(x, y, lag if x + len(lag) <= canvas.width else "")
+        y -= 1
+    elif acknowledged := sum(each.produced for each in broker.clients):
+        stored = sum(max(0, each.end) for topic in broker.topics if not topic.internal for each in topic.partitions)
+        canvas.fitted(0, y, f"{acknowledged:,} acknowledged, {stored:,} in the log", colors.text)
         y -= 1
     drawn, x = {sign for sign, _ in canvas.marks.legend.values()}, 0
     for sign, word in KEY:

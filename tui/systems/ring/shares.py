@@ -37,7 +37,7 @@ def draw_shares(canvas: Canvas, scene: Scene, spread: Spread) -> None:
             break
         x = cell.name(0, 0, name) + 1
         words, color = _figure(canvas, scene, spread, name)
-        room = cell.width - x - 8
+        room = cell.width - x - 9
         if room >= 3:
             hue = canvas.color_of(name) if canvas.is_up(name) else canvas.colors.faint
             full = round(room * spread.held[name] / most)
