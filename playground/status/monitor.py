@@ -152,7 +152,7 @@ class ServiceMonitor:
         """The instant of a fault that no look has followed yet."""
         self._outage: tuple[int, int] | None = None
         """Of an outage that has been told: when it began, and how many requests had succeeded by then."""
-        self._faults = 0
+        self._faults = self._last_fault = 0
         self._remembered = (-1, -1, -1), self.latest
 
     def observe(self, seen: Observation) -> None:
@@ -173,7 +173,7 @@ class ServiceMonitor:
 
     def _disturb(self, seen: Observation) -> None:
         """A fault is reported before it has an effect. The look comes after the command, or with the next turn."""
-        self._faults += 1
+        self._faults, self._last_fault = self._faults + 1, seen.at
         self._next_look = seen.at + 1
         if self._disturbed_at is None:
             self._disturbed_at = seen.at
@@ -231,8 +231,12 @@ class ServiceMonitor:
         return status
 
     def _with_clients(self, status: Status, now: int) -> Status:
-        """No service is better than what its clients get. The reporter's words stay if they name a cause."""
+        """A service is as well as what its clients get. The reporter's words stay if they name a cause."""
         requests = self.requests
+        if status.health is Health.DOWN and requests.last_served > max(
+            self._last_fault, now - requests.outages.patience
+        ):
+            return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
         if status.health is Health.DOWN:
             return replace(status, stalled=requests.outages.unserved_for(now))
         if stalled := len(requests.outages.present(now)):

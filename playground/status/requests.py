@@ -30,6 +30,8 @@ class Requests:
         self._reading, self._reporter = reading, reporter
         self.outages = Outages(patience)
         self.succeeded = 0
+        self.last_served = 0
+        """When the request began that succeeded last."""
         self._open: dict[tuple[str, int], tuple[int, Record]] = {}
         """By client and request, oldest first: when it began, and its command."""
         self._failed: dict[str, int] = {}
@@ -69,7 +71,7 @@ class Requests:
         if is_slow:
             self._waits.append((began, at))
         if is_served:
-            self.succeeded += 1
+            self.succeeded, self.last_served = self.succeeded + 1, began
         else:
             self._failed[client] = at
         start, buckets = at - at % BUCKET, self._buckets

@@ -102,7 +102,7 @@ class BrokerReporter(Reporter):
             left = heard + self.settings.broker_session_timeout - state.now
             due = self._fence_time(tick.due, left) if tick is not None and not self._fencing else 0
             when = f" in {lasting(due - self.world.now)}" if due > self.world.now else " now"
-            sentence = f"The controller fences {listed(seen.unfenced, 3)}{when}; writes wait for that."
+            sentence = f"The controller gives up on {listed(seen.unfenced, 3)}{when} and picks new leaders."
             return Status(health, headline or self.servers.short_absence(seen.gone), sentence, "fail-over", due=due)
         eligible = [name for name in seen.states if seen.reaches_majority(name)]
         if not eligible:
@@ -190,9 +190,9 @@ class BrokerReporter(Reporter):
             what = f"{listed(new)} led {seen.listed(led)}" if led else f"{they(new, 'holds', 'hold')} replicas"
             if self._controller in new:
                 who = "it" if len(new) == 1 else self._controller
-                text = f"{what}, and {who} was the controller. Writes wait for a new one."
+                text = f"{what}, and {who} was the controller. Nothing commits there until a new one acts."
             else:
-                text = f"{what}. Writes wait until the controller misses the heartbeats."
+                text = f"{what}. Nothing commits there until the controller misses the heartbeats."
             self.say(text, new, Health.DEGRADED)
         self._gone = seen.gone
 

@@ -208,6 +208,7 @@ def test_with_acks_1_the_tile_shows_more_acknowledged_records_than_the_new_leade
     with played("two-designs-acks-all-and-acks-1") as board:
         board.do(then=1_900 * MS)
         assert "□□□□□" in row(board.text("acks_1"), "n1 ")
+        assert [board.run.monitor.status(each).health.value for each in board.view.tiles] == ["down", "degraded"]
         board.do(then=2_000 * MS)
         counts = [re.search(r"(\d+) acknowledged, (\d+) in", board.text(each)).groups() for each in board.view.tiles]
     assert [int(told) > int(kept) for told, kept in counts] == [False, True]
