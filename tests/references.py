@@ -184,7 +184,7 @@ def is_a_log(calls: list[Call]) -> bool | None:
         and all(offsets[a] < offsets[b] for a in offsets for b in offsets if in_a_session(senders[a], senders[b]))
         and (not done(calls, "poll", "ok fail info") or {each[2] for each in sent} <= {each[2] for each in polled})
     )
-    return is_valid and (True if done(calls, "poll") else None)
+    return is_valid and (True if done(calls, "poll") and offsets else None)
 
 
 def keeps_the_total(calls: list[Call]) -> bool:

@@ -73,6 +73,8 @@ class Line(msgspec.Struct, gc=False):
     index: Any = None
     error: Any = None
     exception: Any = None
+    late: Any = None
+    """Whether the workload of `playground run` had ended. Like `error` and `exception`, it decides nothing."""
 
 
 FIELDS = frozenset(Line.__struct_encode_fields__)

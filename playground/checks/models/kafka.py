@@ -316,4 +316,6 @@ def judge_kafka(operations: list[Operation], terms: Terms) -> Ruling:
     ruling.keys, ruling.guess = len(logs.at), guess
     if ruling.holds and not any(each.outcome == "ok" for each in polls):
         ruling.holds, ruling.vacuous = None, "no poll succeeded"
+    elif ruling.holds and not logs.placed:
+        ruling.holds, ruling.vacuous = None, "no record was acknowledged or polled"
     return ruling

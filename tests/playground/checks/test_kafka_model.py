@@ -85,8 +85,9 @@ def test_a_subscriber_may_go_back_only_if_rebalances_are_assumed() -> None:
     assert [anomalies(text), anomalies(text, assume=("rebalances",))] == [["nonmonotonic-poll"], []]
 
 
-def test_without_a_poll_there_is_no_verdict() -> None:
-    assert check(history("0 ok send [[send x [0 a]]]")).holds is None
+@pytest.mark.parametrize("text", ["0 ok send [[send x [0 a]]]", "0 ok poll [[poll {}]]"])
+def test_without_a_poll_or_without_a_record_there_is_no_verdict(text: str) -> None:
+    assert check(history(text)).holds is None
 
 
 def commit(offset: int, by: int = 1, type: str = "ok") -> str:
