@@ -31,7 +31,7 @@ async def test_map_and_events_show_one_service_until_all_are_asked_for() -> None
         await pilot.pause()
         one = app.main.query_one(MapPane).frame
         assert app.main.query_one(EventsPane).size == (120, 10)
-        assert "1 in flight +1 of others" in shown(app)
+        assert "1 in flight (1 hidden)" in shown(app)
         await press(pilot, "a")
         every = app.main.query_one(MapPane).frame
         assert [each.kind for each in one.packets] == [Kind.CLIENT]
@@ -59,4 +59,4 @@ async def test_a_selected_event_stays_is_shown_whole_and_can_be_copied() -> None
         await let_pass(app, pilot, 1_000)
         assert [each in shown(app) for each in (picked.rule, "scrolled back", "killed")] == [True, True, False]
         await press(pilot, "end")
-        assert [each in shown(app) for each in (picked.rule, "following", "killed")] == [False, True, True]
+        assert [each in shown(app) for each in (picked.rule, "newest", "killed")] == [False, True, True]

@@ -46,6 +46,11 @@ def test_the_name_of_a_real_system_finds_its_model(words, shelf, scenario):
     assert " " in words or next(iter(found)) == shelf
 
 
+def test_a_word_is_not_found_inside_another():
+    found = [item.name for items in search("lock").values() for item in items]
+    assert ("keeper-herd-effect" in found, "clocks-lie" in found) == (True, False)
+
+
 async def test_a_scenario_opens_in_place_and_the_run_before_is_kept():
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "x", "L", *"zzzz")

@@ -43,10 +43,10 @@ def test_a_frame_never_stands_still() -> None:
 
 
 def test_the_speed_is_described_in_words() -> None:
-    assert Pace(0.003).words() == "300 times slower: 1 s here = 3 ms there"
-    assert Pace(5.0).words() == "5 times faster: 1 s here = 5 s there"
+    assert Pace(0.003).words() == "Speed 1/300"
+    assert Pace(5.0).words() == "Speed 5x"
     assert [Pace(each).short() for each in (0.02, 0.25, 1.0)] == ["50x slower", "4x slower", "real time"]
-    assert Pace(UNLIMITED).words() == "as fast as it goes"
+    assert Pace(UNLIMITED).words() == "Full speed"
 
 
 def test_durations_take_the_unit_a_person_would() -> None:

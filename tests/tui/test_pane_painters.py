@@ -114,7 +114,7 @@ def test_the_newest_line_stands_at_the_bottom() -> None:
 def test_one_can_scroll_back_and_is_told_so() -> None:
     frame = demo_frame(happenings=lines(20))
     assert numbers(frame, Size(46, 7), Scroll(back=4)) == [12, 13, 14, 15, 16]
-    assert "following" in paint_events(frame, Size(46, 7), Look()).plain()
+    assert "newest" in paint_events(frame, Size(46, 7), Look()).plain()
     assert "scrolled back" in paint_events(frame, Size(46, 7), Look(), Scroll(back=4)).plain()
 
 

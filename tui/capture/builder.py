@@ -101,7 +101,7 @@ def _service(moment: Moment, log: ScreenLog, spec: ServiceSpec, made: object) ->
 
 def described(face: ServiceFace, pane: Pane) -> ServiceFace:
     """The face with what the map and the overview need to know of its system."""
-    return replace(face, on_cards=pane.on_cards, figures=pane.figures, kinds=pane.kinds)
+    return replace(face, on_cards=pane.on_cards, figures=pane.figures, kinds=pane.kinds, notation=pane.notation)
 
 
 def flash_time(world: World, aim: Aim) -> int:

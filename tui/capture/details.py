@@ -40,11 +40,11 @@ def details_of(moment: Moment, pane: Pane, face: NodeFace) -> Details:
 
 def _life(world: World, node: Node) -> tuple[tuple[str, str], ...]:
     if not node.up:
-        return (("why", node.down_reason), ("life", str(node.life)))
+        return (("why", node.down_reason), ("incarnation", str(node.life)))
     unsynced = node.disk.waiting
     return (
         ("up", f"{duration(world.now - node.booted_at)}"),
-        ("life", str(node.life)),
+        ("incarnation", str(node.life)),
         ("disk", f"{unsynced} unsynced" if unsynced else "synced"),
     )
 

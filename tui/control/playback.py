@@ -124,7 +124,7 @@ class Playback:
     def refuse_if_held(self) -> None:
         """Raises CannotNow while a lesson holds time still."""
         if self.run.story and self.run.story.holds():
-            raise CannotNow("time waits for you: the lesson's last line says what to press")
+            raise CannotNow("The lesson holds time still. Its last line says what to press.")
 
     def action_step(self) -> None:
         """Run to the next event and pause."""
@@ -166,14 +166,14 @@ class Playback:
         """How fast time passes, or why it does not."""
         run = self.run
         if run.paused:
-            return f"paused: {self._key_names['pause']} continues, {self._key_names['step']} steps"
+            return f"Paused. Press {self._key_names['pause']} to resume."
         if run.seeking:
-            return "hurries to the next breakpoint"
+            return "Running to the next breakpoint"
         if run.rushing_to is not None:
-            return f"hurries to {run.rushing_to / 1e6:.3f} s"
+            return f"Running to {run.rushing_to / 1e6:.3f} s"
         if run.pace.automatic:
             return run.pace_words()
         if run.behind:
-            return f"{run.pace.words()} (too much to do: {run.real_speed:.3g}x)"
+            return f"{run.pace.words()} (this computer reaches only {run.real_speed:.3g}x)"
         hurries = run.pace.waiting_speed() > run.pace.speed
         return run.pace.words() + (", faster while no message is under way" if hurries else "")

@@ -93,7 +93,7 @@ class Travel:
     def go_back(self, at: int) -> None:
         """Show an earlier moment."""
         if at >= self._run.now:
-            raise CannotNow("this is the first moment: space continues, . steps")
+            raise CannotNow("This is the first moment of the run.")
         self.go_to_moment(at)
 
     def go_forth(self) -> None:
@@ -101,7 +101,7 @@ class Travel:
         known = [each.at for each in self._run.story.left] if isinstance(self._run.story, Remembered) else []
         later = [at for at in (*known, self._run.end) if at > self._run.now]
         if not later:
-            raise CannotNow("this is the latest moment: space continues, . steps")
+            raise CannotNow("This is the latest moment of the run.")
         self.go_to_moment(min(later))
 
     def go_to_mark_before(self) -> None:

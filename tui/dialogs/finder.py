@@ -24,10 +24,10 @@ from tui.widgets.typing_line import TypingLine
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """A line of the list, and what it does."""
+    """A line of the list, and what it does. A line that only explains has no `deed`."""
 
     line: Content
-    deed: Callable[[], Awaitable[object] | object]
+    deed: Callable[[], Awaitable[object] | object] | None = None
 
 
 class Finder(Modal[None]):
@@ -38,8 +38,8 @@ class Finder(Modal[None]):
         Binding("escape", "dismiss", "Out", show=False, priority=True),
         Binding("down", "move(1)", "Down", show=False, priority=True),
         Binding("up", "move(-1)", "Up", show=False, priority=True),
-        Binding("pagedown", "move(10)", "Page down", show=False, priority=True),
-        Binding("pageup", "move(-10)", "Page up", show=False, priority=True),
+        Binding("pagedown", "page(1)", "Page down", show=False, priority=True),
+        Binding("pageup", "page(-1)", "Page up", show=False, priority=True),
     ]
 
     def __init__(self, below: Widget, title: str, about: str) -> None:
@@ -56,7 +56,7 @@ class Finder(Modal[None]):
     def compose(self) -> ComposeResult:
         with Vertical(id="finder") as box:
             box.border_title = self._title
-            box.border_subtitle = "enter does it, esc leaves"
+            box.border_subtitle = "Enter: run. PgDn: next page. Esc: close."
             yield Static(self._about, id="about")
             search = TypingLine(placeholder="search", compact=True)
             search.cursor_blink = False
@@ -85,19 +85,24 @@ class Finder(Modal[None]):
         lines = self.query_one(OptionList)
         lines.clear_options()
         lines.add_options([Option(entry.line) for entry in self._found])
-        lines.highlighted = 0 if self._found else None
+        acting = (place for place, entry in enumerate(self._found) if entry.deed and words)
+        lines.highlighted = next(acting, 0) if self._found else None
 
     def _finish(self, place: int | None) -> None:
         if self.on_top:
             self.dismiss()
-            if place is not None and place < len(self._found):
-                self._below.call_next(self._found[place].deed)
+            if place is not None and place < len(self._found) and (deed := self._found[place].deed):
+                self._below.call_next(deed)
 
     def action_move(self, by: int) -> None:
         """Move the mark; the focus stays in the search field."""
         lines = self.query_one(OptionList)
         if self._found:
             lines.highlighted = max(0, min(len(self._found) - 1, (lines.highlighted or 0) + by))
+
+    def action_page(self, pages: int) -> None:
+        """Show the next page, or the one before."""
+        self.query_one(Lines).turn(pages)
 
 
 def has_all(words: str, text: str) -> bool:

@@ -41,7 +41,7 @@ class Menu(Modal[None]):
         with Vertical(id="menu") as menu:
             menu.border_title = self._title
             yield self._lines
-            yield Static("enter picks, esc leaves", id="manners")
+            yield Static("Enter: select. Esc: close.", id="manners")
 
     def action_press(self, key: str) -> None:
         """A choice's own key selects it. j, k and q move and leave, unless a choice uses them."""

@@ -80,6 +80,19 @@ class Lines(OptionList):
         if place is not None and place >= self.option_count:
             event.prevent_default()
 
+    def turn(self, pages: int) -> None:
+        """Scroll by whole pages, and mark the first line that begins in sight. At either end, mark that end."""
+        rows, top = self.scrollable_content_region.height, int(self.scroll_y)
+        if not rows or not self._lines:
+            return
+        wanted = max(0, min(int(self.max_scroll_y), top + pages * rows))
+        if wanted == top:
+            self.highlighted = self.option_count - 1 if pages > 0 else 0
+            return
+        self.scroll_to(y=wanted, animate=False, immediate=True)
+        in_sight = self._lines[wanted : wanted + rows]
+        self.highlighted = next((option for option, row in in_sight if row == 0), self.highlighted)
+
     def action_page_up(self) -> None:
         """Without room for a line there are no pages."""
         if self.scrollable_content_region:

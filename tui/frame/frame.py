@@ -12,6 +12,7 @@ from msgspec import Struct, field
 
 from playground.events.happening import Happening, Reign, Sort
 from tui.drawing.glyphs import Kind, Role
+from tui.drawing.signs import Sign
 
 Made = TypeVar("Made")
 
@@ -212,7 +213,8 @@ class ServiceFace(Struct, frozen=True):
     on_cards: str = ""
     figures: str = ""
     kinds: tuple[Kind, ...] = ()
-    """These three are as in the system's `Pane`."""
+    notation: tuple[Sign, ...] = ()
+    """These four are as in the system's `Pane`."""
 
     @property
     def ails(self) -> bool:
@@ -268,6 +270,10 @@ class Frame(Struct, frozen=True):
     details: Details | None = None
     course: Course = field(default_factory=Course)
     verdict: Verdict = field(default_factory=Verdict)
+
+    def notation(self, service: str = "") -> list[Sign]:
+        """The abbreviations of one service's system, or of all."""
+        return [sign for each in self.services if service in ("", each.name) for sign in each.notation]
 
     def pane(self, made: type[Made]) -> Made | None:
         """The content for a pane that shows frames of this type: the selected service's, else the first one."""

@@ -132,7 +132,7 @@ KEYS: tuple[Key, ...] = (
     Key("copy", "y", "y", "Copy", "Copy the pane's text, or the selected event, to the clipboard.", TOOLS),
     Key("screenshot", "s", "s", "Picture", "Save a picture of the screen (SVG).", TOOLS, 16),
     Key("save", "S", "S", "Save", "Save the recording of this run, for `playground replay`.", TOOLS, 15),
-    Key("help", "question_mark,f1", "?", "Help", "Explain the keys, those of this pane first.", TOOLS, 1,
+    Key("help", "question_mark,f1", "?", "Help", "Explain the signs on the screen, and list the keys.", TOOLS, 1,
         (), True),
     Key("library", "L", "L", "Library", "Search the lessons and scenarios, and open one.", TOOLS, 13, (), True),
     Key("palette", "ctrl+p", "^p", "Palette", "Search all actions by name.", TOOLS, 7, (), True),

@@ -11,7 +11,6 @@ from bisect import bisect_left, bisect_right
 from dataclasses import dataclass, replace
 
 from nodes.faults import Constant, Exponential, Latency, Uniform
-from playground.language.amounts import duration
 
 UNLIMITED = math.inf
 
@@ -59,12 +58,12 @@ class Pace:
         return None if speed == UNLIMITED else max(1, round(seconds * speed * 1e6))
 
     def words(self) -> str:
-        """For the status line: `300 times slower: 1 s here = 3 ms there`."""
+        """For the status line: `Speed 1/300`."""
         if self.automatic:
-            return "automatic pace"
+            return "Automatic pace"
         if self.speed == UNLIMITED:
-            return "as fast as it goes"
-        return f"{self._ratio(' times')}: 1 s here = {duration(self.speed * 1e6)} there"
+            return "Full speed"
+        return f"Speed {self.speed:g}x" if self.speed >= 1 else f"Speed 1/{self._ratio('').removesuffix(' slower')}"
 
     def short(self) -> str:
         """For narrow places: `300x slower`."""

@@ -113,7 +113,7 @@ class Comparison(Sheet):
         top = max(size.height // 2, size.height - len(lines) - 2)
         for place, glimpse in enumerate(self._glimpses):
             page.paste(glimpse.paint(Size(half, top), look), place * half, 0)
-        remark = "one pair: an example, not an effect"
+        remark = "One seed only; the differences may be chance."
         box = panel(Size(size.width, size.height - top), look, f"both at {self.at / 1e6:.6f} s", remark)
         for y, line in enumerate(lines[: box.height - 2], 1):
             box.text(2, y, clip(line, size.width - 4), look.on_panel(look.palette.text))
@@ -128,10 +128,10 @@ class Comparison(Sheet):
         cells = [f"{clip(name, 31):<31}{a:>8}{b:>8}{change:>8}" for name, a, b, change in rows]
         width = max(1, min(columns, len(self._rows)))
         table = ["   ".join(cells[first : first + width]) for first in range(0, len(cells), width)]
-        return [f"They part after {found.turns:,} turns:", f"  A  {found.one}", f"  B  {found.other}", *table]
+        return [f"The runs diverge at {found.at / 1e6:.3f} s:", f"  A  {found.one}", f"  B  {found.other}", *table]
 
     def keys(self) -> dict[str, str]:
-        return {"← →": duration(self._stride), "+ -": "Stride", "d": "Where they part", "v": "Service", "esc": "Out"}
+        return {"← →": duration(self._stride), "+ -": "Stride", "d": "Divergence", "v": "Service", "esc": "Out"}
 
     def press(self, key: str) -> None:
         end = self._sides[0].recording.until

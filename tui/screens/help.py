@@ -1,14 +1,24 @@
-"""Help: the keys for the focused pane, then all others, then the commands. Enter carries out the marked line."""
+"""Help: the signs on the screen, the keys with those of the focused pane first, then the commands.
+
+Enter carries out the marked line.
+"""
 
 from __future__ import annotations
 
 from functools import partial
+from typing import Any
 
+from rich.cells import cell_len
+from rich.style import Style
+from rich.text import Text
 from textual.content import Content
+from textual.screen import Screen
 
 from playground.language import Form
 from tui.control.controls import Controls
 from tui.dialogs.finder import Entry, Finder, has_all
+from tui.drawing.glyphs import in_ascii
+from tui.drawing.signs import Explained
 from tui.input.completion import FORMS
 from tui.input.keys import Key, matching
 
@@ -22,15 +32,45 @@ class Help(Finder):
         super().__init__(controls.screen, f"help: {about.title}", about.text)
         self._controls = controls
         self._keys = view.help_keys(controls.keys)
+        self._legend = legend_of(controls.screen)
+        if controls.config.glyphs == "ascii":
+            self._legend = [("".join(map(in_ascii, sign)), style, meaning) for sign, style, meaning in self._legend]
 
     def entries(self, words: str) -> list[Entry]:
-        """Keys about the pane come first."""
-        keys = matching(words, self._keys)
+        """A search leaves out the headings, and lists the signs last."""
+        controls, keys = self._controls, matching(words, self._keys)
         forms = [form for form in FORMS if has_all(words, f"{form.form} {form.help}")]
-        return [
-            *(Entry(_key_line(key), partial(self._controls.perform, key.action)) for key in keys),
-            *(Entry(_form_line(form), partial(self._controls.console.action_console, form.example)) for form in forms),
-        ]
+        parts = {
+            "Signs on the screen": [
+                Entry(_sign_line(*each)) for each in self._legend if has_all(words, f"{each[0]} {each[2]}")
+            ],
+            "Keys": [Entry(_key_line(key), partial(controls.perform, key.action)) for key in keys],
+            "Commands of the console": [
+                Entry(_form_line(form), partial(controls.console.action_console, form.example)) for form in forms
+            ],
+        }
+        if words:
+            signs, *others = parts.values()
+            return [entry for part in (*others, signs) for entry in part]
+        return [entry for title, part in parts.items() if part for entry in (_heading(title), *part)]
+
+
+def legend_of(screen: Screen[Any]) -> list[Explained]:
+    """What the widgets in sight say of their signs, from top to bottom. Each meaning comes once."""
+    visible = screen._compositor.visible_widgets
+    found: dict[str, Explained] = {}
+    for widget in sorted(visible, key=lambda each: visible[each][0].offset.transpose):
+        for sign, style, meaning in getattr(widget, "legend", tuple)():
+            found.setdefault(meaning, (sign, style, meaning))
+    return list(found.values())
+
+
+def _heading(title: str) -> Entry:
+    return Entry(Content.styled(title, "bold $text-primary"))
+
+
+def _sign_line(sign: str, style: Style, meaning: str) -> Content:
+    return Content.assemble(" " * (10 - cell_len(sign)), Content.from_rich_text(Text(sign, style)), f"  {meaning}")
 
 
 def _key_line(key: Key) -> Content:

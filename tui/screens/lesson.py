@@ -107,4 +107,4 @@ class LessonHelp(Help):
             {term: meaning for term, meaning in self._terms.items() if has_all(words, term)} if words else self._used
         )
         lines = (Content.assemble((f"{term:>10}  ", "bold $success"), meaning) for term, meaning in terms.items())
-        return [*(Entry(line, lambda: None) for line in lines), *super().entries(words)]
+        return [*(Entry(line) for line in lines), *super().entries(words)]

@@ -56,7 +56,7 @@ def _everything(controls: Controls) -> Iterator[Named]:
         yield Named(f"Select {name}", f"Let keys act on {name}.", partial(controls.selection.select, name))
     for speed in LADDER:
         pace = Pace(speed)
-        yield Named(f"Speed {pace.short()}", f"{pace.words()}.", partial(controls.playback.set_pace, pace))
+        yield Named(pace.words(), f"Set the speed: {pace.short()}.", partial(controls.playback.set_pace, pace))
     for theme in controls.screen.app.available_themes:
         yield Named(f"Theme {theme}", "Change the colours.", partial(setattr, controls.screen.app, "theme", theme))
     for form in FORMS:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import tomllib
 from collections.abc import Mapping
 from functools import cache
@@ -58,7 +59,7 @@ def _shelf(item: Item) -> Heading:
 
 
 def search(words: str) -> Shelves:
-    """The items that have every word in their text or among the names of their systems.
+    """The items that have, for every word, one that begins so, in their text or among the names of their systems.
 
     Shelves that are named by the words come first, and on a shelf the items that have them in their title.
     """
@@ -66,7 +67,7 @@ def search(words: str) -> Shelves:
 
     def has_all(*texts: str) -> bool:
         text = " ".join(texts).lower()
-        return all(word in text for word in wanted)
+        return all(re.search(rf"(?<![a-z]){re.escape(word)}", text) for word in wanted)
 
     def names(item: Item) -> list[str]:
         return [item.name, item.title, "lesson" if item.number else "scenario"]

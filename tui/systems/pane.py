@@ -15,6 +15,7 @@ from nodes.world import World
 from playground.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
+from tui.drawing.signs import Sign
 from tui.frame.frame import Asking, NeighbourFace, NodeFace, PeerFace, ServiceFace, Square
 from tui.frame.moment import Moment, View
 from tui.frame.scene import Scene
@@ -110,6 +111,8 @@ class Pane:
     seam: int = SEAM
     tile: Callable[[Canvas, Scene], None] = usual.tile
     """Draws the picture in its tile. The dashboard adds the border, the sentence and the clients' strip."""
+    notation: tuple[Sign, ...] = ()
+    """Its abbreviations on cards, in its pane and in the overview. Help explains those in sight."""
 
     @property
     def kinds(self) -> tuple[Kind, ...]:

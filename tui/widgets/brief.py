@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from rich.cells import cell_len
 from textual.geometry import Size
 
 from playground.language.amounts import duration
+from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper, clip
+from tui.drawing.signs import VALUES, Sign, of_events, of_selection
 from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.frame.frame import Details, Frame
@@ -53,6 +57,12 @@ class BriefPane(CellWidget):
     """It takes no focus."""
 
     can_focus = False
+
+    def signs(self, frame: Frame, glyphs: Glyphs) -> Iterator[Sign]:
+        yield of_selection(glyphs)
+        yield from of_events(glyphs)
+        yield VALUES
+        yield from frame.notation(frame.service)
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
         return paint_brief(frame, size, look)

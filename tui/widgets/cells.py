@@ -5,7 +5,7 @@ A pane paints a frame with a pure function. Only rows that have changed are sent
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from rich.style import Style
 from textual import events
@@ -19,6 +19,7 @@ from textual.widget import Widget
 from tui.drawing.glyphs import UNICODE, Glyphs, in_ascii
 from tui.drawing.names import color_names
 from tui.drawing.paper import Paper, Row, clip, strip_of
+from tui.drawing.signs import Explained, Sign, found_in
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix, palette_of
 from tui.frame.frame import Bar, Frame
@@ -87,7 +88,15 @@ class CellWidget(Widget):
         """Whether anything in this pane may differ between the two frames."""
         return old is not new
 
+    def signs(self, frame: Frame, glyphs: Glyphs) -> Iterable[Sign]:
+        """The signs that the pane may show in this frame."""
+        return ()
+
     # ------------------------------------------------------------ showing
+
+    def legend(self) -> Sequence[Explained]:
+        """The signs that the pane shows now."""
+        return () if self._frame is None else found_in(self._rows, self.signs(self._frame, self.glyphs))
 
     @property
     def frame(self) -> Frame | None:

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator
+
 from textual import events
 from textual.geometry import Size
 
-from tui.drawing.glyphs import Kind
+from tui.drawing.glyphs import Glyphs, Kind
 from tui.drawing.paper import Paper
+from tui.drawing.signs import Sign, glyph, of_kinds, of_requests, of_roles
 from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.frame.frame import Frame
@@ -73,7 +77,7 @@ def _titles(page: Paper, frame: Frame, look: Look) -> None:
             page.styles[y][x] = style
     title = f"cluster map · {frame.service}" if page.width >= 60 else "cluster map"
     end = page.text(2, 0, f" {title} ", ink(colors.text, colors.ground, bold=True))
-    others = f"+{frame.of_others} of others " if len(frame.services) > 1 and not frame.everything else ""
+    others = f"({frame.of_others} hidden) " if len(frame.services) > 1 and not frame.everything else ""
     right = f" {frame.under_way - frame.of_others} in flight "
     begin = page.width - 2 - len(right + others)
     if begin > end:
@@ -105,6 +109,20 @@ class MapPane(CellWidget):
     """A click selects a node or link, a second one opens it. A drag from node to node selects the link between them."""
 
     _pressed: str | None = None
+
+    def signs(self, frame: Frame, glyphs: Glyphs) -> Iterator[Sign]:
+        yield from of_roles((node.role for node in frame.nodes), glyphs)
+        yield from of_requests(glyphs)
+        yield from of_kinds((*(each.sign for each in frame.packets), *frame.signs), glyphs)
+        yield glyph(glyphs.selected.upper_left, "the thick border is that of the selected node")
+        yield Sign(f"{glyphs.slash} {glyphs.slash}", "a link that is cut in both directions")
+        yield Sign(rf"\w+{glyphs.slash}{glyphs.arrow}\w+", "a link that is cut in this direction only")
+        yield Sign(
+            f"{glyphs.bar_full}+{glyphs.bar_half}?{re.escape(glyphs.bar_rest)}+", "the time left on a timer, or a share"
+        )
+        yield Sign(f"{glyphs.block}{{2,}}", "log entries that are committed")
+        yield glyph(glyphs.open_block, "a log entry that is not committed yet")
+        yield from frame.notation(frame.service)
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
         return paint_map(frame, size, look)

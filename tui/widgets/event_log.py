@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import ClassVar
 
 from msgspec import Struct
@@ -13,7 +13,9 @@ from textual.binding import BindingType
 from textual.geometry import Size
 
 from playground.events.happening import Happening, Sort
+from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper, clip
+from tui.drawing.signs import VALUES, Sign, of_events
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix
 from tui.frame.frame import Frame, Happenings
@@ -137,9 +139,7 @@ def paint_events(frame: Frame, size: Size, look: Look, scroll: Scroll = NEWEST) 
     whose = f"events · {happenings.service}" if happenings.service else "events"
     title = f"events with {happenings.filter!r}" if happenings.filter else whose
     following = scroll == NEWEST
-    page = panel(
-        size, look, title, "following" if following else "scrolled back", "" if following else look.palette.gold
-    )
+    page = panel(size, look, title, "newest" if following else "scrolled back", "" if following else look.palette.gold)
     for y, shown in enumerate(visible(frame, size, scroll), 1):
         draw_row(page, 1, y, size.width - 1, shown, frame, look, picked=shown.line.number == scroll.picked)
     if happenings.filter and not happenings.lines:
@@ -207,6 +207,11 @@ class EventsPane(CellWidget):
     _scroll = NEWEST
     _latest = Happenings()
     """The lines of the latest frame, which are not those shown while the user has scrolled back."""
+
+    def signs(self, frame: Frame, glyphs: Glyphs) -> Iterator[Sign]:
+        yield from of_events(glyphs)
+        yield VALUES
+        yield from frame.notation()
 
     @property
     def picked(self) -> Happening | None:

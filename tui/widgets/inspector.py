@@ -7,8 +7,9 @@ from collections.abc import Iterator
 from textual.geometry import Size
 
 from playground.language.amounts import duration
-from tui.drawing.glyphs import Role
+from tui.drawing.glyphs import Glyphs, Role
 from tui.drawing.paper import Paper, clip
+from tui.drawing.signs import VALUES, Sign, of_kinds, of_roles
 from tui.drawing.style import Look
 from tui.drawing.theme import mix
 from tui.frame.frame import Details, Frame, LinkFace, NeighbourFace, Parcel, PeerFace
@@ -34,7 +35,7 @@ def paint_inspector(frame: Frame, size: Size, look: Look) -> Paper:
     if details is None:
         return panel(size, look, "inspect", "tab next")
     color = look.node(details.node)
-    page = panel(size, look, f"inspect {details.node.name}", "I opens it", color)
+    page = panel(size, look, f"inspect {details.node.name}", "I: details", color)
     rows = size.height - 2
     for y, line in enumerate(_lines(frame, details, size.width - 4, look), 1):
         if y > rows:
@@ -228,6 +229,15 @@ def _store(store: tuple[tuple[str, str], ...], width: int, look: Look) -> Iterat
 
 class InspectPane(CellWidget):
     """The pane with facts about the selected node."""
+
+    def signs(self, frame: Frame, glyphs: Glyphs) -> Iterator[Sign]:
+        yield from of_roles([frame.details.node.role] if frame.details else [], glyphs)
+        yield from of_kinds(
+            (each.kind for each in (*frame.details.inbox, *frame.details.outbox)) if frame.details else (), glyphs
+        )
+        yield Sign(r"#\d+", "the number of a message, for the commands drop and delay")
+        yield VALUES
+        yield from frame.notation(frame.service)
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
         return paint_inspector(frame, size, look)

@@ -5,13 +5,16 @@ A click on a service or a node selects it.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import ClassVar
 
 from textual import events
 from textual.binding import BindingType
 from textual.geometry import Size
 
+from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper
+from tui.drawing.signs import Sign, of_requests, of_roles, of_selection
 from tui.drawing.style import Look
 from tui.drawing.words import counted
 from tui.frame.frame import Frame, OverviewFrame, ServerLine
@@ -110,6 +113,15 @@ class OverviewPane(CellWidget):
     BINDINGS: ClassVar[list[BindingType]] = [("pageup", "turn(False)", "Servers"), ("pagedown", "turn(True)", "More")]
 
     _at_end = False
+
+    def signs(self, frame: Frame, glyphs: Glyphs) -> Iterator[Sign]:
+        lines = frame.overview.servers if frame.overview else ()
+        yield from of_roles((square.role for line in lines for square in line.squares), glyphs)
+        yield of_selection(glyphs)
+        yield from of_requests(glyphs)
+        yield Sign(r"\bp50\b", "the median time that a request takes")
+        yield Sign(r"\bp99\b", "the time within which 99 of 100 requests are answered")
+        yield from frame.notation()
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
         return draw_overview(frame, size, look, self._at_end)[0]

@@ -6,7 +6,7 @@ shows a plain title.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, ClassVar
 
 from textual import events
@@ -14,7 +14,9 @@ from textual.binding import BindingType
 from textual.geometry import Size
 from textual.message import Message
 
+from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper
+from tui.drawing.signs import VALUES, Sign, of_requests, of_roles, of_selection
 from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.frame.frame import Frame
@@ -134,7 +136,21 @@ class ServicePane(CellWidget):
         """The node at a cell that is not one of the spots; empty if there is none."""
         return ""
 
+    def own_signs(self, glyphs: Glyphs) -> Iterable[Sign]:
+        """The glyphs that have a meaning of their own in this pane."""
+        return ()
+
     # ------------------------------------------------------------ what all do alike
+
+    def signs(self, frame: Frame, glyphs: Glyphs) -> Iterator[Sign]:
+        own = list(self.own_signs(glyphs))
+        roles = of_roles((node.role for node in frame.nodes if not node.client), glyphs)
+        yield from own
+        yield from (each for each in roles if all(each.pattern != other.pattern for other in own))
+        yield of_selection(glyphs)
+        yield from of_requests(glyphs)
+        yield VALUES
+        yield from (sign for each in frame.services if each.kind == self.id for sign in each.notation)
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
         return self.draw(frame, size, look)[0]

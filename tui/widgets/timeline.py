@@ -5,12 +5,17 @@ The scale is doubled whenever the run outgrows it, so that the whole run is alwa
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator
+
 from msgspec import Struct
 from textual import events
 from textual.geometry import Size
 
 from playground.language.amounts import duration
+from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper
+from tui.drawing.signs import Sign, glyph, of_events
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix
 from tui.frame.frame import Course, Frame
@@ -164,6 +169,11 @@ class TimePane(CellWidget):
     """A click or a drag selects an instant."""
 
     _dragging = False
+
+    def signs(self, frame: Frame, glyphs: Glyphs) -> Iterator[Sign]:
+        yield glyph(glyphs.head, "the moment that is shown")
+        yield Sign(f"[{re.escape(glyphs.sparks[1:])}]{{2,5}}", "how many messages arrived at each time")
+        yield from of_events(glyphs)
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
         return paint_timeline(frame, size, look)

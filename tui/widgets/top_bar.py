@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from textual.geometry import Size
 
-from tui.drawing.glyphs import Role
+from tui.drawing.glyphs import Glyphs, Role
 from tui.drawing.paper import Paper, clip
+from tui.drawing.signs import Sign
 from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.frame.frame import Frame
@@ -45,7 +48,7 @@ def _left(frame: Frame, room: int, look: Look) -> list[Span]:
     services = f" {glyphs.separator} ".join(each.name for each in frame.services) if len(frame.services) < MANY else ""
     about = [each for each in (services, frame.title, f"seed {frame.seed}" if frame.seed else "") if each]
     if verdict.watched:
-        about.append(f"{glyphs.good} {verdict.watched} rules hold")
+        about.append(f"{glyphs.good} {verdict.watched} checks pass")
     for words in about:
         used += len(words) + 3
         if used <= room:
@@ -122,6 +125,11 @@ class TopPane(CellWidget):
     """It takes no focus."""
 
     can_focus = False
+
+    def signs(self, frame: Frame, glyphs: Glyphs) -> Iterator[Sign]:
+        yield Sign(rf"{glyphs.slash} ?\d+", "the number of links that are cut")
+        yield Sign(rf"{glyphs.disturbed} ?\d+", "the number of links that are slow or lose messages")
+        yield Sign(r"\d+ URP", "under-replicated partitions")
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
         return paint_top(frame, size, look)

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from textual.geometry import Size
 
 from algorithms.machine import Record
-from tui.drawing.glyphs import Role
+from tui.drawing.glyphs import Glyphs, Role
 from tui.drawing.paper import Paper
+from tui.drawing.signs import Sign
 from tui.drawing.style import Look
 from tui.drawing.words import counted, size_words
 from tui.frame.frame import Frame
@@ -19,6 +20,7 @@ from tui.systems.broker.frame import BrokerFrame, PartitionFace, ReplicaFace
 from tui.systems.broker.grid import grid_lines, shape_of, words_of
 from tui.systems.broker.groups import reader_lines
 from tui.systems.broker.messages import LEGEND
+from tui.systems.broker.signs import NOTATION, pane_signs
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.words import MESSAGES, offset_words, outcome_words
 from tui.systems.pane import Pane
@@ -183,6 +185,9 @@ class BrokerPane(ServicePane):
 
     BINDINGS = CHOOSING
 
+    def own_signs(self, glyphs: Glyphs) -> Iterator[Sign]:
+        return pane_signs(glyphs)
+
     def made(self, frame: Frame) -> BrokerFrame | None:
         """The content of the pane."""
         return frame.pane(BrokerFrame)
@@ -207,6 +212,7 @@ PANE = Pane(
     "Then its leader epoch, high watermark and log end. Recent changes of leaders are marked, and partitions "
     "without a leader are highlighted. Below are groups with their lag, transactions and clients. Up and down, or "
     "a click, choose a partition to be shown in full.",
+    notation=NOTATION,
     figures="partitions",
     on_cards="partitions led",
     widget=BrokerPane,

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from textual.geometry import Size
 
+from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper
+from tui.drawing.signs import Sign
 from tui.drawing.style import Look
 from tui.drawing.words import counted
 from tui.frame.frame import Frame
@@ -24,6 +26,7 @@ from tui.systems.keeper.frame import KeeperFrame
 from tui.systems.keeper.messages import LEGEND
 from tui.systems.keeper.sentences import role_sentence
 from tui.systems.keeper.servers import client_lines, proposal_lines, queue_lines, server_lines, session_lines
+from tui.systems.keeper.signs import NOTATION, pane_signs
 from tui.systems.keeper.tile import draw_tile
 from tui.systems.keeper.tree import stat_lines, tree_legend, tree_lines
 from tui.systems.keeper.words import MESSAGES, zxid_words
@@ -168,6 +171,9 @@ class KeeperPane(ServicePane):
     """
     BINDINGS = CHOOSING
 
+    def own_signs(self, glyphs: Glyphs) -> Iterator[Sign]:
+        return pane_signs(glyphs)
+
     def made(self, frame: Frame) -> KeeperFrame | None:
         """The content of the pane."""
         return frame.pane(KeeperFrame)
@@ -187,7 +193,8 @@ PANE = Pane(
     "they expire, and the tree of the selected server. E is an ephemeral znode, S a sequential one, C a "
     "container, T one with a time to live. Up and down, or a click, choose a znode to be shown in full.",
     proper_name="the keeper",
-    figures="zxid=epoch_n",
+    notation=NOTATION,
+    figures="last zxid",
     on_cards="cards: zxid",
     widget=KeeperPane,
     tile=draw_tile,

@@ -5,17 +5,21 @@ If there are few rows, the sentence about what is missing has priority over the 
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from textual.geometry import Size
 
 from nodes.world import World
-from tui.drawing.glyphs import Role
+from tui.drawing.glyphs import Glyphs, Role
 from tui.drawing.paper import Paper
+from tui.drawing.signs import Sign
 from tui.drawing.style import Look
 from tui.frame.frame import Frame
 from tui.systems.pane import Pane
 from tui.systems.paxos.details import inspect
 from tui.systems.paxos.frame import LogClientFace, PaxosFrame, paxos_faces, paxos_in_words, paxos_squares, take_paxos
 from tui.systems.paxos.messages import LEGEND, MESSAGES
+from tui.systems.paxos.signs import NOTATION, pane_signs
 from tui.systems.paxos.slots import server_lines, slot_legend, slot_lines
 from tui.systems.paxos.tile import draw_tile
 from tui.systems.paxos.words import missing_sentence, role_sentence
@@ -107,6 +111,9 @@ def client_lines(clients: tuple[LogClientFace, ...], width: int, look: Look) -> 
 class PaxosPane(ServicePane):
     """A click on a server selects it."""
 
+    def own_signs(self, glyphs: Glyphs) -> Iterator[Sign]:
+        return pane_signs(glyphs)
+
     def made(self, frame: Frame) -> PaxosFrame | None:
         """The content of the pane."""
         return frame.pane(PaxosFrame)
@@ -127,6 +134,7 @@ PANE = Pane(
     "servers that have accepted it, and the value; a dot is a hole. The sentence at the end says what the first "
     "open slot needs.",
     proper_name="Paxos",
+    notation=NOTATION,
     figures="ballot, slot",
     on_cards="cards: ballot",
     widget=PaxosPane,

@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from textual.geometry import Size
 
 from algorithms.machine import Record
 from algorithms.raft.view import RaftView
 from algorithms.replicated.client_view import LogClientView
 from nodes.world import World
-from tui.drawing.glyphs import Role
+from tui.drawing.glyphs import Glyphs, Role
 from tui.drawing.paper import Paper
+from tui.drawing.signs import Sign
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix
 from tui.frame.frame import Frame
 from tui.systems.pane import NOTHING, Inspection, Pane
 from tui.systems.raft.frame import LogRow, RaftFrame, inspect_server, raft_faces, raft_frame, raft_squares, raft_summary
 from tui.systems.raft.messages import LEGEND, MESSAGES
+from tui.systems.raft.signs import NOTATION, pane_signs
 from tui.systems.raft.tile import draw_tile
 from tui.systems.replicated import heir, inspect_client
 from tui.widgets.lines import Spot
@@ -147,6 +151,9 @@ class LogsPane(ServicePane):
     .wide.both.crowded LogsPane { height: 14; }
     """
 
+    def own_signs(self, glyphs: Glyphs) -> Iterator[Sign]:
+        return pane_signs(glyphs)
+
     def made(self, frame: Frame) -> RaftFrame | None:
         """The content of the pane."""
         return frame.pane(RaftFrame)
@@ -177,6 +184,7 @@ PANE = Pane(
     help="The log of each node, one digit per entry: the term in which it was created. Entries that are not committed "
     "yet are underlined.",
     proper_name="Raft",
+    notation=NOTATION,
     figures="term, index",
     on_cards="T: term, bar: timer",
     widget=LogsPane,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from msgspec import Struct
@@ -13,7 +13,9 @@ from algorithms.ring.commands import FileFound
 from algorithms.ring.view import RingView
 from nodes.world import World
 from playground.language.names import next_name
+from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper
+from tui.drawing.signs import Sign
 from tui.drawing.style import Look
 from tui.drawing.words import counted
 from tui.frame.frame import Frame
@@ -26,6 +28,7 @@ from tui.systems.ring.frame import RingFrame
 from tui.systems.ring.geometry import round_of
 from tui.systems.ring.lines import lines_of
 from tui.systems.ring.messages import LEGEND, MESSAGES
+from tui.systems.ring.signs import NOTATION, pane_signs
 from tui.systems.ring.tile import draw_tile
 from tui.systems.ring.words import result_words
 from tui.widgets.lines import Spot, draw_lines
@@ -104,6 +107,9 @@ class RingPane(ServicePane):
     BINDINGS = CHOOSING
     lets_go = False
 
+    def own_signs(self, glyphs: Glyphs) -> Iterator[Sign]:
+        return pane_signs(glyphs)
+
     def made(self, frame: Frame) -> RingFrame | None:
         """The content of the pane."""
         return frame.pane(RingFrame)
@@ -158,6 +164,7 @@ PANE = Pane(
     "key with up and down, with a click, or with a get or put in the console: its replicas are listed below. n "
     "adds a node, N removes the selected one.",
     proper_name="the ring",
+    notation=NOTATION,
     figures="keys held",
     on_cards="cards: keys held",
     widget=RingPane,

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from textual.geometry import Size
 
 from algorithms.ballots import NO_BALLOT, Ballot
 from algorithms.synod.view import SynodView
-from tui.drawing.glyphs import Role
+from tui.drawing.glyphs import Glyphs, Role
 from tui.drawing.paper import Paper, clip
+from tui.drawing.signs import Sign
 from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.frame.frame import Frame
@@ -16,6 +19,7 @@ from tui.systems.paxos.pane import client_lines
 from tui.systems.synod.details import inspect
 from tui.systems.synod.frame import SynodFrame, SynodRow, asking, synod_faces, synod_in_words, synod_squares, take_synod
 from tui.systems.synod.messages import LEGEND, MESSAGES
+from tui.systems.synod.signs import NOTATION, pane_signs
 from tui.systems.synod.words import synod_sentences
 from tui.widgets.lines import Line, Piece, Spot, draw_lines, wrapped
 from tui.widgets.service_pane import ServicePane, tabbed_panel
@@ -240,6 +244,9 @@ def _ladder(synod: SynodFrame, width: int, look: Look) -> list[Line]:
 class SynodPane(ServicePane):
     """A click on a server selects it."""
 
+    def own_signs(self, glyphs: Glyphs) -> Iterator[Sign]:
+        return pane_signs(glyphs)
+
     def made(self, frame: Frame) -> SynodFrame | None:
         """The content of the pane."""
         return frame.pane(SynodFrame)
@@ -253,6 +260,7 @@ PANE = Pane(
     help="Paxos for a single value. Above, the proposers with their phase, their ballot, and the promises (1b) and "
     "accepts (2b) that they have received. Below, the acceptors with what they have promised, accepted and "
     "learned. In a duel, the ballots keep growing. The sentence says what is missing for a choice.",
+    notation=NOTATION,
     figures="ballot, value",
     on_cards="cards: ballot",
     widget=SynodPane,
