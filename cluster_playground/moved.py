@@ -16,6 +16,18 @@ MOVED = {
     # Paths of 0.1.0 (commit 0be8155).
     "playground.language.grammar:reserved": "playground.language.grammar:keywords",
     "playground.testing.plugin": "cluster_playground.pytest_plugin",
+    "tui.frame.builder": "tui.capture.builder",
+    "tui.frame.details": "tui.capture.details",
+    "tui.frame.events": "tui.capture.log",
+    "tui.frame.link_words": "tui.capture.link_words",
+    "tui.frame.operations": "tui.capture.operations",
+    "tui.frame.overview": "tui.capture.overview",
+    "tui.frame.tree": "tui.capture.tree",
+    "tui.screens.finder": "tui.dialogs.finder",
+    "tui.screens.menu": "tui.dialogs.menu",
+    "tui.screens.modal": "tui.dialogs.modal",
+    "tui.screens.steady": "tui.dialogs.steady",
+    "tui.screens.waiting": "tui.dialogs.waiting",
     # Paths of commit f575810.
     "algorithms.broker.groups.assignors.cooperative_sticky": "algorithms.broker.groups.assignors",
     "algorithms.broker.groups.assignors.plain": "algorithms.broker.groups.assignors",

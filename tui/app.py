@@ -30,7 +30,6 @@ from playground.recording import Recording
 from playground.scenario import Scenario
 from playground.side_by_side import showcase
 from playground.spec import Spec
-from playground.stored.loading import NOT_SAVED
 from tui.config import USUAL, Config, load, over
 from tui.control.views import DASHBOARD
 from tui.drawing.theme import OWN, themes
@@ -351,7 +350,11 @@ def _screen(
 
 def _title(recording: Recording | None, saved_run: Sequence[str]) -> str:
     """What must stay in view about a recording; usually nothing."""
-    bug = f"planted bug: {recording.plant}" if recording is not None and recording.plant else ""
+    if recording is None:
+        return ""
+    from playground.stored.loading import NOT_SAVED
+
+    bug = f"planted bug: {recording.plant}" if recording.plant else ""
     return ", ".join(filter(None, (NOT_SAVED if saved_run else "", bug)))
 
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
-from playground.causes.command import judged
-from playground.causes.graph import Graph, Point
 from playground.travel.branches import Branches
+
+if TYPE_CHECKING:
+    from playground.causes.graph import Point
 
 POINTS: dict[str, Callable[[Point], object]] = {
     "turn": lambda point: point.turn,
@@ -25,6 +27,9 @@ def landmark(branches: Branches, seed: int | str, now: int, unit: str, forward: 
 
     Of turns, only those of `service` count.
     """
+    from playground.causes.command import judged  # The screen imports `UNITS` as it starts.
+    from playground.causes.graph import Graph
+
     branch = branches.current
     run = branch.recording(seed)
     if unit == "mark":

@@ -1,11 +1,11 @@
-"""What the screen costs, with five systems on five nodes in a terminal of 120 by 40 cells.
+"""What the screen costs, with five systems on five nodes in a terminal of 120 by 36 cells.
 
-The default is the screen of a newcomer, with the coach. At full speed the world is under load, and the messages and
-events of all systems are shown. A frame's time is processor time up to the finished escape sequences. The time in which
-the world itself runs is not counted, because it takes what a frame leaves. Keys and the first paint are measured in
-real time, so they need an idle machine.
+The default is the dashboard of a newcomer, with the tour. At full speed the world is under load. A frame's time is
+processor time up to the finished escape sequences. The time in which the world itself runs is not counted, because it
+takes what a frame leaves. Keys are measured in real time, so they need an idle machine. The ratios compare processor
+times within one run: with a Textual app of one label, and with the screen of release 0.1.0, which is taken from git.
 
-Run alone: python tests/bench/screen.py [--frames 150] [--only frames|keys|start|memory] [--minutes 5]
+Run alone: python tests/bench/screen.py [--frames 150] [--only frames|keys|questions|start|memory] [--minutes 5]
 """
 
 from __future__ import annotations
@@ -18,11 +18,13 @@ import subprocess
 import sys
 import termios
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
+from pathlib import Path
 from random import Random
 from resource import RUSAGE_CHILDREN, RUSAGE_SELF, getrusage
 from statistics import median, quantiles
+from tempfile import TemporaryDirectory
 from time import perf_counter, process_time
 
 from figures import Figure
@@ -31,15 +33,32 @@ from textual import events
 from textual._compositor import CompositorUpdate
 from textual.screen import Screen
 
-from playground.side_by_side import working
+from playground.side_by_side import showcase
 from tui.app import STEADY, PlaygroundApp, pace
+from tui.live.pace import AUTOMATIC
 from tui.live.runs import fresh
 from tui.screens.main import MainScreen
 
-SIZE = (120, 40)
+SIZE = (120, 36)
+RELEASE = "0be8155"
+ONE_LABEL = """
+from textual.app import App
+from textual.widgets import Label
+class One(App):
+    def compose(self):
+        yield Label("one label")
+One().run()
+"""
+QUESTIONS = {"w": "w", "!": "exclamation_mark", "V": "V"}
 SPEEDS = {"at the default speed": (None, 8), "at full speed": (1.0, 12)}
 """Virtual seconds a second (None: the default), and the wanted milliseconds a frame on an ordinary machine."""
-VIEWS = {"": "", ", breakpoints, overview": "o", ", breakpoints, a menu": "B"}
+VIEWS = {
+    "": "",
+    ", after a kill": "x",
+    ", zoomed in": "F",
+    ", breakpoints, overview": "o",
+    ", breakpoints, a menu": "B",
+}
 """The key that leads to each."""
 BREAKPOINTS = ("break on violation", "break when leader(raft) changes")
 
@@ -48,11 +67,10 @@ class Measured(PlaygroundApp):
     """The app of a newcomer. `worked` is the processor time that its world has taken between the frames."""
 
     def __init__(self, speed: float | None) -> None:
-        spec, config = working(), replace(STEADY, speed=speed or STEADY.speed)
-        run = fresh(spec, 1, pace(spec, config))
+        spec, config = showcase(), replace(STEADY, speed=speed or STEADY.speed)
+        run = fresh(spec, 1, AUTOMATIC if speed is None else pace(spec, config))
         super().__init__(MainScreen(run, config))
         self.main.start_when_ready(coached=True)
-        self.main.selection.everything = speed is not None
         self.worked, self.painted = 0.0, asyncio.Event()
         self._work, run.work = run.work, self._counted  # type: ignore[method-assign]
 
@@ -85,7 +103,7 @@ async def opened(speed: float | None, *keys: str) -> AsyncIterator[Measured]:
 async def frame(speed: float | None, key: str, frames: int) -> float:
     """Milliseconds of processor time a frame."""
     async with opened(speed, *key) as app:
-        for line in BREAKPOINTS if key else ():
+        for line in BREAKPOINTS if key in ("o", "B") else ():
             app.main.console.answer(line)
         before, began = app.main.playback.frames, process_time() - app.worked
         while app.main.playback.frames < before + frames:
@@ -94,19 +112,66 @@ async def frame(speed: float | None, key: str, frames: int) -> float:
         return (process_time() - app.worked - began) * 1_000 / (app.main.playback.frames - before)
 
 
+async def next_node(app: Measured, dice: Random) -> float:
+    """Seconds from a key that selects a node to the picture that shows it; 0 if a window has opened instead."""
+    main, before, pressed = app.main, app.main.selection.node, perf_counter() + dice.uniform(0.03, 0.1)
+    await asyncio.sleep(pressed - perf_counter())  # If the screen is busy then, the key waits, too.
+    app.post_message(events.Key("j", "j"))
+    while main.selection.node == before or main.query_one("#board-machines")._repaint_regions:
+        if app.screen is not main:
+            return 0.0
+        app.painted.clear()
+        with suppress(TimeoutError):
+            await asyncio.wait_for(app.painted.wait(), 0.5)
+    return perf_counter() - pressed
+
+
+def p95(seconds: list[float]) -> float:
+    """In milliseconds."""
+    return quantiles(seconds, n=20, method="inclusive")[-1] * 1_000
+
+
 async def key_to_paint(count: int) -> float:
-    """The p95 of the milliseconds from a key that selects a node to the picture that shows it, at full speed."""
-    dice, times = Random(1), []
+    """The p95 at full speed."""
+    dice = Random(1)
     async with opened(1.0) as app:
-        for _ in range(count):
-            before, pressed = app.main.selection.node, perf_counter() + dice.uniform(0.03, 0.1)
-            await asyncio.sleep(pressed - perf_counter())  # If the screen is busy then, the key waits, too.
-            app.post_message(events.Key("j", "j"))
-            while app.main.selection.node == before or app.main.query_one("#map")._repaint_regions:
-                app.painted.clear()
-                await app.painted.wait()
-            times.append(perf_counter() - pressed)
-    return quantiles(times, n=20, method="inclusive")[-1] * 1_000
+        return p95([await next_node(app, dice) for _ in range(count)])
+
+
+async def key_to_paint_while_asking(count: int) -> dict[str, float]:
+    """The p95 while each question is being answered, about a run of 15 s with two branches."""
+    dice, found = Random(1), {}
+    async with opened(None, "space") as app:
+        main = app.main
+        main.run.run_to(15_000_000)
+        main.run.do("kill n5")
+        main.console.answer("go before")
+        main.run.run_to(14_999_999)
+        main.run.do("kill n4")
+        for name, key in QUESTIONS.items():
+            times: list[float] = []
+            while len(times) < count:
+                if app.screen is not main:
+                    await app.pop_screen()
+                if main.inquiry.background.job is None:
+                    main.selection.select("n1")
+                    app.post_message(events.Key(key, name))
+                times += filter(None, [await next_node(app, dice)])
+            main.inquiry.background.cancel()
+            found[name] = p95(times)
+    return found
+
+
+def frame_of_release(frames: int) -> float | None:
+    """As `frame`, for the default screen of the release and by its own benchmark. None without its commit."""
+    archive = subprocess.run(["git", "archive", RELEASE], cwd=Path(__file__).parents[2], capture_output=True)
+    if archive.returncode:
+        return None
+    with TemporaryDirectory() as folder:
+        subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
+        program = f"import asyncio, screen; screen.SIZE = {SIZE}; print(asyncio.run(screen.frame(None, '', {frames})))"
+        environment = {**os.environ, "PYTHONPATH": os.pathsep.join((folder, f"{folder}/tests/bench"))}
+        return float(subprocess.check_output([sys.executable, "-c", program], cwd=folder, env=environment))
 
 
 async def paused() -> float:
@@ -118,16 +183,16 @@ async def paused() -> float:
         return (process_time() - began) * 100 / 2
 
 
-def first_paint() -> tuple[float, float]:
-    """Real and processor seconds from the command `playground` to the map on a terminal."""
+def first_paint(arguments: tuple[str, ...], *words: bytes) -> tuple[float, float]:
+    """Real and processor seconds from starting Python to all these words on a terminal."""
     ours, theirs = pty.openpty()
     termios.tcsetwinsize(theirs, SIZE[::-1])
     environment = {**os.environ, "TERM": "xterm-256color", "PYTHONDONTWRITEBYTECODE": ""}
     began, spent, seen = perf_counter(), sum(getrusage(RUSAGE_CHILDREN)[:2]), b""
-    command = [sys.executable, "-m", "playground"]
+    command = [sys.executable, *arguments]
     with subprocess.Popen(command, stdin=theirs, stdout=theirs, stderr=theirs, env=environment) as program:
         os.close(theirs)
-        while b"cluster map" not in seen:
+        while not all(each in seen for each in words):
             seen += os.read(ours, 65_536)
         took = perf_counter() - began
         program.kill()
@@ -150,9 +215,9 @@ async def growth(minutes: float) -> float:
 def main() -> int:
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     options.add_argument("--frames", type=int, default=150)
-    options.add_argument("--only", choices=("frames", "keys", "start", "memory"))
+    options.add_argument("--only", choices=("frames", "keys", "questions", "start", "memory"))
     options.add_argument("--minutes", type=float, default=5, help="of the memory's row, which only --only runs")
-    options.add_argument("--map", action="store_true", help="of the frames, only those of the map")
+    options.add_argument("--map", action="store_true", help="of the frames, only those of the dashboard")
     chosen, met = options.parse_args(), []
 
     def report(name: str, value: float, unit: str, at_most: float | None) -> None:
@@ -160,16 +225,26 @@ def main() -> int:
 
     print("The screen", flush=True)
     if chosen.only in (None, "frames"):
+        costs = {}
         for name, (speed, wanted) in SPEEDS.items():
-            for view, key in list(VIEWS.items())[: 1 if chosen.map else None]:
-                report(f"a frame {name}{view}", asyncio.run(frame(speed, key, chosen.frames)), "ms", wanted)
+            for view, key in list(VIEWS.items())[: 2 if chosen.map else None]:
+                costs[speed, key] = asyncio.run(frame(speed, key, chosen.frames))
+                report(f"a frame {name}{view}", costs[speed, key], "ms", wanted)
+        if before := frame_of_release(chosen.frames):
+            report("a frame of three tiles, over one of 0.1.0", costs[None, ""] / before, "", 1.5)
+            report("the same after a kill", costs[None, "x"] / before, "", 1.5)
     if chosen.only in (None, "keys"):
         report("from a key to its picture at full speed, p95", asyncio.run(key_to_paint(100)), "ms", 50)
         report("a paused screen's share of a processor", asyncio.run(paused()), "%", 1)
+    if chosen.only in (None, "questions"):
+        for name, took in asyncio.run(key_to_paint_while_asking(60)).items():
+            report(f"from a key to its picture during {name}, p95", took, "ms", 50)
     if chosen.only in (None, "start"):
-        real, spent = zip(*(first_paint() for _ in range(5)), strict=True)
-        report("first paint", median(real), "s", 1)
-        report("first paint, processor time", median(spent), "s", None)
+        tiles, label = (("-m", "playground"), b"keys", b"term", b"orders"), (("-c", ONE_LABEL), b"one label")
+        pairs = [(first_paint(*tiles), first_paint(*label)) for _ in range(7)]
+        report("first paint", median(ours[0] for ours, _ in pairs), "s", 1)
+        report("first paint, processor time", median(ours[1] for ours, _ in pairs), "s", None)
+        report("first paint, over an app with one label", median(ours[1] / one[1] for ours, one in pairs), "", 3)
     if chosen.only == "memory":
         report("growth of the screen at 10x", asyncio.run(growth(chosen.minutes)), "MiB/min", 1)
     return int(not all(met))

@@ -1,6 +1,6 @@
 """The keys and console commands of the program itself: help, the inspector, themes, files, the clipboard, leaving.
 
-Windows are imported when they are first opened, since the first picture needs none.
+What they need is imported when it is first used, since the first picture needs none of it.
 """
 
 from __future__ import annotations
@@ -17,13 +17,9 @@ from playground.errors import BadInput
 from playground.outside.escaping import as_argument
 from playground.outside.output_file import Output
 from playground.outside.saved_files import keep_picture, keep_recording
-from playground.player.page import page
 from playground.recording import Recording
 from playground.scenario import Scenario, load
-from playground.stored.loading import playable
 from playground.stored.origin import Origin
-from playground.stored.saving import origin_of
-from playground.travel.sharing import as_line, as_scenario
 from tui.control.console import verbs
 from tui.control.controls import Controls
 from tui.drawing.theme import OWN
@@ -122,6 +118,8 @@ class Tools:
 
     def _load(self, argument: str) -> str:
         """Whatever can fail does so here, while the present run is still there."""
+        from playground.stored.loading import playable
+
         if self.irreplaceable:
             raise BadInput(f'{self.irreplaceable}; "playground open FILE" opens a run in another terminal')
         if not argument:
@@ -178,16 +176,22 @@ class Tools:
 
     def _keep(self) -> str:
         """The inputs are saved at once. Digests, verdict and events need a replay, which the user may cancel."""
+        from playground.stored.saving import origin_of
+
         run = self._recording
         doing = f"saved: {keep_recording(run)}; adding its digests and events"
         work = partial(origin_of, run)
         return self._controls.jobs.work_out(doing, work, lambda origin: f"saved: {keep_recording(run, origin)}")
 
     def _save(self, path: str) -> str:
+        from playground.travel.sharing import as_scenario
+
         _new_file("save", path).write(as_scenario(self._recording, "A session on the screen").encode())
         return f"saved: playground run {as_argument(path)}"
 
     def _export(self, path: str) -> str:
+        from playground.player.page import page
+
         output, run = _new_file("export", path), self._controls.run
         runs = {each.name: each.recording(run.session.world.seed) for each in run.branches.all}
 
@@ -210,6 +214,9 @@ class Tools:
         self._voice.say("sent to the terminal's clipboard")
 
     def _share(self, _: str) -> str:
+        from playground.stored.saving import origin_of
+        from playground.travel.sharing import as_line
+
         run = self._recording
 
         def copy(origin: Origin) -> str:

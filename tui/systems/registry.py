@@ -10,12 +10,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cache
 from importlib import import_module
-from importlib.metadata import EntryPoint, entry_points
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from playground.errors import BadInput
 from playground.systems.registry import HOSTS
 from tui.systems.pane import SEAM, Pane
+
+if TYPE_CHECKING:
+    from importlib.metadata import EntryPoint
 
 BUILT_IN = ("raft", "ring", "paxos", "synod", "broker", "keeper", "primary_backup", "balancer", "maelstrom")
 """The systems of this package, in the order of their panes on the screen."""
@@ -49,6 +51,8 @@ def pane_of(name: str) -> Pane:
     if name in BUILT_IN or name in HOSTS:
         found: Pane = import_module(f"tui.systems.{name}.pane").PANE
         return found
+    from importlib.metadata import entry_points  # Slow to import, and no built-in system needs it.
+
     elsewhere = next(iter(entry_points(group=GROUP, name=name)), None)
     return Pane(name) if elsewhere is None else _loaded(elsewhere)
 
