@@ -101,7 +101,7 @@ LOGS = tuple(
 DETAILS = Details(
     node=NODES[2],
     facts=(("term", "5"), ("commit", "14/15"), ("voted for", "n1"), ("leader", "n1"), ("applied", "14"),
-           ("snapshot", "none"), ("up", "12.4 s"), ("life", "1"), ("disk", "1 unsynced")),
+           ("snapshot", "none"), ("up", "12.4 s"), ("incarnation", "1"), ("disk", "1 unsynced")),
     inbox=(Parcel(Kind.APPEND, "n1", "append(15)", 38_000), Parcel(Kind.BEAT, "n1", "beat(15)", 60_000)),
     outbox=(Parcel(Kind.ACK, "n1", "ack(14)", 12_000),),
     troubles=("clock +3 ms", "n6 cut"),

@@ -194,7 +194,7 @@ PANE = Pane(
     "container, T one with a time to live. Up and down, or a click, choose a znode to be shown in full.",
     proper_name="the keeper",
     notation=NOTATION,
-    figures="last zxid",
+    figures="zxid",
     on_cards="cards: zxid",
     widget=KeeperPane,
     tile=draw_tile,
