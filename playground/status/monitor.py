@@ -240,7 +240,9 @@ class ServiceMonitor:
         if status.health is Health.DOWN:
             return replace(status, stalled=requests.outages.unserved_for(now))
         if stalled := len(requests.outages.present(now)):
-            if status.health is Health.OK or not status.episode:
+            if now - self.reporter.last_outcome < min(stalled, requests.outages.patience):
+                status = replace(status, headline="recovering")  # The clients have yet to try again.
+            elif status.health is Health.OK or not status.episode:
                 sentence = f"No request has succeeded for {lasting(stalled)}."
                 status = replace(status, headline=UNSERVED, sentence=sentence)
             return replace(status, health=Health.DOWN, stalled=stalled)

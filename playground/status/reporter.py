@@ -46,6 +46,8 @@ class Reporter:
         self.timer_set: dict[str, int] = {}
         self.is_expecting = False
         """Set it in `narrate` to be called again after the very next turn, for news that no note announces."""
+        self.last_outcome = 0
+        """When the latest episode ended."""
         self._tell = tell
         self._known_leader = ""
 
@@ -88,6 +90,8 @@ class Reporter:
 
     def say(self, text: str, nodes: Sequence[str] = (), health: Health = Health.OK, is_outcome: bool = False) -> None:
         """Add a sentence to the story. See `Line`."""
+        if is_outcome:
+            self.last_outcome = self.world.now
         self._tell(Line(self.world.now, self.service, text, tuple(nodes), health, is_outcome))
 
     def _leader(self) -> str:

@@ -43,13 +43,16 @@ def _failure(picture: Picture) -> str:
 
 
 def _health(picture: Picture) -> tuple[Health, str]:
-    """The worst health of any service, also of those without a tile, and who has it."""
-    monitor = picture.run.monitor
+    """The worst health of any service, and who has it. Services without a tile are named only if no tile is as bad."""
+    monitor, tiles = picture.run.monitor, picture.view.tiles
     healths = {
-        name: (monitor.status(name) if name in picture.view.tiles else watched.latest).health
+        name: (monitor.status(name) if name in tiles else watched.latest).health
         for name, watched in monitor.services.items()
     }
     for health in (Health.DOWN, Health.DEGRADED):
-        if names := [picture.called(name) for name, each in healths.items() if each is health]:
-            return health, f"{listed(names) if len(names) < 3 else f'{len(names)} services'} {health.value}"
+        if found := [name for name, each in healths.items() if each is health]:
+            names = [picture.called(name) for name in [each for each in found if each in tiles] or found]
+            who = listed(names) if len(names) < 3 else f"{len(names)} services"
+            serves = "serves" if len(names) == 1 else "serve"
+            return health, f"{who} {serves} nobody" if health is Health.DOWN else f"{who} degraded"
     return Health.OK, "all healthy" if len(healths) > 1 else "healthy"

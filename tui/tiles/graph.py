@@ -69,6 +69,8 @@ def draw_graph(canvas: Canvas, scene: Scene, members: Sequence[Member], spokes: 
     _cuts(canvas, scene.topology, places)
     for flight, (across, down) in heads:
         _message(canvas, int(across), int(down), flight)
+    if not walls and any(each.timer is not None for each in members):
+        canvas.text(0, 0, f"{canvas.look.glyphs.bar_full} timer", canvas.colors.dim)
     for member in members:
         if member.name in places:
             _server(canvas, int(places[member.name][0]), int(places[member.name][1]), member)

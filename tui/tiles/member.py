@@ -97,4 +97,5 @@ def draw_state(row: Canvas, member: Member, width: int) -> None:
         draw_timer(row, 0, 0, min(8, width - 1), member)
         return
     x = row.sign(0, 0, member.sign, row.color_of(member.name), member.meaning) if member.sign else 0
-    row.part(0, 0, width - 1, 1).fitted(x, 0, member.caption, member.color(row), member.loud)
+    caption = member.caption if x + len(member.caption) < width else member.caption.rpartition(" ")[2]
+    row.part(0, 0, width - 1, 1).fitted(x, 0, caption, member.color(row), member.loud)

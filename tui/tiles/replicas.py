@@ -16,7 +16,7 @@ from tui.tiles.member import Member, draw_rows, draw_state, rows_needed
 TALLEST = 17
 """Rows of a graph. A larger one only has longer lines."""
 
-STATE = 11
+STATE = 12
 """Columns for a server's role, in a row that must show it because there is no graph."""
 
 BESIDE = 60

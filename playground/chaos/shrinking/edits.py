@@ -148,7 +148,9 @@ def renamed(text: str, names: Mapping[str, str]) -> str:
     if not any(each in names for each in words(text)):
         return text
     with suppress(BadInput, LookupError):
-        return write(command_of(write(_renamed(command_of(text), names))))
+        written = write(_renamed(command_of(text), names))
+        if write(command_of(written)) == written:  # A partition with one side left would be read as a short form.
+            return written
     return ""
 
 

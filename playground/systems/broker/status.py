@@ -102,7 +102,7 @@ class BrokerReporter(Reporter):
             left = heard + self.settings.broker_session_timeout - state.now
             due = self._fence_time(tick.due, left) if tick is not None and not self._fencing else 0
             when = f" in {lasting(due - self.world.now)}" if due > self.world.now else " now"
-            sentence = f"The controller gives up on {listed(seen.unfenced, 3)}{when} and picks new leaders."
+            sentence = f"The controller declares {listed(seen.unfenced, 3)} dead{when} and picks new leaders."
             return Status(health, headline or self.servers.short_absence(seen.gone), sentence, "fail-over", due=due)
         eligible = [name for name in seen.states if seen.reaches_majority(name)]
         if not eligible:
@@ -226,7 +226,10 @@ class BrokerReporter(Reporter):
         for name, broker in seen.image.brokers.items():
             if name not in self._machines:
                 self._machines.append(name)
-                self.say(f"{name} is a broker now, but Kafka moves no partition to it by itself.", (*by, name))
+                self.say(
+                    f"{name} is a broker now. Kafka moves no partition to it by itself; an operator must ask.",
+                    (*by, name),
+                )
             elif self._fenced.get(name) and not broker.is_fenced:
                 self.say(f"The controller hears {name} again and lets it catch up.", (*by, name))
         self._fenced |= {
@@ -272,7 +275,7 @@ class BrokerReporter(Reporter):
         if self._moving_since is not None and (not moving or now - self._moving_since >= GATHERING):
             self._moving_since = None
             deed = f"copy {what} to {listed(takers)}" if takers else f"take replicas away from {what}"
-            self.say(f"A reassignment begins to {deed}.", (*by, *takers), Health.DEGRADED)
+            self.say(f"At an operator's request, the brokers begin to {deed}.", (*by, *takers), Health.DEGRADED)
         if self._moved and not moving:
             is_done = all(
                 key in seen.image.partitions and name in seen.image.partitions[key].replicas

@@ -34,7 +34,8 @@ def consistency(
     """The verdict. After the workload has ended, the latest read of each server counts as final."""
     workload = settings.workload
     if not any(each.outcome in ("ok", "refused") for each in operations):
-        return CheckResult(CONSISTENCY, "pass", "no request has succeeded")
+        has_ended = any(each.ended is not None for each in operations)
+        return CheckResult(CONSISTENCY, "unknown" if has_ended else "pass", "no request has succeeded")
     if workload == "lin-kv":
         return replace(linearizability_result(operations, expired), name=CONSISTENCY)
     if workload == "lock":

@@ -89,7 +89,7 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
         "n6 joins the ring, so 109 of the 720 copies of keys must move.",
         "The ring has 6 nodes now; 109 copies have moved.",
     ]
-    assert told["broker"] == ["n6 is a broker now, but Kafka moves no partition to it by itself."]
+    assert told["broker"] == ["n6 is a broker now. Kafka moves no partition to it by itself; an operator must ask."]
     assert told["raft"] == ["n6 has no vote: the voters change only when someone asks for it."]
 
 
@@ -112,7 +112,7 @@ def test_a_reassignment_has_a_beginning_and_an_end():
     session, monitor = watched(showcase())
     after(session, monitor, "ring: add node n6", 500 * MS)
     told = after(session, monitor, "reassign orders/0 n1 n2 n6")["broker"]
-    assert re.fullmatch("A reassignment begins to copy p0 to .*n6.", told[0])
+    assert re.fullmatch("At an operator's request, the brokers begin to copy p0 to .*n6.", told[0])
     assert re.fullmatch("The reassignment is complete: .*n6 holds? replicas of p0.", told[-1])
 
 

@@ -21,8 +21,10 @@ LAG_SCALE = 40
 WIRED = 35
 """A narrower tile names each partition's consumer instead of drawing wires."""
 
-KEY = (("♛", "leader"), ("✕", "down"), ("~", "out of sync"), ("+", "copying"), ("-", "leaving"), ("▮", "unread"),
-       ("□", "not replicated"))  # fmt: skip
+KEY = {
+    "♛": "leader", "✕": "down", "~": "out of sync", "+": "copying", "-": "leaving", "╌?": "no reader", "▮": "unread",
+    "□": "not replicated",
+}  # fmt: skip
 """The signs that the tile explains in its last row, if they are in it."""
 
 
@@ -66,10 +68,12 @@ def _table(
     end = canvas.width - (width_of_wires(group, roomy) if wired else names + 1)
     lag_at = left + longest + 1 + roomy
     most = max(LAG_SCALE, *group.lags.values(), 0)
-    canvas.part(0, 0, lag_at - 1, 1).fitted(0, 0, f"{title} replicas" if lag_at > 15 else title)
+    heading = canvas.part(0, 0, lag_at - 1, 1)
+    x = heading.fitted(0, 0, title, canvas.colors.text, bold=True)
+    heading.text(x + 1, 0, "replicas" if x + 9 <= heading.width else "")
     if group.name or group.readers:
-        x = canvas.right(0, group.name[:10] or "readers")
-        canvas.part(0, 0, x - 1, 1).text(lag_at, 0, "lag")
+        x = canvas.right(0, group.name[:10] or "readers", canvas.colors.text, bold=True)
+        canvas.part(0, 0, x - 1, 1).text(max(lag_at, min(end - 4, x - 5)), 0, "lag")
     ys = {each.name: 1 + (pitch > 2) + place * pitch for place, each in enumerate(partitions)}
     for partition, label in zip(partitions, labels, strict=True):
         y, is_led = ys[partition.name], _is_led(partition)
@@ -88,7 +92,7 @@ def _table(
         if not wired and (group.name or group.readers):
             draw_reader(canvas, end, y, group, partition.name)
     if wired:
-        draw_wires(canvas.part(end, 0, canvas.width, canvas.height), group, ys, roomy)
+        draw_wires(canvas, end, group, ys, roomy)
 
 
 def _is_led(partition: PartitionFace) -> bool:
@@ -155,8 +159,8 @@ def _notes(canvas: Canvas, scene: Scene, broker: BrokerFrame, group: Group) -> N
         canvas.fitted(0, y, f"{acknowledged:,} acknowledged, {stored:,} in the log", colors.text)
         y -= 1
     drawn, x = {sign for sign, _ in canvas.marks.legend.values()}, 0
-    for sign, word in KEY:
-        if sign in drawn and x + len(word) + 2 <= canvas.width:
+    for sign, word in KEY.items():
+        if sign in drawn and x + len(sign) + len(word) + 1 <= canvas.width:
             x = canvas.text(x, y, f"{sign} {word}  ", colors.dim)
     if scene.everything:
         controller = f"controller {broker.controller}, epoch {broker.controller_epoch}"

@@ -88,14 +88,15 @@ def draw_reader(canvas: Canvas, x: int, y: int, group: Group, partition: str) ->
     """Name the consumer of one partition."""
     reader = group.reader_of(partition)
     if reader is None:
-        canvas.sign(x, y, "╌╌?", canvas.colors.gold, REVOKED)
+        canvas.sign(x, y, "╌?", canvas.colors.gold, REVOKED)
     else:
         x = canvas.text(x, y, "─" if canvas.is_up(reader.name) else "✕", _color(canvas, reader))
         canvas.name(x, y, reader.name)
 
 
-def draw_wires(canvas: Canvas, group: Group, rows: Mapping[str, int], roomy: bool) -> None:
-    """Draw the consumers at the right edge, and a wire from the row of each partition."""
+def draw_wires(table: Canvas, left: int, group: Group, rows: Mapping[str, int], roomy: bool) -> None:
+    """Draw the consumers at the right edge, and a wire from the column `left` in the row of each partition."""
+    canvas = table.part(left, 0, table.width, table.height)
     chips = canvas.width - max((len(each.name) for each in group.readers), default=2) - 2
     places, tidy = _rows_of_readers(group, rows), _is_tidy(group)
     buses = {
@@ -117,7 +118,8 @@ def draw_wires(canvas: Canvas, group: Group, rows: Mapping[str, int], roomy: boo
         if not canvas.is_up(reader.name):
             canvas.right(y + 1, "dead", canvas.colors.vermilion)
         elif not reader.partitions:
-            canvas.right(y + 1, "joins" if reader.is_joining else "idle", canvas.colors.gold)
+            word = "joins " if reader.is_joining else "idle "
+            table.text(left + chips - len(word), y, word, canvas.colors.gold)
 
 
 JUNCTIONS = {

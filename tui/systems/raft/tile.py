@@ -51,7 +51,7 @@ def _member(canvas: Canvas, scene: Scene, name: str, view: RaftView | None, newe
         return leader(canvas, name, view.current_term == newest)
     if view.role != "follower":
         tally = f"{1 + sum(bool(peer.vote) for peer in view.peers)}/{quorum_of(view)}"
-        return candidate(canvas, name, f"votes {tally}" if view.role == "candidate" else f"asks {tally}")
+        return candidate(canvas, name, f"votes {tally}" if view.role == "candidate" else f"pre-vote {tally}")
     if name in view.learners:
         return Member(name, "learner")
     timer = timer_of(scene.world.now, node, scene.spec.name, "election")

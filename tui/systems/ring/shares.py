@@ -44,7 +44,7 @@ def draw_shares(canvas: Canvas, scene: Scene, spread: Spread) -> None:
             cell.text(cell.text(x, 0, "▆" * full, hue), 0, "▁" * (room - full), canvas.colors.line)
             cell.explain("▆▆", hue, "the copies of keys that a node holds")
             x += room + 1
-        cell.fitted(x, 0, words, color)
+        cell.fitted(x, 0, words if len(words) <= cell.width - x else words.removesuffix(" keys"), color)
 
 
 def _figure(canvas: Canvas, scene: Scene, spread: Spread, name: str) -> tuple[str, str]:
@@ -60,7 +60,7 @@ def _figure(canvas: Canvas, scene: Scene, spread: Spread, name: str) -> tuple[st
     if spread.before != spread.after and not spread.is_sample:
         canvas.explain("9→7", colors.text, "the copies on a node before and after the latest join or leave")
         return f"{plan.before.get(name, 0):>3}→{plan.after.get(name, 0)}", colors.text
-    return f"{spread.held[name]:>3,}", colors.dim
+    return f"{spread.held[name]:>3,} key{'' if spread.held[name] == 1 else 's'}", colors.dim
 
 
 def draw_moved(canvas: Canvas, scene: Scene, spread: Spread) -> None:
