@@ -47,7 +47,7 @@ from playground.spec import Spec, add_server, build_world, reinstall
 from playground.systems.registry import system_of
 from playground.systems.system import AtServer, Ledger, System, Unanswered
 
-JOB_STRIDE = 100_000
+JOB_STRIDE = 10_000
 """A job on a session can be cancelled after each such stretch of virtual time (us)."""
 
 

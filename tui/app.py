@@ -119,6 +119,8 @@ class PlaygroundApp(App[int]):
         """
         if isinstance(event, events.InputEvent | events.Paste):
             await self.main.views.settled()
+        if isinstance(event, events.Key):
+            self.main.inquiry.background.give_way()
         key = event.key if isinstance(event, events.Key) and not event.is_forwarded else ""
         if key and self._is_in_a_pane and await self._check_bindings(key):
             self.main.flush()

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextvars import ContextVar, copy_context
 from threading import Event, Thread
+from time import monotonic
 from typing import Any, Generic, TypeVar
 
 T = TypeVar("T")
@@ -26,6 +27,8 @@ def checkpoint(reached: int = 0) -> bool:
     if job._cancelled.is_set():
         raise Cancelled
     job.reached = reached
+    if (rest := job._rests_until - monotonic()) > 0:
+        job._cancelled.wait(rest)
     return True
 
 
@@ -35,6 +38,7 @@ class Job(Generic[T]):
     def __init__(self, work: Callable[[], T]) -> None:
         self._cancelled, self._ended = Event(), Event()
         self._error: BaseException | None = None
+        self._rests_until = 0.0
         self.reached = 0
         """The instant that the work has reached in the run that it plays (us)."""
         Thread(target=copy_context().run, args=(self._run, work), name="job", daemon=True).start()
@@ -57,6 +61,10 @@ class Job(Generic[T]):
         if self._error is not None:
             raise self._error
         return self._value
+
+    def rest(self, seconds: float) -> None:
+        """Let the work wait at its next checkpoint, until these real seconds from now have passed."""
+        self._rests_until = monotonic() + seconds
 
     def cancel(self) -> None:
         """End the work at its next checkpoint."""

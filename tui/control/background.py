@@ -11,10 +11,14 @@ from textual.timer import Timer
 
 from playground.outside.job import Job
 from tui.control.playback import Playback
+from tui.control.views import Views
 from tui.control.voice import Voice
 from tui.dialogs.progress import INTERVAL, Progress
 
 T = TypeVar("T")
+
+KEY_SECONDS = 0.04
+"""Real seconds for which a job rests after a key."""
 
 
 class Background:
@@ -23,8 +27,8 @@ class Background:
     patience = 0.0
     """Real seconds for which a question may hold up the screen, so that a quick answer comes at once."""
 
-    def __init__(self, screen: Screen[Any], playback: Playback, voice: Voice) -> None:
-        self._screen, self._playback, self._voice = screen, playback, voice
+    def __init__(self, screen: Screen[Any], views: Views, playback: Playback, voice: Voice) -> None:
+        self._screen, self._views, self._playback, self._voice = screen, views, playback, voice
         self.job: Job[Any] | None = None
         self._timer: Timer | None = None
 
@@ -43,16 +47,27 @@ class Background:
             if self._moment() != asked_at:
                 self.cancel()
                 if self._voice.said.startswith(progress.words):  # The answer to a key matters more.
-                    self._voice.say("The question was dropped, because the run has moved on.")
+                    self._say("The question was dropped, because the run has moved on.")
             elif not job.has_ended():
-                self._voice.say(f"{progress.update()}. Esc cancels.")
+                self._say(f"{progress.update()}. Esc cancels.")
             elif self._screen.app.screen is self._screen:
                 self.cancel()
+                self._voice.say("")
                 self._voice.attempt(lambda: self._voice.say(then(job.result())))
 
         self.job, self._timer = job, self._screen.set_interval(INTERVAL, look)
-        self._voice.say(f"{progress.update()}. Esc cancels.")
+        self._say(f"{progress.update()}. Esc cancels.")
         return f"{doing} ..."
+
+    def _say(self, text: str) -> None:
+        if text != self._voice.said:
+            self._voice.say(text)
+            self._views.current.show_message()
+
+    def give_way(self) -> None:
+        """A key has come. Python runs one thread at a time, so beside the job it would take twice as long."""
+        if self.job is not None:
+            self.job.rest(KEY_SECONDS)
 
     def _moment(self) -> object:
         run = self._playback.run
@@ -70,4 +85,4 @@ class Background:
         if self.job is None:
             raise SkipAction
         self.cancel()
-        self._voice.say("The question was cancelled.")
+        self._say("The question was cancelled.")

@@ -57,6 +57,9 @@ class View:
         """What help says first."""
         raise NotImplementedError
 
+    def show_message(self) -> None:
+        """Only the message has changed. A view that shows it by itself paints just that."""
+
     def enter(self) -> None:
         """The view has come into sight, with its widgets mounted. It sets the focus."""
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from playground.outside.job import Job
 
-INTERVAL = 0.05
+INTERVAL = 0.1
 """Real seconds between two looks at a job."""
 
 

@@ -23,7 +23,7 @@ class Inquiry:
     def __init__(self, controls: Controls) -> None:
         self._controls, self._screen = controls, controls.screen
         self._selection, self._voice = controls.selection, controls.voice
-        self.background = Background(controls.screen, controls.playback, controls.voice)
+        self.background = Background(controls.screen, controls.views, controls.playback, controls.voice)
         self.opens_violations = True
         self.fatal: CheckResult | None = None
         """A violation to explain as soon as the screen is shown."""

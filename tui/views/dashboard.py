@@ -118,6 +118,10 @@ class DashboardView(View):
             if everything or service_in(name, view) in lively:
                 part.repaint()
 
+    def show_message(self) -> None:
+        self._aim(perf_counter())
+        self.parts[layout.STORY].repaint()
+
     def _aim(self, now: float) -> None:
         controls, view, run = self._controls, self.viewpoint, self._controls.run
         tiles = self._tiles(self._container.size)
