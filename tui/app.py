@@ -263,7 +263,11 @@ def play(
     spec = scenario.spec if scenario is not None else spec or showcase()
     ending = Ending()
     with one_door(spec, seed) as door, ending.watched():
-        app = PlaygroundApp(_screen(spec, seed, config, scenario, lesson, _title(recording, saved_run)), saved_run)
+        if when_ready:
+            main = MainScreen(fresh(spec, seed, pace(spec, config), config.paused, defers_host=True), config)
+        else:
+            main = _screen(spec, seed, config, scenario, lesson, _title(recording, saved_run))
+        app = PlaygroundApp(main, saved_run)
         door.recording, app.speed = lambda: app.main.run.session.recording(), speed
         if lesson is None and _sets_its_own_pace(spec, speed):
             app.main.run.pace = AUTOMATIC

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from contextlib import closing
+
 from helpers.screen.piloting import main_screen, press, texts
 from textual import events
 
+from playground.side_by_side import working
 from playground.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
@@ -12,7 +15,7 @@ from tui.control.routing import has_action
 from tui.control.views import DETAIL, About, View
 from tui.input.keys import KEYS
 from tui.live.pace import Pace
-from tui.live.runs import fresh
+from tui.live.runs import fresh, go_to_work
 from tui.widgets.timeline import TimePane
 
 
@@ -82,3 +85,14 @@ async def test_keys_that_come_at_once_reach_a_console_that_is_not_built_yet():
         await pilot.pause()
         await press(pilot, "escape")
         assert (texts(app), app.main.focused.id) == (["calm"], "sparse")
+
+
+def test_a_run_that_defers_its_host_has_the_same_history():
+    def history(defers_host):
+        with closing(fresh(working(), 1, Pace(1.0), defers_host=defers_host)) as run:
+            go_to_work(run)
+            run.do("kill n1")
+            run.run_to(run.now + 200_000)
+            return run.session.world.turns, [line.text for line in run.log.lines]
+
+    assert history(True) == history(False)

@@ -40,9 +40,16 @@ class Playback:
     # ------------------------------------------------------------ frames
 
     def start(self, screen: MessagePump) -> None:
-        """Start the frames, on a timer of the screen."""
+        """Start the frames on a timer of the screen, once the first picture is out."""
         self._driver = Driver(self.run, asyncio.get_running_loop())
-        self._timer = screen.set_interval(1 / self._config.frames, self._frame, pause=self.run.paused)
+        self._timer = screen.set_interval(1 / self._config.frames, self._frame, pause=True)
+        # The first refresh only gives the widgets their sizes.
+        screen.call_after_refresh(screen.call_after_refresh, self._begin)
+
+    def _begin(self) -> None:
+        if self._timer is not None and self._driver is not None and not self.run.paused:
+            self._driver.begin()
+            self._timer.resume()
 
     def _frame(self) -> None:
         """Let the world run on for one frame, and show it."""

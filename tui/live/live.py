@@ -7,14 +7,13 @@ complete, and replays identically. This module knows nothing of Textual.
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import cached_property, partial
 from math import inf
 from pickle import PicklingError
 from time import perf_counter
-
-import trio
+from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
-from nodes.host import SteppingClock, open_host
 from nodes.observation import Lost, Observation, Turn, Watch
 from playground.events.happening import Happening
 from playground.language import Command, write
@@ -30,9 +29,12 @@ from tui.frame.frame import Verdict
 from tui.live.breakpoints import Breakpoints
 from tui.live.pace import Pace, speed_words
 from tui.live.pacer import Pacer
-from tui.live.pump import Pump
 from tui.live.story import Remembered, Scripted, Story
 from tui.systems.pane import Pane
+
+if TYPE_CHECKING:
+    from nodes.host import SteppingClock
+    from tui.live.pump import Pump
 
 SHORTEST_STRIDE = 100
 LONGEST_STRIDE = 10_000_000
@@ -67,8 +69,12 @@ class LiveRun:
         paused: bool = False,
         judges: list[Watcher] | None = None,
         monitor: Monitor | None = None,
+        defers_host: bool = False,
     ) -> None:
-        """`judges` and `monitor` are those that have watched the session so far, if it is not a new one."""
+        """`judges` and `monitor` are those that have watched the session so far, if it is not a new one.
+
+        A run that `defers_host` shows its first picture sooner. Its world must be run directly until `catch_up`.
+        """
         self.session = session
         self.log = log
         """The run's event log. It has observed the session from the start."""
@@ -95,7 +101,9 @@ class LiveRun:
         """Virtual seconds per real second, over the last frame."""
         self.behind = False
         """The last frame had too much work, so virtual time is slower than requested."""
-        self.clock = SteppingClock(horizon=session.world.now, guest=True)
+        self.horizon = session.world.now
+        """The horizon of the world, or that of the current slice."""
+        self._pump: Pump | None = None
         self._goal: int | None = session.world.now
         self._frame_began_at = session.world.now
         self._stride = SHORTEST_STRIDE * 10
@@ -111,15 +119,27 @@ class LiveRun:
         for service, judge in zip(session.spec.services, self.judges, strict=True):
             session.world.add_observer(Watch(judge.observe, service.name))
         session.world.add_observer(self._count)
-        self.pump = self._new_pump()
-        self.pump.run()
+        if not defers_host:
+            self.pump.run()
+
+    @cached_property
+    def clock(self) -> SteppingClock:
+        """Trio's clock, which stops at the horizon."""
+        from nodes.host import SteppingClock
+
+        return SteppingClock(horizon=self.horizon, guest=True)
+
+    @property
+    def pump(self) -> Pump:
+        """Runs the world. It is started, and Trio is imported, when it is first needed."""
+        if self._pump is None:
+            self._pump = self._new_pump()
+        return self._pump
 
     def _new_pump(self) -> Pump:
-        return Pump(self._life, self.clock)
+        from tui.live.pump import Pump, hosting
 
-    async def _life(self) -> None:
-        async with open_host(self.session.world):
-            await trio.sleep_forever()
+        return Pump(partial(hosting, self.session.world), self.clock)
 
     def _count(self, observation: Observation) -> None:
         self._happened += isinstance(observation, Turn | Lost)
@@ -191,7 +211,7 @@ class LiveRun:
     @property
     def failure(self) -> BaseException | None:
         """The exception that ended the run between two commands, if there was one."""
-        return self.pump.failure
+        return None if self._pump is None else self._pump.failure
 
     # ------------------------------------------------------------ time
 
@@ -295,14 +315,13 @@ class LiveRun:
         if self._breaking and (hit := self.breakpoints.look(self.session, self.violation_count)):
             self.hit, self.paused, self._goal = hit, True, self.horizon
         before = self.horizon
-        self.clock.horizon = self._next_horizon()
+        self._raise_horizon(self._next_horizon())
         return self.horizon > before or (self._due is not None and self._due <= before)
 
-    @property
-    def horizon(self) -> int:
-        """The horizon of the world, or that of the current slice."""
-        assert self.clock.horizon is not None, "A screen's clock always has a horizon."
-        return self.clock.horizon
+    def _raise_horizon(self, horizon: int) -> None:
+        self.horizon = horizon
+        if self._pump is not None:
+            self.clock.horizon = horizon
 
     def _next_horizon(self) -> int:
         """One stride further, but not past the goal or the story's next action.
@@ -330,8 +349,10 @@ class LiveRun:
 
     def catch_up(self) -> None:
         """Continue from where the world is, after it has been run directly."""
-        self.clock.horizon = self._frame_began_at = self.now
-        self.settle()
+        self._raise_horizon(self.now)
+        self._goal = self._frame_began_at = self.now
+        if self._pump is not None:
+            self.settle()
         self._pacer.skip()
 
     def step(self) -> bool:
@@ -408,7 +429,7 @@ class LiveRun:
     @property
     def closed(self) -> bool:
         """Whether the run has ended."""
-        return self.pump.outcome is not None
+        return self._pump is not None and self._pump.outcome is not None
 
     def close(self) -> None:
         """Stop the run and give the thread back. Closing twice is fine."""

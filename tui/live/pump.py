@@ -14,7 +14,8 @@ from time import perf_counter
 import trio
 from outcome import Error, Outcome
 
-from nodes.host import SteppingClock
+from nodes.host import SteppingClock, open_host
+from nodes.world import World
 
 LOOKS_AT_THE_WATCH = 16
 """A slice reads the real clock once every this many ticks of Trio's loop."""
@@ -28,6 +29,12 @@ CLOSING_TICKS = 100_000
 """Ticks that the guest's `finally` blocks may take before `close` gives up."""
 
 _busy = threading.local()
+
+
+async def hosting(world: World) -> None:
+    """The main task of a pump that runs this world."""
+    async with open_host(world):
+        await trio.sleep_forever()
 
 
 class Pump:

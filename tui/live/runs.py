@@ -34,10 +34,10 @@ LONGEST_START = 10_000_000
 """Microseconds after which a cluster is shown even if it is not ready."""
 
 
-def fresh(spec: Spec, seed: int | str, pace: Pace, paused: bool = False) -> LiveRun:
-    """A new cluster at time 0, controlled by the user."""
+def fresh(spec: Spec, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
+    """A new cluster at time 0, controlled by the user. One that `defers_host` must `go_to_work` next."""
     log = ScreenLog(spec.services, spec.clients)
-    return LiveRun(Session(spec, seed, (log,)), log, pace, paused)
+    return LiveRun(Session(spec, seed, (log,)), log, pace, paused, defers_host=defers_host)
 
 
 def go_to_work(run: LiveRun) -> None:
