@@ -152,6 +152,24 @@ class Sync(Record, frozen=True):
     path: str
 
 
+class MultiRead(Record, frozen=True):
+    """Reads several znodes at one zxid, and sets no watch. Each read may fail on its own. Returns how many did not."""
+
+    operations: tuple[GetData | GetChildren, ...]
+
+
+class GetAllChildrenNumber(Record, frozen=True):
+    """Returns the number of znodes below `path`, at any depth."""
+
+    path: str
+
+
+class GetEphemerals(Record, frozen=True):
+    """Returns the paths of the session's ephemerals that begin with the text `prefix`, sorted and joined by spaces."""
+
+    prefix: str = "/"
+
+
 # ---------------------------------------------------------------- watches, the session
 
 
@@ -166,6 +184,24 @@ class RemoveWatches(Record, frozen=True):
     """Remove the client's watches of this path."""
 
     path: str
+
+
+class RemoveWatchesOfKinds(Record, frozen=True):
+    """Remove the client's watches of this path that are of one of these `kinds`, as in `WatchView`."""
+
+    path: str
+    kinds: tuple[str, ...]
+
+
+class CheckWatches(Record, frozen=True):
+    """Returns nothing. Fails unless the client has a watch of this path that is of one of these `kinds`."""
+
+    path: str
+    kinds: tuple[str, ...]
+
+
+class WhoAmI(Record, frozen=True):
+    """Returns the connection's identities as `scheme:user`, joined by spaces."""
 
 
 class AddAuth(Record, frozen=True):
@@ -188,6 +224,8 @@ class CloseSession(Record, frozen=True):
 Write = Create | Delete | SetData | SetAcl | Multi
 Read = GetData | Exists | GetStat | GetChildren | GetAcl | Sync
 Operation = Write | Read | AddWatch | RemoveWatches | AddAuth | Reconnect | CloseSession
+OfRealClients = MultiRead | GetAllChildrenNumber | GetEphemerals | RemoveWatchesOfKinds | CheckWatches | WhoAmI
+"""The operations that only real clients send. The command language has no words for them."""
 
 
 # ---------------------------------------------------------------- recipes

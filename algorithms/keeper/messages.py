@@ -8,7 +8,17 @@ from __future__ import annotations
 
 from enum import Enum
 
-from algorithms.keeper.commands import Acl, AddAuth, AddWatch, CloseSession, Read, RemoveWatches, WatchMode, Write
+from algorithms.keeper.commands import (
+    Acl,
+    AddAuth,
+    AddWatch,
+    CloseSession,
+    OfRealClients,
+    Read,
+    RemoveWatches,
+    WatchMode,
+    Write,
+)
 from algorithms.keeper.errors import Error
 from algorithms.keeper.zxid import Zxid
 from algorithms.machine import Record
@@ -34,7 +44,7 @@ class ClientRequest(Record, frozen=True):
     """One operation."""
 
     xid: int
-    operation: Write | Read | AddWatch | RemoveWatches | AddAuth | CloseSession
+    operation: Write | Read | AddWatch | RemoveWatches | AddAuth | CloseSession | OfRealClients
 
 
 class Ping(Record, frozen=True):
@@ -142,7 +152,40 @@ class MultiResult(Record, frozen=True):
     errors: tuple[Error, ...] = ()
 
 
-Result = Nothing | Created | DataIs | StatIs | ChildrenAre | AclIs | MultiResult
+class ReadFailed(Record, frozen=True):
+    """The result of one read of a MultiRead that has failed."""
+
+    error: Error
+
+
+class ReadsAre(Record, frozen=True):
+    """One result for each read of a MultiRead."""
+
+    results: tuple[DataIs | ChildrenAre | ReadFailed, ...]
+
+
+class NumberIs(Record, frozen=True):
+    """The result of a GetAllChildrenNumber."""
+
+    number: int
+
+
+class PathsAre(Record, frozen=True):
+    """The result of a GetEphemerals, sorted."""
+
+    paths: tuple[str, ...]
+
+
+class IdentitiesAre(Record, frozen=True):
+    """The result of a WhoAmI: scheme and user of each identity, without the hashes of passwords."""
+
+    identities: tuple[tuple[str, str], ...]
+
+
+Result = (
+    Nothing | Created | DataIs | StatIs | ChildrenAre | AclIs | MultiResult | ReadsAre | NumberIs | PathsAre
+    | IdentitiesAre
+)  # fmt: skip
 
 
 class Reply(Record, frozen=True):

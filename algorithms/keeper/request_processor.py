@@ -228,7 +228,7 @@ class RequestProcessor:
 
     def _delete(self, operation: Delete, requester: Requester) -> DeleteTxn:
         _check_path(operation.path)
-        if operation.path == ROOT:
+        if operation.path in self._tree.built_in:
             raise Refused(Error.BADARGUMENTS)
         parent = parent_of(operation.path)
         if self.expected(parent).exists:

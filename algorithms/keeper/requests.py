@@ -9,24 +9,31 @@ from __future__ import annotations
 
 from typing import get_args
 
+from algorithms.binary import size_in_bytes
 from algorithms.corrections import corrected
 from algorithms.keeper.commands import (
     AddAuth,
     AddWatch,
+    CheckWatches,
     CloseSession,
     Create,
     Delete,
     Exists,
     GetAcl,
+    GetAllChildrenNumber,
     GetChildren,
     GetData,
+    GetEphemerals,
     GetStat,
     Multi,
+    MultiRead,
     RemoveWatches,
+    RemoveWatchesOfKinds,
     SetAcl,
     SetData,
     Sync,
     WatchMode,
+    WhoAmI,
 )
 from algorithms.keeper.errors import Error
 from algorithms.keeper.forwarding import CloseSessionRequest, Credential, ForwardedRequest
@@ -36,6 +43,11 @@ from algorithms.keeper.messages import (
     ClientRequest,
     DataIs,
     EventType,
+    IdentitiesAre,
+    NumberIs,
+    PathsAre,
+    ReadFailed,
+    ReadsAre,
     Reply,
     SetWatch,
     SetWatches,
@@ -51,6 +63,11 @@ from algorithms.machine import Record
 ForLeader = SetData | Create | Delete | SetAcl | Multi | Sync
 FORWARDED = frozenset((*get_args(ForLeader), CloseSession))
 """The operations that need the leader."""
+
+LARGEST_MULTI_READ = 4 << 20
+"""Bytes of its results. Without a limit, one request that names a large znode many times could ask for gigabytes."""
+RESULT_OVERHEAD = 80
+"""Roughly the bytes of one result's header and stat."""
 
 # ---------------------------------------------------------------- in order
 
@@ -121,9 +138,13 @@ def _answer_here(state: State, connection: Connection, request: ClientRequest) -
         case AddWatch(path, mode):
             state.watches.add("persistent" if mode is WatchMode.PERSISTENT else mode.value, path, connection.session_id)
             answer = Reply(xid, zxid)
-        case RemoveWatches(path):
-            found = state.watches.remove(path, connection.session_id)
+        case RemoveWatches() | RemoveWatchesOfKinds() | CheckWatches():
+            found = _find_watches(state, connection.session_id, operation)
             answer = Reply(xid, zxid, Error.OK if found else Error.NOWATCHER)
+        case MultiRead():
+            answer = _read_all(state, connection, xid, operation)
+        case GetEphemerals() | WhoAmI():
+            answer = Reply(xid, zxid, result=_about_session(state, connection, operation))
         case Create() | Delete() | SetData() | SetAcl() | Multi() | Sync():
             answer = Reply(xid, zxid, Error.NOTREADONLY)
         case CloseSession() if connection.session_id > 0:  # Only the leader can end a session that it has opened.
@@ -136,6 +157,26 @@ def _answer_here(state: State, connection: Connection, request: ClientRequest) -
     state.send(connection, answer)
     if isinstance(operation, CloseSession) and answer.error is Error.OK:
         state.forget(connection)
+
+
+def _about_session(state: State, connection: Connection, operation: GetEphemerals | WhoAmI) -> PathsAre | IdentitiesAre:
+    if isinstance(operation, WhoAmI):
+        return IdentitiesAre(tuple((scheme, name.partition(":")[0]) for scheme, name in connection.known_as))
+    paths = state.tree.paths_of(connection.session_id)
+    return PathsAre(tuple(each for each in paths if each.startswith(operation.prefix)))
+
+
+def _find_watches(
+    state: State, session_id: int, operation: RemoveWatches | RemoveWatchesOfKinds | CheckWatches
+) -> bool:
+    """Whether the session has such watches. Unless the operation only checks, they are removed."""
+    match operation:
+        case CheckWatches(path, kinds):
+            return state.watches.has(path, session_id, kinds)
+        case RemoveWatchesOfKinds(path, kinds):
+            return state.watches.remove(path, session_id, kinds)
+        case RemoveWatches(path):
+            return state.watches.remove(path, session_id)
 
 
 def _is_digest(operation: AddAuth) -> bool:
@@ -166,6 +207,8 @@ def _read(state: State, connection: Connection, xid: int, operation: Record) -> 
         case GetChildren(_, watch):
             _watch(state, connection, "child", path, watch)
             return Reply(xid, zxid, result=ChildrenAre(state.tree.children_of(znode), znode.stat))
+        case GetAllChildrenNumber():
+            return Reply(xid, zxid, result=NumberIs(state.tree.count_below(znode)))
         case GetStat():
             return Reply(xid, zxid, result=StatIs(znode.stat))
         case GetAcl():
@@ -173,6 +216,26 @@ def _read(state: State, connection: Connection, xid: int, operation: Record) -> 
             return Reply(xid, zxid, result=AclIs(acl, znode.stat))
         case _:
             return Reply(xid, zxid, Error.UNIMPLEMENTED)
+
+
+def _read_all(state: State, connection: Connection, xid: int, operation: MultiRead) -> Reply:
+    """All reads happen in one turn, so they see one state of the tree."""
+    zxid, size = state.tree.last_zxid, 0
+    results: list[DataIs | ChildrenAre | ReadFailed] = []
+    for each in operation.operations:
+        read = _read(state, connection, xid, each)
+        result = read.result if isinstance(read.result, DataIs | ChildrenAre) else ReadFailed(read.error)
+        size += RESULT_OVERHEAD + _size_of(result)
+        if size > LARGEST_MULTI_READ:
+            return Reply(xid, zxid, Error.BADARGUMENTS)
+        results.append(result)
+    return Reply(xid, zxid, result=ReadsAre(tuple(results)))
+
+
+def _size_of(result: DataIs | ChildrenAre | ReadFailed) -> int:
+    if isinstance(result, ChildrenAre):
+        return sum(4 + len(name) for name in result.children)
+    return size_in_bytes(result.data) if isinstance(result, DataIs) else 0
 
 
 def _exists(state: State, connection: Connection, xid: int, operation: Exists, znode: Znode | None) -> Reply:

@@ -51,3 +51,5 @@ class KeeperSettings(Record, frozen=True):
     truncate_on_sync: bool = True
     """A returning server drops the transactions that the leader has never seen (TRUNC). Off, servers deliver different
     transactions."""
+    system_znodes: bool = False
+    """The tree begins with `/zookeeper` and its children `config` and `quota`, as ZooKeeper's does."""

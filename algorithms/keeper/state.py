@@ -153,7 +153,7 @@ class State:
         self.name = name
         self.ensemble = ensemble
         self.settings = settings
-        self.tree = DataTree()
+        self.tree = DataTree(settings.system_znodes)
         self.zab = Zab(name, ensemble, settings, application)
         self.channels = Channels(name, label="client")
         self.connections: dict[tuple[str, int], Connection] = {}

@@ -13,6 +13,7 @@ from algorithms.keeper.tree.paths import ROOT, parent_of
 
 STANDARD = ("data", "exists", "child")
 PERSISTENT = {"persistent": WatchMode.PERSISTENT, "persistent_recursive": WatchMode.PERSISTENT_RECURSIVE}
+KINDS = (*STANDARD, *PERSISTENT)
 
 Fired = tuple[int, EventType, str, WatchMode]
 """The session to notify, and what of."""
@@ -32,9 +33,13 @@ class Watches:
         if kind in PERSISTENT:
             self._persistent_kinds = PERSISTENT
 
-    def remove(self, path: str, session_id: int) -> bool:
-        """Remove the session's watches of `path`; False if there was none."""
-        found = [self._discard(kind, path, session_id) for kind in (*STANDARD, *PERSISTENT)]
+    def has(self, path: str, session_id: int, kinds: tuple[str, ...]) -> bool:
+        """Whether the session has a watch of `path` that is of one of these kinds."""
+        return any(session_id in self._by_path.get((kind, path), ()) for kind in kinds)
+
+    def remove(self, path: str, session_id: int, kinds: tuple[str, ...] = KINDS) -> bool:
+        """Remove the session's watches of `path` that are of these kinds; False if there was none."""
+        found = [self._discard(kind, path, session_id) for kind in kinds]
         return any(found)
 
     def forget(self, session_id: int) -> None:
@@ -57,7 +62,7 @@ class Watches:
 
     def count(self, path: str) -> int:
         """The number of watches of exactly this path."""
-        return sum(len(self._by_path.get((kind, path), ())) for kind in (*STANDARD, *PERSISTENT))
+        return sum(len(self._by_path.get((kind, path), ())) for kind in KINDS)
 
     # ------------------------------------------------------------ firing
 

@@ -22,6 +22,12 @@ class SocketListens(Record, frozen=True):
     port: Annotated[int, msgspec.Meta(ge=0, le=65_535)]
 
 
+class SocketClock(Record, frozen=True):
+    """Real clients read absolute times, for which virtual time began at the Unix time `epoch` (ms)."""
+
+    epoch: Annotated[int, msgspec.Meta(ge=0, le=1 << 48)]
+
+
 class SocketOpened(Record, frozen=True):
     """A client has connected to the port of `server`, at the IP address `host`."""
 
@@ -49,10 +55,11 @@ class SocketReset(Record, frozen=True):
     connection: int
 
 
-SocketEvent = SocketListens | SocketOpened | SocketData | SocketEnded | SocketReset
+SocketEvent = SocketListens | SocketClock | SocketOpened | SocketData | SocketEnded | SocketReset
 
 SOCKET_COMMANDS: dict[str, type[Record]] = {
     "socket-listens": SocketListens,
+    "socket-clock": SocketClock,
     "socket-opened": SocketOpened,
     "socket-data": SocketData,
     "socket-ended": SocketEnded,

@@ -15,7 +15,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 from algorithms.machine import Answer, Asked, Effect, Event, Failed, Machine, Note, Received, Record, Saved, TimerFired
 from nodes.node import Factory
-from playground.language.sockets import SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
+from playground.language.sockets import SocketClock, SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
 
 OUTSIDE = -1
 """The request id of the answers that are meant for sockets."""
@@ -121,6 +121,8 @@ class Gateway(ABC, Generic[C]):
         self.connections: dict[int, C] = {}
         self.ports: dict[str, int] = {}
         """By server: its TCP port."""
+        self.epoch = 0
+        """The Unix time at which virtual time began, as far as real clients can tell (us)."""
         self.now = 0
         self.effects: list[Effect] = []
         self._ready: deque[C] = deque()
@@ -227,6 +229,8 @@ class Gateway(ABC, Generic[C]):
                 self.close(self.connections[number])
             case SocketListens(server, port):
                 self.ports[server] = port
+            case SocketClock(epoch):
+                self.epoch = epoch * 1_000
 
     def _take_all(self, connection: C) -> None:
         try:

@@ -21,7 +21,15 @@ from typing import Any, NamedTuple
 from algorithms.machine import Answer, Machine
 from nodes.observation import Observation, Turn, Watch
 from playground.errors import BadInput
-from playground.language.sockets import SocketData, SocketEnded, SocketEvent, SocketListens, SocketOpened, SocketReset
+from playground.language.sockets import (
+    SocketClock,
+    SocketData,
+    SocketEnded,
+    SocketEvent,
+    SocketListens,
+    SocketOpened,
+    SocketReset,
+)
 from playground.outside.memory import peak_memory
 from playground.serving.gateway import OUTSIDE, Connection, Gateway, HungUp, Written
 from playground.session import Session
@@ -153,6 +161,7 @@ class Ports:
         """How many connections there have been."""
         self._recorded, self._first_memory = 0, peak_memory()
         self._is_half_full = self._is_full = False
+        self._epoch = 0
         self.binding = binding
         self._selector = selectors.DefaultSelector()
         self._writing: dict[int, Peer] = {}
@@ -215,6 +224,12 @@ class Ports:
 
     def _feed(self, port: Port, event: SocketEvent) -> None:
         self._recorded += len(self.session.feed(port.client, port.service, event).text)
+
+    def _tell_date(self, port: Port) -> None:
+        """The first client sets the date. It is never set again, because a znode's time must not change."""
+        self._epoch = self._epoch or (time.time_ns() // 1_000 - self.session.world.now) // 1_000
+        if port.gateway is not None and not port.gateway.epoch:
+            self._feed(port, SocketClock(self._epoch))
 
     def _watch(self, watched: socket.socket, on_ready: Callable[[], None]) -> None:
         self._selector.register(watched, selectors.EVENT_READ, on_ready)
@@ -321,6 +336,7 @@ class Ports:
         opened = SocketOpened(self.accepted, port.server, accepted.getsockname()[0])
         peer = self.peers[self.accepted] = Peer(self.accepted, port, accepted)
         self._watch(accepted, partial(self._read, peer))
+        self._tell_date(port)
         self._feed(port, opened)
 
     def _read(self, peer: Peer) -> None:

@@ -9,8 +9,13 @@ from algorithms.keeper.messages import (
     ChildrenAre,
     Created,
     DataIs,
+    IdentitiesAre,
     MultiResult,
     Nothing,
+    NumberIs,
+    PathsAre,
+    ReadFailed,
+    ReadsAre,
     Reply,
     Stat,
     StatIs,
@@ -54,6 +59,20 @@ def _value(operation: Record, reply: Reply) -> str | int | bool | None:
             return " ".join(_part(each) for each in results)
         case Nothing():
             return None
+        case other:
+            return _for_real_clients(other)
+
+
+def _for_real_clients(result: ReadsAre | NumberIs | PathsAre | IdentitiesAre) -> str | int:
+    match result:
+        case ReadsAre(reads):
+            return sum(not isinstance(each, ReadFailed) for each in reads)
+        case NumberIs(number):
+            return number
+        case PathsAre(paths):
+            return " ".join(paths)
+        case IdentitiesAre(identities):
+            return " ".join(map(":".join, identities))
 
 
 def _part(result: Created | StatIs | Nothing) -> str:

@@ -15,7 +15,7 @@ import msgspec
 
 from algorithms.keeper.commands import OPEN_ACL, Acl
 from algorithms.keeper.messages import Created, EventType, Nothing, StatIs
-from algorithms.keeper.tree.paths import ROOT, name_of, parent_of
+from algorithms.keeper.tree.paths import ROOT, child_of, name_of, parent_of
 from algorithms.keeper.tree.znode import StoredZnode, Znode, created_by, restored
 from algorithms.keeper.txns import (
     CloseSessionTxn,
@@ -34,6 +34,13 @@ from algorithms.machine import Record
 
 REMOVABLE = ("container", "ttl")
 """The kinds of znode that the keeper itself removes."""
+
+SYSTEM_ZNODES = {
+    "/zookeeper": OPEN_ACL,
+    "/zookeeper/config": (Acl("world", "anyone", "r"),),
+    "/zookeeper/quota": OPEN_ACL,
+}
+"""The znodes that ZooKeeper's tree has from the start, with their ACLs (DataTree.isSpecialPath)."""
 
 Part = CreateTxn | DeleteTxn | SetDataTxn | SetAclTxn
 
@@ -71,7 +78,9 @@ Done = Created | StatIs | Nothing
 class DataTree:
     """One server's copy of the tree."""
 
-    def __init__(self) -> None:
+    def __init__(self, system_znodes: bool = False) -> None:
+        self.built_in = {ROOT: OPEN_ACL} | (SYSTEM_ZNODES if system_znodes else {})
+        """The znodes that no transaction has created and none may delete, with their first ACLs."""
         self.last_zxid = ZERO
         self.sessions: dict[int, StoredSession] = {}
         self.ephemerals: dict[int, dict[str, None]] = {}
@@ -83,9 +92,11 @@ class DataTree:
         self._begin()
 
     def _begin(self) -> None:
-        root = Znode(ROOT)
-        root.acl = OPEN_ACL
-        self._znodes = {ROOT: root}
+        self._znodes = {path: Znode(path) for path in self.built_in}
+        for path, acl in self.built_in.items():
+            self._znodes[path].acl = acl
+            if path != ROOT:
+                self._znodes[parent_of(path)].children[name_of(path)] = None
 
     # ------------------------------------------------------------ reading
 
@@ -96,6 +107,13 @@ class DataTree:
     def children_of(self, znode: Znode) -> tuple[str, ...]:
         """The names of a znode's children, sorted."""
         return tuple(sorted(znode.children))
+
+    def count_below(self, znode: Znode) -> int:
+        """The number of a znode's descendants."""
+        found = [znode]
+        for each in found:
+            found += [self._znodes[child_of(each.path, name)] for name in each.children]
+        return len(found) - 1
 
     def walk(self) -> Iterator[Znode]:
         """All znodes, in the order of paths."""

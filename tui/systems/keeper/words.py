@@ -172,7 +172,8 @@ OPERATIONS = {
     commands.Create: "create", commands.Delete: "delete", commands.SetData: "set", commands.SetAcl: "setAcl",
     commands.GetData: "get", commands.Exists: "exists", commands.GetStat: "stat", commands.GetChildren: "ls",
     commands.GetAcl: "getAcl", commands.Sync: "sync", commands.AddWatch: "addWatch",
-    commands.RemoveWatches: "removeWatches",
+    commands.RemoveWatches: "removeWatches", commands.RemoveWatchesOfKinds: "removeWatches",
+    commands.CheckWatches: "checkWatches", commands.GetAllChildrenNumber: "getAllChildrenNumber",
 }  # fmt: skip
 
 
@@ -185,6 +186,8 @@ def operation_words(operation: Record) -> str:
     match operation:
         case commands.Multi(operations=parts):
             return f"multi of {len(parts)}"
+        case commands.MultiRead(operations=reads):
+            return f"multi of {len(reads)} reads"
         case commands.AddAuth(scheme=scheme):
             return f"addauth {scheme}"
         case commands.CloseSession():

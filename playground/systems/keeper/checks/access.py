@@ -6,7 +6,7 @@ if none of the credentials that it has sent on its connection allow it.
 
 from __future__ import annotations
 
-from algorithms.keeper.commands import Acl, AddAuth, GetAcl, GetChildren, GetData
+from algorithms.keeper.commands import Acl, AddAuth, GetAcl, GetAllChildrenNumber, GetChildren, GetData
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import AclIs, EventType, Reply, WatchEvent
 from algorithms.keeper.tree.acl import Credentials, address_of, allows, digest_of, without_passwords
@@ -14,6 +14,9 @@ from algorithms.machine import Record
 from playground.checks.findings import Findings
 from playground.systems.keeper.checks.names import ACCESS
 from playground.systems.keeper.checks.sequence import Held, Sequence
+from playground.systems.keeper.checks.sessions import single_reads
+
+PROTECTED = GetData | GetChildren | GetAcl | GetAllChildrenNumber
 
 
 class AccessRules:
@@ -57,15 +60,15 @@ class AccessRules:
             return
         if isinstance(operation, AddAuth):
             self._known[client] = (*self._known.get(client, ()), (operation.scheme, digest_of(operation.auth)))
-        elif isinstance(operation, GetData | GetChildren | GetAcl):
-            held = self._sequence.held(operation.path, reply.zxid.number)
-            too_much = self._too_much(client, operation, reply, held) if held is not None else ""
-            if too_much:
-                self._findings.add(
-                    ACCESS, f"{client} received {too_much} of {operation.path} at {reply.zxid}", (client,)
-                )
+        for read, its_reply in single_reads(operation, reply):
+            if isinstance(read, PROTECTED) and its_reply.error is Error.OK:
+                held = self._sequence.held(read.path, reply.zxid.number)
+                too_much = self._too_much(client, read, its_reply, held) if held is not None else ""
+                if too_much:
+                    what = f"{client} received {too_much} of {read.path} at {reply.zxid}"
+                    self._findings.add(ACCESS, what, (client,))
 
-    def _too_much(self, client: str, operation: GetData | GetChildren | GetAcl, reply: Reply, held: Held) -> str:
+    def _too_much(self, client: str, operation: PROTECTED, reply: Reply, held: Held) -> str:
         known_as = self._sent.get(client, ())
         if not isinstance(operation, GetAcl):
             return "" if allows(held.acl, "r", known_as) else "data that only others may read"

@@ -87,7 +87,7 @@ class Changes:
 class Sequence:
     """`order` has the zxids in order of delivery. Without `histories` only the present tree is kept."""
 
-    def __init__(self, findings: Findings, histories: bool = True) -> None:
+    def __init__(self, findings: Findings, histories: bool = True, system_znodes: bool = False) -> None:
         self._findings = findings
         self._keeps = histories
         self.order: list[int] = []
@@ -95,7 +95,7 @@ class Sequence:
         self.place: dict[int, int] = {}
         self.floor = 0
         """The newest zxid that was forgotten. What is older is not judged."""
-        self.tree = DataTree()
+        self.tree = DataTree(system_znodes)
         self.histories: dict[str, History] = {}
         self.changes: dict[str, Changes] = {}
         self.all_changes = Changes()
@@ -104,7 +104,11 @@ class Sequence:
         """`Held.children` by path, as of now."""
         self._below: dict[str, list[str]] = {}
         """By path: the paths of all children that it has ever had."""
-        self._keep(0, ROOT)
+        self._owned: dict[int, dict[str, None]] = {}
+        """By session: the paths of all ephemerals that it has ever had."""
+        for znode in self.tree.walk():
+            self._children[znode.path] = sum(map(name_hash, znode.children))
+            self._keep(0, znode.path)
 
     @property
     def last(self) -> int:
@@ -124,6 +128,18 @@ class Sequence:
     def children(self, path: str, zxid: int) -> list[str]:
         """The names of the znode's children after the transaction `zxid`."""
         return sorted(name_of(each) for each in self._below.get(path, ()) if self.held(each, zxid))
+
+    def count_below(self, path: str, zxid: int) -> int:
+        """The number of the znode's descendants after the transaction `zxid`."""
+        found = [path]
+        for above in found:
+            found += [each for each in self._below.get(above, ()) if self.held(each, zxid)]
+        return len(found) - 1
+
+    def ephemerals(self, session_id: int, zxid: int) -> list[str]:
+        """The paths of the session's ephemerals after the transaction `zxid`, sorted."""
+        states = ((path, self.held(path, zxid)) for path in self._owned.get(session_id, ()))
+        return sorted(path for path, held in states if held and held.stat.ephemeral_owner == session_id)
 
     # ------------------------------------------------------------ growing
 
@@ -170,6 +186,8 @@ class Sequence:
                 self._below.setdefault(parent_of(path), []).append(path)
         znode = self.tree.get(path)
         held = Held(znode.data, znode.stat, znode.acl, self._children[path]) if znode is not None else None
+        if znode is not None and znode.ephemeral_owner:
+            self._owned.setdefault(znode.ephemeral_owner, {})[path] = None
         history.zxids.append(zxid)
         history.states.append(held)
 

@@ -21,6 +21,7 @@ from playground.checks.findings import Findings
 from playground.systems.keeper.checks.logs import LogRules
 from playground.systems.keeper.checks.names import DURABLE, EPHEMERALS, EQUAL, LEADERS, TOTAL_ORDER, ZXIDS
 from playground.systems.keeper.checks.sequence import KEPT, Sequence
+from playground.systems.keeper.overview import servers
 
 MANY = 4_096
 """The number of digests that are kept."""
@@ -31,7 +32,8 @@ class ServerRules:
 
     def __init__(self, world: World, service: str, findings: Findings, histories: bool = True) -> None:
         self._world, self._service, self._findings = world, service, findings
-        self.sequence = Sequence(findings, histories)
+        system_znodes = any(each.settings.system_znodes for each in servers(world, service).values())
+        self.sequence = Sequence(findings, histories, system_znodes)
         self.logs = LogRules(self.sequence, findings)
         self._delivered: dict[str, int] = {}
         """By node: the zxid of the last transaction that it has delivered since it booted."""

@@ -6,16 +6,21 @@ write is a committed transaction, and every read matches the tree at its zxid.
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from algorithms.keeper.commands import (
     Check,
     Create,
     Delete,
     Exists,
     GetAcl,
+    GetAllChildrenNumber,
     GetChildren,
     GetData,
+    GetEphemerals,
     GetStat,
     Multi,
+    MultiRead,
     SetAcl,
     SetData,
 )
@@ -29,7 +34,11 @@ from algorithms.keeper.messages import (
     Created,
     DataIs,
     MultiResult,
+    NumberIs,
+    PathsAre,
     Pong,
+    ReadFailed,
+    ReadsAre,
     Reply,
     StatIs,
     WatchEvent,
@@ -44,7 +53,18 @@ from playground.systems.keeper.checks.names import ACKNOWLEDGED, FIFO, LINEARIZA
 from playground.systems.keeper.checks.sequence import Held, Sequence, name_hash
 
 WRITES = Create | Delete | SetData | SetAcl | Multi
-READING = GetData | Exists | GetStat | GetChildren | GetAcl
+READING = GetData | Exists | GetStat | GetChildren | GetAcl | GetAllChildrenNumber
+
+
+def single_reads(operation: Record, reply: Reply) -> list[tuple[READING, Reply]]:
+    """The reads of one znode each that an operation consists of, each with the reply that it would get alone."""
+    if not (isinstance(operation, MultiRead) and isinstance(reply.result, ReadsAre)):
+        return [(operation, reply)] if isinstance(operation, READING) else []
+    replies = (
+        Reply(reply.xid, reply.zxid, each.error) if isinstance(each, ReadFailed) else replace(reply, result=each)
+        for each in reply.result.results
+    )
+    return list(zip(operation.operations, replies, strict=False))
 
 
 class ClientSession:
@@ -132,8 +152,11 @@ class SessionRules:
             self._in_real_time(client, newest, reply)
         elif isinstance(request.operation, Create | Delete | SetData):
             self._refused(client, request.operation, reply)
-        elif isinstance(request.operation, READING):
-            self._read(client, request.operation, reply)
+        elif isinstance(request.operation, GetEphemerals) and isinstance(reply.result, PathsAre):
+            self._ephemerals(client, request.operation.prefix, reply.result.paths, zxid)
+        else:
+            for read, its_reply in single_reads(request.operation, reply):
+                self._read(client, read, its_reply)
         return request
 
     # ------------------------------------------------------------ writes
@@ -202,11 +225,22 @@ class SessionRules:
             wrong = "it did not exist"
         elif isinstance(reply.result, ChildrenAre) and sum(map(name_hash, reply.result.children)) != held.children:
             wrong = f"its children were {' '.join(self._sequence.children(operation.path, reply.zxid.number))}"
+        elif isinstance(reply.result, NumberIs):
+            number = self._sequence.count_below(operation.path, reply.zxid.number)
+            wrong = f"it had {number}" if number != reply.result.number else ""
         else:
             wrong = _difference(reply.result, held)
         if wrong:
             what = f"{client} read {operation.path} at {reply.zxid} as {_described(reply)}"
             self._findings.add(READS, f"{what}: {wrong}", (client,))
+
+    def _ephemerals(self, client: str, prefix: str, paths: tuple[str, ...], zxid: int) -> None:
+        owned = [
+            each for each in self._sequence.ephemerals(self.of(client).session_id, zxid) if each.startswith(prefix)
+        ]
+        if list(paths) != owned:
+            what = f"{client} read its ephemerals at {zxid_of(zxid)} as {' '.join(paths) or 'none'}"
+            self._findings.add(READS, f"{what}: it had {' '.join(owned) or 'none'}", (client,))
 
 
 def _difference(result: Record, held: Held) -> str:
@@ -227,5 +261,7 @@ def _described(reply: Reply) -> str:
             return f"{data!r} in version {stat.version}"
         case ChildrenAre(children, _):
             return " ".join(children) or "childless"
+        case NumberIs(number):
+            return f"having {number} znodes below it"
         case _:
             return "missing" if reply.is_missing or reply.error is Error.NONODE else "existing"

@@ -10,7 +10,15 @@ from __future__ import annotations
 
 from bisect import bisect_right
 
-from algorithms.keeper.commands import AddWatch, Exists, GetChildren, GetData, RemoveWatches, WatchMode
+from algorithms.keeper.commands import (
+    AddWatch,
+    Exists,
+    GetChildren,
+    GetData,
+    RemoveWatches,
+    RemoveWatchesOfKinds,
+    WatchMode,
+)
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import EventType, Reply, WatchEvent
 from algorithms.keeper.tree.paths import is_below
@@ -111,6 +119,9 @@ class WatchRules:
             case RemoveWatches(path):
                 for key in [key for key in watches or {} if key[1] == path]:
                     del self._watches[client][key]
+            case RemoveWatchesOfKinds(path, kinds) if watches:
+                for kind in kinds:
+                    watches.pop((kind, path), None)
 
     def _set(self, client: str, kind: str, path: str, zxid: int) -> None:
         self._watches.setdefault(client, {})[kind, path] = zxid

@@ -165,7 +165,7 @@ class KeeperGateway(Gateway[KeeperConnection]):
     def _replied(self, connection: KeeperConnection, reply: Reply) -> None:
         request, slot = connection.requests.pop(reply.xid)
         self._end(reply.xid, outcome_of(request.operation, reply))
-        self.reply(connection, slot, protocol.reply_frame(request, reply))
+        self.reply(connection, slot, protocol.reply_frame(request, reply, self.epoch))
         if isinstance(request.operation, CloseSession) or reply.error is Error.AUTHFAILED:
             self.close(connection)
 
@@ -180,5 +180,5 @@ ADAPTER = Adapter(
     partial(partial, KeeperGateway),
     "echo srvr | nc {host} {port}",
     timed=(MOVES_ON, BARRIERS, FENCING),
-    settings={"max_session_timeout": 40_000_000, "read_only_mode": True},
+    settings={"max_session_timeout": 40_000_000, "read_only_mode": True, "system_znodes": True},
 )

@@ -79,8 +79,10 @@ def acl(entry: Acl) -> bytes:
     return integer(bits) + data(entry.scheme) + data(entry.id)
 
 
-def stat(of: Stat) -> bytes:
+def stat(of: Stat, epoch: int = 0) -> bytes:
+    """`epoch` is the Unix time at which virtual time began (us). A znode that nobody has written keeps the time 0."""
+    ctime, mtime = (at and (at + epoch) // MILLISECOND for at in (of.ctime, of.mtime))
     return struct.pack(
-        ">qqqqiiiqiiq", of.czxid.number, of.mzxid.number, of.ctime // MILLISECOND, of.mtime // MILLISECOND, of.version,
+        ">qqqqiiiqiiq", of.czxid.number, of.mzxid.number, ctime, mtime, of.version,
         of.cversion, of.aversion, of.ephemeral_owner, of.data_length, of.num_children, of.pzxid.number,
     )  # fmt: skip

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from enum import IntEnum
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
+from algorithms.corrections import corrected
 from algorithms.keeper import commands, messages
 from algorithms.keeper.client.state import Sendable
 from algorithms.keeper.commands import Mode, WatchMode
@@ -17,6 +18,8 @@ from algorithms.keeper.zxid import zxid_of
 from playground.serving.gateway import framed
 from playground.systems.keeper.zookeeper import jute
 from playground.systems.keeper.zookeeper.jute import MILLISECOND, Reader
+
+T = TypeVar("T")
 
 LONGEST_FRAME = 0xFFFFF
 """Bytes (jute.maxbuffer)."""
@@ -39,14 +42,20 @@ class Op(IntEnum):
     CHECK = 13
     MULTI = 14
     CREATE_2 = 15
+    RECONFIG = 16
+    CHECK_WATCHES = 17
     REMOVE_WATCHES = 18
     CREATE_CONTAINER = 19
     CREATE_TTL = 21
+    MULTI_READ = 22
     AUTH = 100
     SET_WATCHES = 101
     SASL = 102
+    GET_EPHEMERALS = 103
+    GET_ALL_CHILDREN_NUMBER = 104
     SET_WATCHES_2 = 105
     ADD_WATCH = 106
+    WHO_AM_I = 107
     CLOSE_SESSION = -11
     ERROR = -1
 
@@ -69,9 +78,18 @@ EVENTS = {
 WATCH_KINDS = ("data", "exists", "child", "persistent", "persistent_recursive")
 """In the order of SetWatches2. SetWatches has the first three."""
 ANY_WATCHER = 3
+WATCHER_TYPES = {
+    1: ("child",), 2: ("data", "exists"), ANY_WATCHER: WATCH_KINDS, 4: ("persistent",), 5: ("persistent_recursive",),
+}  # fmt: skip
+"""The kinds of watch that each Watcher.WatcherType means. The last two came with ZooKeeper 3.9."""
+FORMERLY_UNIMPLEMENTED = (Op.CHECK_WATCHES, Op.MULTI_READ, Op.GET_EPHEMERALS, Op.GET_ALL_CHILDREN_NUMBER, Op.WHO_AM_I)
 SYNC_CONNECTED = 3
 NOTIFICATION_XID = -1
 MULTI_HEADER = struct.Struct(">i?i")
+END_OF_MULTI = MULTI_HEADER.pack(-1, True, -1)
+
+
+Operation = Sendable | commands.OfRealClients
 
 
 class Declined(Exception):
@@ -87,7 +105,7 @@ class Request(NamedTuple):
 
     xid: int
     codes: tuple[int, ...]
-    operation: Sendable
+    operation: Operation
 
 
 # ---------------------------------------------------------------- from a client
@@ -115,8 +133,14 @@ def read_watches(code: int, read: Reader) -> messages.SetWatches:
 
 def read_request(xid: int, code: int, read: Reader) -> Request:
     """What follows a request's header. Raises Declined and ProtocolError."""
+    if code in FORMERLY_UNIMPLEMENTED:
+        corrected("0.2.0", "the keeper serves checkWatches, multiRead, getEphemerals, getAllChildrenNumber and whoAmI")
     if code == Op.MULTI:
-        return _multi(xid, read)
+        codes, changes = _parts(read, _change)
+        return Request(xid, codes, commands.Multi(changes))
+    if code == Op.MULTI_READ:
+        codes, reads = _parts(read, _part_of_multi_read)
+        return Request(xid, codes, commands.MultiRead(reads))
     if code == Op.SASL:
         raise Declined(Error.AUTHFAILED)  # As does a ZooKeeper that has no accounts for it.
     operation = _OPERATIONS[code](read) if code in _OPERATIONS else _change(code, read)
@@ -127,14 +151,24 @@ def read_request(xid: int, code: int, read: Reader) -> Request:
     return Request(xid, (code,), operation)
 
 
-def _multi(xid: int, read: Reader) -> Request:
-    codes, parts = list[int](), list[_Change]()
+def _parts(read: Reader, part: Callable[[int, Reader], T]) -> tuple[tuple[int, ...], tuple[T, ...]]:
+    """The codes and the operations of a multi."""
+    codes: list[int] = []
+    parts: list[T] = []
     while True:
         code, is_done, _error = read.integer(), read.flag(), read.integer()
         if is_done:
-            return Request(xid, tuple(codes), commands.Multi(tuple(parts)))
+            return tuple(codes), tuple(parts)
         codes.append(code)
-        parts.append(_change(code, read))
+        parts.append(part(code, read))
+
+
+def _part_of_multi_read(code: int, read: Reader) -> commands.GetData | commands.GetChildren:
+    """ZooKeeper ignores the flag that asks for a watch here (MultiOperationRecord.deserialize)."""
+    if code not in (Op.GET_DATA, Op.GET_CHILDREN):
+        raise Declined(Error.UNIMPLEMENTED)
+    path, _watch = read.text(), read.flag()
+    return commands.GetData(path) if code == Op.GET_DATA else commands.GetChildren(path)
 
 
 _Change = commands.Create | commands.Delete | commands.SetData | commands.Check
@@ -166,15 +200,27 @@ def _add_watch(read: Reader) -> Sendable:
     return commands.AddWatch(read.text(), WatchMode.PERSISTENT_RECURSIVE if read.integer() else WatchMode.PERSISTENT)
 
 
-def _remove_watches(read: Reader) -> Sendable:
-    """The keeper removes all watches of a path or none."""
-    path = read.text()
-    if read.integer() != ANY_WATCHER:
+def _watcher_type(read: Reader) -> tuple[str, ...]:
+    kinds = WATCHER_TYPES.get(read.integer())
+    if kinds is None:
         raise Declined(Error.UNIMPLEMENTED)
-    return commands.RemoveWatches(path)
+    return kinds
 
 
-_OPERATIONS: dict[int, Callable[[Reader], Sendable]] = {
+def _remove_watches(read: Reader) -> Operation:
+    path, kinds = read.text(), _watcher_type(read)
+    if kinds == WATCH_KINDS:
+        return commands.RemoveWatches(path)
+    corrected("0.2.0", "the keeper removes the watches of one kind")
+    return commands.RemoveWatchesOfKinds(path, kinds)
+
+
+def _get_ephemerals(read: Reader) -> Operation:
+    prefix = read.text()
+    return commands.GetEphemerals(ROOT if prefix.strip() in ("", ROOT) else prefix)
+
+
+_OPERATIONS: dict[int, Callable[[Reader], Operation]] = {
     Op.EXISTS: lambda read: commands.Exists(read.text(), read.flag()),
     Op.GET_DATA: lambda read: commands.GetData(read.text(), read.flag()),
     Op.GET_ACL: lambda read: commands.GetAcl(read.text()),
@@ -186,6 +232,10 @@ _OPERATIONS: dict[int, Callable[[Reader], Sendable]] = {
     Op.AUTH: _auth,
     Op.ADD_WATCH: _add_watch,
     Op.REMOVE_WATCHES: _remove_watches,
+    Op.CHECK_WATCHES: lambda read: commands.CheckWatches(read.text(), _watcher_type(read)),
+    Op.GET_EPHEMERALS: _get_ephemerals,
+    Op.GET_ALL_CHILDREN_NUMBER: lambda read: commands.GetAllChildrenNumber(read.text()),
+    Op.WHO_AM_I: lambda read: commands.WhoAmI(),
 }
 
 
@@ -208,36 +258,57 @@ def event_frame(event: messages.WatchEvent) -> bytes:
     return frame(NOTIFICATION_XID, -1, body=body)
 
 
-def reply_frame(request: Request, reply: messages.Reply) -> bytes:
-    """A multi that has failed has no error in its header, but one for each of its parts."""
+def reply_frame(request: Request, reply: messages.Reply, epoch: int = 0) -> bytes:
+    """A multi that has failed has no error in its header, but one for each of its parts. `epoch` as in `jute.stat`."""
     xid, zxid = request.xid, reply.zxid.number
     if isinstance(reply.result, messages.MultiResult):
-        return frame(xid, zxid, body=_multi_result(request.codes, reply.result))
+        return frame(xid, zxid, body=_multi_result(request.codes, reply.result, epoch))
+    if isinstance(reply.result, messages.ReadsAre):
+        return frame(xid, zxid, body=_results(request.codes, reply.result.results, epoch))
     if reply.error is not Error.OK or reply.is_missing:
         return frame(xid, zxid, Error.NONODE if reply.is_missing else reply.error)
     if isinstance(request.operation, commands.Sync):
         return frame(xid, zxid, body=jute.data(request.operation.path))
-    return frame(xid, zxid, body=_result(request.codes[0], reply.result))
+    return frame(xid, zxid, body=_result(request.codes[0], reply.result, epoch))
 
 
-def _multi_result(codes: tuple[int, ...], result: messages.MultiResult) -> bytes:
-    parts = [MULTI_HEADER.pack(Op.ERROR, False, CODES[each]) + jute.integer(CODES[each]) for each in result.errors]
-    for code, each in zip(codes, result.results, strict=False):
-        told = Op.CREATE_2 if code in (Op.CREATE_CONTAINER, Op.CREATE_TTL) else code
-        parts.append(MULTI_HEADER.pack(told, False, 0) + _result(code, each))
-    return b"".join(parts) + MULTI_HEADER.pack(-1, True, -1)
+def _multi_result(codes: tuple[int, ...], result: messages.MultiResult, epoch: int) -> bytes:
+    if result.errors:
+        return b"".join(map(_failed_part, result.errors)) + END_OF_MULTI
+    return _results(codes, result.results, epoch)
 
 
-def _result(code: int, result: messages.Result) -> bytes:
+def _results(codes: tuple[int, ...], results: Sequence[messages.Result | messages.ReadFailed], epoch: int) -> bytes:
+    parts = []
+    for code, each in zip(codes, results, strict=False):
+        if isinstance(each, messages.ReadFailed):
+            parts.append(_failed_part(each.error))
+        else:
+            told = Op.CREATE_2 if code in (Op.CREATE_CONTAINER, Op.CREATE_TTL) else code
+            parts.append(MULTI_HEADER.pack(told, False, 0) + _result(code, each, epoch))
+    return b"".join(parts) + END_OF_MULTI
+
+
+def _failed_part(error: Error) -> bytes:
+    return MULTI_HEADER.pack(Op.ERROR, False, CODES[error]) + jute.integer(CODES[error])
+
+
+def _result(code: int, result: messages.Result, epoch: int) -> bytes:
     match result:
         case messages.Created(path, stat):
-            return jute.data(path) + (b"" if code == Op.CREATE else jute.stat(stat))
+            return jute.data(path) + (b"" if code == Op.CREATE else jute.stat(stat, epoch))
         case messages.DataIs(data, stat):
-            return jute.data(data) + jute.stat(stat)
+            return jute.data(data) + jute.stat(stat, epoch)
         case messages.StatIs(stat):
-            return jute.stat(stat)
+            return jute.stat(stat, epoch)
         case messages.ChildrenAre(children, stat):
-            return jute.vector(children, jute.data) + (b"" if code == Op.GET_CHILDREN else jute.stat(stat))
+            return jute.vector(children, jute.data) + (b"" if code == Op.GET_CHILDREN else jute.stat(stat, epoch))
         case messages.AclIs(acl, stat):
-            return jute.vector(acl, jute.acl) + jute.stat(stat)
+            return jute.vector(acl, jute.acl) + jute.stat(stat, epoch)
+        case messages.NumberIs(number):
+            return jute.integer(number)
+        case messages.PathsAre(paths):
+            return jute.vector(paths, jute.data)
+        case messages.IdentitiesAre(identities):
+            return jute.vector(identities, lambda each: b"".join(map(jute.data, each)))
     return jute.integer(0) if code == Op.ADD_WATCH else b""
