@@ -15,6 +15,8 @@ from functools import lru_cache
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     CreateTopicsRequest,
+    DescribeClusterRequest,
+    DescribeClusterResponse,
     FindCoordinatorRequest,
     FindCoordinatorResponse,
     MetadataRequest,
@@ -35,6 +37,20 @@ from algorithms.broker.topics import (
 GROUP = "GROUP"
 TRANSACTION = "TRANSACTION"
 TOPICS = {GROUP: OFFSETS_TOPIC, TRANSACTION: TRANSACTIONS_TOPIC}
+DESCRIBED = (
+    "auto_create_topics_enable",
+    "auto_leader_rebalance_enable",
+    "default_replication_factor",
+    "group_initial_rebalance_delay",
+    "group_max_session_timeout",
+    "group_min_session_timeout",
+    "num_partitions",
+    "offsets_topic_num_partitions",
+    "offsets_topic_replication_factor",
+    "replica_lag_time_max",
+    "transaction_max_timeout",
+)
+"""The settings that a broker tells an administrator, besides the defaults of topics."""
 
 # ---------------------------------------------------------------- leaders
 
@@ -48,9 +64,33 @@ def metadata(state: State, source: str, request: MetadataRequest) -> None:
         _create_missing(state, request.topics)
     names = request.topics or tuple(topic for topic in state.image.topics if topic not in INTERNAL)
     topics = tuple(_topic(state, topic) for topic in names)
-    brokers = tuple(sorted(name for name, broker in state.image.brokers.items() if not broker.is_fenced))
+    brokers = _unfenced(state)
     header = request.client_id, request.correlation_id
     state.send(source, MetadataResponse(*header, brokers=brokers, controller=state.controller, topics=topics))
+
+
+def describe_cluster(state: State, source: str, request: DescribeClusterRequest) -> None:
+    """Answer with all brokers and topics, their settings, and the reassignments that are under way."""
+    header, image, settings = (request.client_id, request.correlation_id), state.image, state.settings
+    if not state.is_registered:
+        state.send(source, DescribeClusterResponse(*header, Error.BROKER_NOT_AVAILABLE))
+        return
+    response = DescribeClusterResponse(
+        *header,
+        brokers=_unfenced(state),
+        controller=state.controller,
+        topics=tuple(_topic(state, topic) for topic in image.topics),
+        registered=tuple(image.brokers.values()),
+        configured=tuple(image.topics.values()),
+        moving=tuple(each for each in image.partitions.values() if each.adding or each.removing),
+        defaults=TopicConfig(*(getattr(settings, name) for name in TopicConfig.__struct_fields__)),
+        settings=tuple((name, getattr(settings, name)) for name in DESCRIBED),
+    )
+    state.send(source, response)
+
+
+def _unfenced(state: State) -> tuple[str, ...]:
+    return tuple(sorted(name for name, broker in state.image.brokers.items() if not broker.is_fenced))
 
 
 def _create_missing(state: State, topics: tuple[str, ...]) -> None:

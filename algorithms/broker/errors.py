@@ -74,6 +74,13 @@ class Error(Enum):
     CORRUPT_MESSAGE = "the batch is damaged"
     INVALID_RECORD = "the batch breaks a rule of its format or of the topic"
     UNSUPPORTED_VERSION = "the broker does not know this version of the request"
+    MEMBER_ID_REQUIRED = "a new member must join again, with the member id in this response"
+    NON_EMPTY_GROUP = "the group still has members"
+    GROUP_ID_NOT_FOUND = "there is no such group"
+    GROUP_SUBSCRIBED_TO_TOPIC = "a member of the group still subscribes to the topic"
+    OFFSET_NOT_AVAILABLE = "the new leader's high watermark has not caught up yet"
+    FETCH_SESSION_ID_NOT_FOUND = "the broker has no such fetch session"
+    MISMATCHED_ENDPOINT_TYPE = "this port belongs to a broker, not to a controller"
 
     @property
     def is_retriable(self) -> bool:
@@ -106,5 +113,7 @@ _RETRIABLE = frozenset(
         Error.REBALANCE_IN_PROGRESS,
         Error.UNKNOWN_TOPIC_ID,
         Error.INCONSISTENT_TOPIC_ID,
+        Error.OFFSET_NOT_AVAILABLE,
+        Error.FETCH_SESSION_ID_NOT_FOUND,
     }
 )

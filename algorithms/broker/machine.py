@@ -14,7 +14,7 @@ from typing import Any, assert_never, get_args
 
 from algorithms.broker import storage
 from algorithms.broker.controller import active
-from algorithms.broker.discovery import find_coordinator, metadata
+from algorithms.broker.discovery import describe_cluster, find_coordinator, metadata
 from algorithms.broker.errors import Error
 from algorithms.broker.groups import coordinator as groups
 from algorithms.broker.lifecycle import boot, heartbeat, heartbeat_answered, registered, shut_down
@@ -27,6 +27,7 @@ from algorithms.broker.messages import (
     BrokerRegistrationResponse,
     ControllerRequest,
     DeleteRecordsRequest,
+    DescribeClusterRequest,
     DescribeGroupsRequest,
     DescribeProducersRequest,
     FetchRequest,
@@ -166,6 +167,7 @@ HANDLERS: dict[type[Record], Handler] = {
     OffsetForLeaderEpochRequest: fetch.offset_for_leader_epoch,
     OffsetForLeaderEpochResponse: follower.epoch_ends,
     MetadataRequest: metadata,
+    DescribeClusterRequest: describe_cluster,
     FindCoordinatorRequest: find_coordinator,
     WriteTxnMarkersRequest: markers.write_markers,
     WriteTxnMarkersResponse: markers.markers_answered,

@@ -68,6 +68,8 @@ REFUSE_COMMIT = Rule("broker.kip-62.refuse_commit", "Kafka group protocol")
 STATIC_RETURN = Rule("broker.kip-345.return", "KIP-345")
 STATIC_WAIT = Rule("broker.kip-345.wait", "KIP-345")
 EXPIRED_OFFSETS = Rule("broker.kip-211", "KIP-211")
+DELETE_GROUP = Rule("broker.kip-229", "KIP-229")
+DELETE_OFFSETS = Rule("broker.kip-496", "KIP-496")
 DELETED_OFFSETS = Rule("broker.kip-516.offsets", "KIP-516")
 DECIDED_OFFSETS = Rule("broker.kip-98.offsets", "KIP-98")
 

@@ -45,6 +45,17 @@ class TopicConfig(Record, frozen=True):
     flush_messages: int | None = None
 
 
+class ExternalTopicConfig(TopicConfig, frozen=True):
+    """`unused` are the names and values of Kafka's settings that a real client has set, and that have no effect."""
+
+    unused: tuple[tuple[str, str], ...] = ()
+
+
+def unused_settings(config: TopicConfig) -> dict[str, str]:
+    """The settings of a topic that are only stored, by Kafka's names."""
+    return dict(config.unused) if isinstance(config, ExternalTopicConfig) else {}
+
+
 def is_topic_name(name: str) -> bool:
     """Kafka's rule: letters, digits, `.`, `_` and `-`; not `.` or `..`; at most 249 characters."""
     legal = all(each.isascii() and (each.isalnum() or each in "._-") for each in name)

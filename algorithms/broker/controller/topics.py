@@ -1,6 +1,7 @@
 """Topics: creation, deletion, settings, and the placement of replicas (KIP-36 for racks).
 
 The law: leaders are spread evenly over the brokers, and the replicas of a partition over as many racks as possible.
+A broker that is registered but down gets a replica only if too few are up. It neither leads nor starts in sync.
 """
 
 from __future__ import annotations
@@ -17,16 +18,26 @@ from algorithms.broker.messages import (
     AlterTopicRequest,
     CreateTopicsRequest,
     DeleteTopicsRequest,
+    ExternalAlterTopicRequest,
     ExternalCreateTopicsRequest,
 )
 from algorithms.broker.metadata import PartitionRecord, RemoveTopicRecord, TopicRecord
-from algorithms.broker.topics import INTERNAL, TopicConfig, TopicPartition, is_topic_name
+from algorithms.broker.topics import (
+    INTERNAL,
+    ExternalTopicConfig,
+    TopicConfig,
+    TopicPartition,
+    is_topic_name,
+    unused_settings,
+)
+from algorithms.corrections import corrected
 from algorithms.machine import Record
 
 Header = tuple[str, int]
 
 MOST_PARTITIONS = 2_000
 """No topic is created that would give the cluster more partitions: one client could stall the simulation for all."""
+PLACEMENT = "replicas are also placed on brokers that are registered but down"
 
 
 def create(draft: Draft, request: CreateTopicsRequest) -> AdministrationResponse:
@@ -44,7 +55,9 @@ def create(draft: Draft, request: CreateTopicsRequest) -> AdministrationResponse
         return AdministrationResponse(*header, Error.INVALID_CONFIG, wrong)
     brokers = image.active_brokers()
     factor = request.replication_factor or min(draft.settings.default_replication_factor, len(image.brokers))
-    if factor < 1 or factor > len(brokers):
+    if brokers and len(brokers) < factor <= len(image.brokers):
+        corrected("0.2.0", PLACEMENT)
+    elif factor < 1 or factor > len(brokers):
         what = f"{factor} replicas were requested, and {len(brokers)} brokers are up"
         return AdministrationResponse(*header, Error.INVALID_REPLICATION_FACTOR, what)
     count = request.partitions or draft.settings.num_partitions
@@ -52,13 +65,13 @@ def create(draft: Draft, request: CreateTopicsRequest) -> AdministrationResponse
         what = f"a cluster can have {MOST_PARTITIONS:,} partitions, and this one has {len(image.partitions):,}"
         return AdministrationResponse(*header, Error.INVALID_PARTITIONS, what)
     assignments = request.assignments if isinstance(request, ExternalCreateTopicsRequest) else ()
-    if not all(len(each) == sum(name in each for name in brokers) == factor for each in assignments):
+    if not _can_hold(draft, assignments, factor):
         return AdministrationResponse(*header, Error.INVALID_REPLICA_ASSIGNMENT)
     if isinstance(request, ExternalCreateTopicsRequest) and request.validate_only:
         return AdministrationResponse(*header)
     draft.put(TopicRecord(topic, request.config, request.internal, image.next_topic_id))
     for number, replicas in enumerate(assignments):
-        draft.put(PartitionRecord(TopicPartition(topic, number), replicas, replicas, replicas[0]))
+        _add_partition(draft, TopicPartition(topic, number), replicas)
     _add_partitions(draft, topic, count, factor)
     draft.note(f"creates {topic} with {len(image.of_topic(topic))} partitions of {factor} replicas", rules.CREATE_TOPIC)
     return AdministrationResponse(*header)
@@ -92,8 +105,23 @@ def _add_partitions(draft: Draft, topic: str, upto: int, factor: int) -> None:
     start = len(draft.image.partitions)
     first = len(draft.image.of_topic(topic))
     for number in range(first, upto):
-        replicas = place(draft, start + number - first, factor)
-        draft.put(PartitionRecord(TopicPartition(topic, number), replicas, replicas, replicas[0]))
+        _add_partition(draft, TopicPartition(topic, number), place(draft, start + number - first, factor))
+
+
+def _add_partition(draft: Draft, partition: TopicPartition, replicas: tuple[str, ...]) -> None:
+    up = tuple(filter(draft.image.is_active, replicas))
+    draft.put(PartitionRecord(partition, replicas, up, up[0]))
+
+
+def _can_hold(draft: Draft, assignments: tuple[tuple[str, ...], ...], factor: int) -> bool:
+    """Whether each assignment names `factor` different registered brokers, of which at least one is up."""
+    image = draft.image
+    are_registered = all(len(each) == sum(name in each for name in image.brokers) == factor for each in assignments)
+    if not are_registered or not all(any(map(image.is_active, each)) for each in assignments):
+        return False
+    if not all(image.is_active(name) for each in assignments for name in each):
+        corrected("0.2.0", PLACEMENT)
+    return True
 
 
 def place(draft: Draft, turn: int, factor: int) -> tuple[str, ...]:
@@ -104,13 +132,14 @@ def place(draft: Draft, turn: int, factor: int) -> tuple[str, ...]:
     leader = brokers[turn % count]
     shift = (turn // count) % max(1, count - 1)
     others = [brokers[(turn + 1 + (step + shift) % (count - 1)) % count] for step in range(count - 1)]
+    down = _alternating(draft, tuple(sorted(name for name in image.brokers if name not in brokers)))
     chosen, racks = [leader], [image.brokers[leader].rack]
-    while len(chosen) < factor:
+    while len(chosen) < min(factor, count):
         fresh = [each for each in others if each not in chosen and image.brokers[each].rack not in racks]
         following = fresh[0] if fresh else next(each for each in others if each not in chosen)
         chosen.append(following)
         racks.append(image.brokers[following].rack)
-    return tuple(chosen)
+    return (*chosen, *(down[(turn + step) % len(down)] for step in range(factor - len(chosen))))
 
 
 def _alternating(draft: Draft, brokers: tuple[str, ...]) -> list[str]:
@@ -147,15 +176,51 @@ def alter(draft: Draft, request: AlterTopicRequest) -> AdministrationResponse:
     if request.partitions and request.partitions < len(partitions):
         what = f"{request.topic} has {len(partitions)} partitions and cannot have fewer"
         return AdministrationResponse(*header, Error.INVALID_PARTITIONS, what)
-    config = _merged(record.config, request.config)
+    if isinstance(request, ExternalAlterTopicRequest):
+        error, what = _why_not_altered(draft, request, partitions)
+        if error is not Error.NONE or request.validate_only:
+            return AdministrationResponse(*header, error, what)
+    if request.partitions > len(partitions) and not draft.image.active_brokers():
+        return AdministrationResponse(*header, Error.INVALID_REPLICATION_FACTOR, "no broker is up")
+    config = _merged(record.config, request)
     if config != record.config:
         draft.put(msgspec.structs.replace(record, config=config))
     if request.partitions > len(partitions):
-        factor = min(len(partitions[0].replicas), len(draft.image.active_brokers()))
+        factor = len(partitions[0].replicas)
+        if factor > len(draft.image.active_brokers()):
+            corrected("0.2.0", PLACEMENT)
+        assignments = request.assignments if isinstance(request, ExternalAlterTopicRequest) else ()
+        for number, replicas in enumerate(assignments, len(partitions)):
+            _add_partition(draft, TopicPartition(request.topic, number), replicas)
         _add_partitions(draft, request.topic, request.partitions, factor)
     return AdministrationResponse(*header)
 
 
-def _merged(config: TopicConfig, changes: TopicConfig) -> TopicConfig:
-    named = {name: value for name, value in msgspec.structs.asdict(changes).items() if value is not None}
-    return msgspec.structs.replace(config, **named)
+def _why_not_altered(
+    draft: Draft, request: ExternalAlterTopicRequest, partitions: tuple[PartitionRecord, ...]
+) -> tuple[Error, str]:
+    """The error and its sentence for what only a real client can ask."""
+    if request.topic in INTERNAL:
+        return Error.INVALID_TOPIC_EXCEPTION, f"{request.topic} is internal, and clients cannot alter it"
+    if not request.partitions:
+        return Error.NONE, ""
+    more, factor = request.partitions - len(partitions), len(partitions[0].replicas)
+    if not more:
+        return Error.INVALID_PARTITIONS, f"{request.topic} already has {len(partitions)} partitions"
+    if len(draft.image.partitions) + more > MOST_PARTITIONS:
+        return Error.INVALID_PARTITIONS, f"a cluster can have {MOST_PARTITIONS:,} partitions"
+    if len(request.assignments) not in (0, more) or not _can_hold(draft, request.assignments, factor):
+        what = f"each of the {more} new partitions needs {factor} different brokers, of which one is up"
+        return Error.INVALID_REPLICA_ASSIGNMENT, what
+    return Error.NONE, ""
+
+
+def _merged(config: TopicConfig, request: AlterTopicRequest) -> TopicConfig:
+    """The settings of a topic after the request."""
+    reset = request.reset if isinstance(request, ExternalAlterTopicRequest) else ()
+    values = {name: getattr(config, name) for name in TopicConfig.__struct_fields__ if name not in reset}
+    changes = {name: getattr(request.config, name) for name in TopicConfig.__struct_fields__}
+    values |= {name: value for name, value in changes.items() if value is not None}
+    unused = {name: value for name, value in unused_settings(config).items() if name not in reset}
+    unused |= unused_settings(request.config)
+    return ExternalTopicConfig(**values, unused=tuple(unused.items())) if unused else TopicConfig(**values)

@@ -10,11 +10,13 @@ from typing import assert_never
 from algorithms.broker import rules
 from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.errors import Error
-from algorithms.broker.groups import membership, offsets
+from algorithms.broker.groups import deletion, membership, offsets
 from algorithms.broker.groups.group import NEVER, Group, GroupStored, OffsetStored, PendingOffset, restore
 from algorithms.broker.messages import (
+    DeleteGroupsRequest,
     DescribeGroupsRequest,
     DescribeGroupsResponse,
+    GroupDeletionResponse,
     GroupRequest,
     HeartbeatRequest,
     HeartbeatResponse,
@@ -26,6 +28,7 @@ from algorithms.broker.messages import (
     ListGroupsResponse,
     OffsetCommitRequest,
     OffsetCommitResponse,
+    OffsetDeleteRequest,
     OffsetFetchRequest,
     OffsetFetchResponse,
     SyncGroupRequest,
@@ -170,6 +173,10 @@ def _handle(state: State, replica: Replica, group: Group, source: str, request: 
             offsets.fetch_offsets(state, group, source, request)
         case TxnOffsetCommitRequest():
             offsets.commit_in_transaction(state, replica, group, source, request)
+        case DeleteGroupsRequest():
+            deletion.delete_group(state, replica, group, source, request)
+        case OffsetDeleteRequest():
+            deletion.delete_offsets(state, replica, group, source, request)
         case _:
             assert_never(request)
 
@@ -191,6 +198,8 @@ def _refuse(state: State, source: str, request: GroupRequest, error: Error) -> N
             state.send(source, OffsetFetchResponse(*header))
         case TxnOffsetCommitRequest():
             state.send(source, TxnOffsetCommitResponse(*header))
+        case DeleteGroupsRequest() | OffsetDeleteRequest():
+            state.send(source, GroupDeletionResponse(*header))
         case _:
             assert_never(request)
 
@@ -232,6 +241,8 @@ def group_written(state: State, then: GroupWritten, error: Error) -> None:
         error = Error.NONE
     if isinstance(then.what, offsets.OffsetsWritten):
         offsets.offsets_written(state, group, then.what, error)
+    elif isinstance(then.what, deletion.DeletionWritten):
+        deletion.deletion_written(state, then.what, error)
     elif group is not None:
         membership.written(state, group, then.what, Error.NONE if error is Error.NONE else Error.NOT_COORDINATOR)
         _set_timer(state)

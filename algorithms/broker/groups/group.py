@@ -112,17 +112,19 @@ class Group:
         """When it was first found without members since its last request (local us)."""
         self.is_writing = False
         """Whether an assignment is being written."""
+        self.deleted_in = 0
+        """The generation in which an administrator last deleted it."""
 
     @property
     def exists(self) -> bool:
         """Whether it has been used, and not only asked about."""
-        return bool(self.generation or self.members or self.offsets)
+        return bool(self.generation > self.deleted_in or self.members or self.offsets)
 
     @property
     def protocol_type(self) -> str:
         """What its members use it for; empty if it has only ever stored offsets."""
         types = (protocol_type(each.subscription) for member in self.members.values() for each in member.protocols)
-        return next(types, CONSUMER if self.generation else "")
+        return next(types, CONSUMER if self.generation > self.deleted_in else "")
 
     def described(self, member: Member) -> DescribedMember:
         """A member as an administrator sees it."""
@@ -239,6 +241,11 @@ class GroupStored(Record, frozen=True):
     members: tuple[MemberStored, ...]
 
 
+class GroupDeleted(GroupStored, frozen=True):
+    """Stands where Kafka writes a tombstone. A new group of this name counts its generations on from here, so that a
+    name and a generation never mean two assignments."""
+
+
 def stored(group: Group) -> GroupStored:
     """The group as a value."""
     members = tuple(
@@ -260,6 +267,8 @@ def stored(group: Group) -> GroupStored:
 def restore(group: Group, found: GroupStored, now: int) -> None:
     """Become the group that was stored, with new sessions."""
     group.generation, group.protocol, group.leader = found.generation, found.protocol, found.leader
+    if isinstance(found, GroupDeleted):
+        group.deleted_in = found.generation
     group.members = {}
     for each in found.members:
         member = Member(each.member_id, each.instance_id, each.client, (each.session_timeout, each.rebalance_timeout))

@@ -361,11 +361,13 @@ def heartbeat(state: State, group: Group, source: str, request: HeartbeatRequest
 
 
 def leave(state: State, group: Group, source: str, request: LeaveGroupRequest) -> None:
-    """Remove a member at its own request."""
-    error = why_not_a_member(group, request.member_id, request.instance_id, group.generation)
+    """Remove a member at its own request. An administrator may name a static one by its instance id alone (KIP-345)."""
+    static = group.static_member(request.instance_id)
+    member_id = request.member_id or (static.member_id if static else UNKNOWN_MEMBER)
+    error = why_not_a_member(group, member_id, request.instance_id, group.generation)
     state.send(source, LeaveGroupResponse(request.client_id, request.correlation_id, error))
     if error is Error.NONE:
-        member = group.members[request.member_id]
+        member = group.members[member_id]
         _remove(state, group, member, f"{member.client} leaves")
 
 

@@ -33,6 +33,7 @@ from algorithms.broker.replica import GroupWritten, Replica
 from algorithms.broker.replication.leader import append_as_leader
 from algorithms.broker.state import State
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.corrections import corrected
 from algorithms.machine import Record
 
 
@@ -123,6 +124,10 @@ def _why_not(state: State, group: Group, request: OffsetCommitRequest | TxnOffse
         return Error.NONE
     error = why_not_a_member(group, request.member_id, request.instance_id, request.generation)
     if error is Error.NONE and group.state == COMPLETING:
+        if isinstance(request, TxnOffsetCommitRequest) and any(type(it) is ExternalOffset for it in request.offsets):
+            # Kafka never sends this error to a producer, and its clients take it for fatal.
+            corrected("0.2.0", "a real producer may commit offsets while the group waits for its assignment")
+            return Error.NONE
         return Error.REBALANCE_IN_PROGRESS
     return error
 
@@ -212,10 +217,14 @@ def expire(state: State, replica: Replica, group: Group) -> None:
 
 
 def _delete(state: State, replica: Replica, group: Group, partitions: tuple[TopicPartition, ...]) -> None:
+    append_as_leader(state, replica, RecordBatch(drop(state, group, partitions)))
+
+
+def drop(state: State, group: Group, partitions: tuple[TopicPartition, ...]) -> tuple[KeyValue, ...]:
+    """Forget the group's offsets for these partitions, and return their tombstones for the log."""
     for partition in partitions:
         group.forget(partition)
-    tombstones = tuple(KeyValue(_key(group, partition), None, state.clock) for partition in partitions)
-    append_as_leader(state, replica, RecordBatch(tombstones))
+    return tuple(KeyValue(_key(group, partition), None, state.clock) for partition in partitions)
 
 
 def replay_tombstone(groups: Iterable[Group], key: str | None) -> None:

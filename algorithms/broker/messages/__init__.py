@@ -34,12 +34,18 @@ from algorithms.broker.messages.data import (
     ProduceResponse,
 )
 from algorithms.broker.messages.external import (
+    DeleteGroupsRequest,
+    DescribeClusterRequest,
+    DescribeClusterResponse,
     DescribeGroupsRequest,
     DescribeGroupsResponse,
+    ExternalAlterTopicRequest,
     ExternalCreateTopicsRequest,
     ExternalSyncGroupResponse,
+    GroupDeletionResponse,
     ListGroupsRequest,
     ListGroupsResponse,
+    OffsetDeleteRequest,
 )
 from algorithms.broker.messages.group import (
     FindCoordinatorRequest,
@@ -80,6 +86,7 @@ AdminRequest = (
     | ExternalCreateTopicsRequest
     | DeleteTopicsRequest
     | AlterTopicRequest
+    | ExternalAlterTopicRequest
     | AlterPartitionReassignmentsRequest
     | ElectLeadersRequest
 )
@@ -100,6 +107,8 @@ GroupRequest = (
     | OffsetCommitRequest
     | OffsetFetchRequest
     | TxnOffsetCommitRequest
+    | DeleteGroupsRequest
+    | OffsetDeleteRequest
 )
 """Requests that only the group's coordinator answers."""
 TransactionRequest = InitProducerIdRequest | AddPartitionsToTxnRequest | AddOffsetsToTxnRequest | EndTxnRequest
@@ -124,8 +133,11 @@ __all__ = [
     "BrokerRegistrationResponse",
     "ControllerRequest",
     "CreateTopicsRequest",
+    "DeleteGroupsRequest",
     "DeleteRecordsRequest",
     "DeleteTopicsRequest",
+    "DescribeClusterRequest",
+    "DescribeClusterResponse",
     "DescribeGroupsRequest",
     "DescribeGroupsResponse",
     "DescribeProducersRequest",
@@ -133,12 +145,14 @@ __all__ = [
     "ElectLeadersRequest",
     "EndTxnRequest",
     "EndTxnResponse",
+    "ExternalAlterTopicRequest",
     "ExternalCreateTopicsRequest",
     "ExternalSyncGroupResponse",
     "FetchRequest",
     "FetchResponse",
     "FindCoordinatorRequest",
     "FindCoordinatorResponse",
+    "GroupDeletionResponse",
     "GroupRequest",
     "HeartbeatRequest",
     "HeartbeatResponse",
@@ -157,6 +171,7 @@ __all__ = [
     "MetadataResponse",
     "OffsetCommitRequest",
     "OffsetCommitResponse",
+    "OffsetDeleteRequest",
     "OffsetFetchRequest",
     "OffsetFetchResponse",
     "OffsetForLeaderEpochRequest",

@@ -140,7 +140,7 @@ class EpochAsked(Record, frozen=True):
 
 
 class OffsetForLeaderEpochRequest(Request, frozen=True):
-    """Sent by a follower before it truncates (KIP-101, KIP-279)."""
+    """Sent by a follower before it truncates (KIP-101, KIP-279), or without a `replica` by a consumer (KIP-320)."""
 
     replica: str
     partitions: tuple[EpochAsked, ...]

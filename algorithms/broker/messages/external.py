@@ -8,15 +8,19 @@ The law: brokers store a client's bytes and pass them on. They never look inside
 
 from __future__ import annotations
 
-from algorithms.broker.messages.administration import CreateTopicsRequest
-from algorithms.broker.messages.data import FetchedPartition, FetchPartition
-from algorithms.broker.messages.group import CommittedOffset, Subscription, SyncGroupResponse
+from algorithms.broker.image import RegisteredBroker
+from algorithms.broker.messages.administration import AlterTopicRequest, CreateTopicsRequest
+from algorithms.broker.messages.data import FetchedPartition, FetchPartition, MetadataResponse, OffsetAsked
+from algorithms.broker.messages.group import CommittedOffset, PartitionError, Subscription, SyncGroupResponse
 from algorithms.broker.messages.header import Request, Response
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.metadata import PartitionRecord, TopicRecord
+from algorithms.broker.topics import TopicConfig, TopicPartition
 from algorithms.machine import Record
 
 CONSUMER = "consumer"
 """The protocol type of consumer groups. Kafka Connect and others use groups for purposes of their own."""
+MAX_TIMESTAMP = -3
+"""In place of a time: the record with the largest timestamp (KIP-734)."""
 
 
 class ExternalFetchPartition(FetchPartition, frozen=True, kw_only=True):
@@ -29,6 +33,10 @@ class ExternalFetchedPartition(FetchedPartition, frozen=True, kw_only=True):
     """The reader knows topics by name only. `topic_id` says which topic of that name the records are from."""
 
     topic_id: int
+
+
+class ExternalOffsetAsked(OffsetAsked, frozen=True):
+    """The leader checks the leader epoch (KIP-320), and names only offsets that the client may read (KIP-207)."""
 
 
 class ExternalSubscription(Subscription, frozen=True, kw_only=True):
@@ -60,6 +68,30 @@ class ExternalCreateTopicsRequest(CreateTopicsRequest, frozen=True, kw_only=True
 
     assignments: tuple[tuple[str, ...], ...]
     validate_only: bool
+
+
+class ExternalAlterTopicRequest(AlterTopicRequest, frozen=True, kw_only=True):
+    """`reset` names the settings that return to their defaults, before those in `config` are set. `assignments`, if
+    any, are the replicas of each new partition. With `validate_only` nothing changes."""
+
+    reset: tuple[str, ...] = ()
+    assignments: tuple[tuple[str, ...], ...] = ()
+    validate_only: bool = False
+
+
+class DescribeClusterRequest(Request, frozen=True):
+    """Ask any broker for all that an administrator may know of the metadata."""
+
+
+class DescribeClusterResponse(MetadataResponse, frozen=True):
+    """`topics` include the internal ones. `moving` are the partitions that are being reassigned. `defaults` are the
+    settings of a topic that has none of its own, and `settings` are some of the broker's others, by name."""
+
+    registered: tuple[RegisteredBroker, ...] = ()
+    configured: tuple[TopicRecord, ...] = ()
+    moving: tuple[PartitionRecord, ...] = ()
+    defaults: TopicConfig = TopicConfig()
+    settings: tuple[tuple[str, int | bool], ...] = ()
 
 
 class DescribeGroupsRequest(Request, frozen=True):
@@ -97,3 +129,22 @@ class ListGroupsResponse(Response, frozen=True):
     """The name and the protocol type of each group."""
 
     groups: tuple[tuple[str, str], ...] = ()
+
+
+class DeleteGroupsRequest(Request, frozen=True):
+    """Ask the coordinator to delete a group without members, and its offsets (KIP-229)."""
+
+    group: str
+
+
+class OffsetDeleteRequest(Request, frozen=True):
+    """Ask the coordinator to delete a group's offsets for some partitions (KIP-496)."""
+
+    group: str
+    partitions: tuple[TopicPartition, ...]
+
+
+class GroupDeletionResponse(Response, frozen=True):
+    """Answers both kinds of deletion. `error` applies to all partitions but those in `partitions`."""
+
+    partitions: tuple[PartitionError, ...] = ()

@@ -29,7 +29,12 @@ from algorithms.broker.messages.data import (
     OffsetAsked,
     OffsetListed,
 )
-from algorithms.broker.messages.external import ExternalFetchedPartition, ExternalFetchPartition
+from algorithms.broker.messages.external import (
+    MAX_TIMESTAMP,
+    ExternalFetchedPartition,
+    ExternalFetchPartition,
+    ExternalOffsetAsked,
+)
 from algorithms.broker.records import batch_size
 from algorithms.broker.replica import Replica
 from algorithms.broker.replication.leader import follower_fetched, preferred_replica
@@ -185,13 +190,17 @@ def _why_not(state: State, replica: Replica | None, request: FetchRequest, asked
     if asked.topic_id not in (NO_TOPIC_ID, replica.topic_id):
         return Error.INCONSISTENT_TOPIC_ID
     if asked.current_leader_epoch >= 0 and asked.current_leader_epoch != replica.leader_epoch:
-        older = asked.current_leader_epoch < replica.leader_epoch
-        return Error.FENCED_LEADER_EPOCH if older else Error.UNKNOWN_LEADER_EPOCH
+        return _wrong_epoch(replica, asked.current_leader_epoch)
     if replica.leading is None and (request.replica or state.settings.replica_selector == "leader"):
         return Error.NOT_LEADER_OR_FOLLOWER
     if request.replica and replica.leading is not None and request.replica not in replica.leading.followers:
         return Error.UNKNOWN_LEADER_EPOCH
     return Error.NONE
+
+
+def _wrong_epoch(replica: Replica, epoch: int) -> Error:
+    """Which of the two has outdated metadata: the sender of the request, or this broker (KIP-320)."""
+    return Error.FENCED_LEADER_EPOCH if epoch < replica.leader_epoch else Error.UNKNOWN_LEADER_EPOCH
 
 
 def _out_of_range(replica: Replica, asked: FetchPartition) -> FetchedPartition:
@@ -238,6 +247,8 @@ def _list(state: State, request: ListOffsetsRequest, asked: OffsetAsked) -> Offs
     replica = state.leading(asked.partition)
     if replica is None:
         return OffsetListed(asked.partition, state.why_not_leading(asked.partition))
+    if isinstance(asked, ExternalOffsetAsked):
+        return _list_readable(replica, asked, request.read_committed)
     epoch = replica.leader_epoch
     if asked.timestamp == EARLIEST:
         return OffsetListed(asked.partition, Error.NONE, replica.log.start_offset, EARLIEST, epoch)
@@ -248,9 +259,33 @@ def _list(state: State, request: ListOffsetsRequest, asked: OffsetAsked) -> Offs
     return OffsetListed(asked.partition, Error.NONE, offset, time, epoch)
 
 
+def _list_readable(replica: Replica, asked: ExternalOffsetAsked, read_committed: bool) -> OffsetListed:
+    """A new leader's high watermark may be behind the one that its predecessor has told clients. Until it has caught
+    up, the leader names no offset that depends on it, so that the end of a partition never goes back (KIP-207)."""
+    partition, log = asked.partition, replica.log
+    if 0 <= asked.current_leader_epoch != replica.leader_epoch:
+        return OffsetListed(partition, _wrong_epoch(replica, asked.current_leader_epoch))
+    if asked.timestamp == EARLIEST:
+        return OffsetListed(partition, offset=log.start_offset, leader_epoch=log.epochs.epoch_at(log.start_offset))
+    end = replica.last_stable_offset if read_committed else replica.high_watermark
+    if asked.timestamp != LATEST:
+        newest = max(
+            (each.timestamp for batch in log.batches for each in batch.records if not batch.control), default=0
+        )
+        found = log.offset_of_time(newest if asked.timestamp == MAX_TIMESTAMP else asked.timestamp)
+        if found is not None and found[0] < end:
+            return OffsetListed(partition, Error.NONE, *found, log.epochs.epoch_at(found[0]))
+    if log.epochs.epoch_at(replica.high_watermark) < log.epochs.latest:
+        return OffsetListed(partition, Error.OFFSET_NOT_AVAILABLE)
+    if asked.timestamp == LATEST:
+        return OffsetListed(partition, offset=end, leader_epoch=replica.leader_epoch)
+    return OffsetListed(partition)
+
+
 def offset_for_leader_epoch(state: State, source: str, request: OffsetForLeaderEpochRequest) -> None:
-    """Tell a follower, before it truncates, where an epoch ends in the leader's log."""
-    ends = tuple(_epoch_end(state, each) for each in request.partitions)
+    """Tell a follower before it truncates, or a consumer before it reads on, where an epoch ends in this log."""
+    epoch_end = _epoch_end if request.replica else _epoch_end_for_consumer
+    ends = tuple(epoch_end(state, each) for each in request.partitions)
     state.send(source, OffsetForLeaderEpochResponse(request.client_id, request.correlation_id, partitions=ends))
 
 
@@ -261,11 +296,24 @@ def _epoch_end(state: State, asked: EpochAsked) -> EpochEndOffset:
     if asked.topic_id != replica.topic_id:
         return EpochEndOffset(asked.partition, Error.INCONSISTENT_TOPIC_ID)
     if asked.current_leader_epoch != replica.leader_epoch:
-        older = asked.current_leader_epoch < replica.leader_epoch
-        return EpochEndOffset(asked.partition, Error.FENCED_LEADER_EPOCH if older else Error.UNKNOWN_LEADER_EPOCH)
+        return EpochEndOffset(asked.partition, _wrong_epoch(replica, asked.current_leader_epoch))
     log = replica.log
     if state.settings.truncation == "kip_101":
         end_offset = log.epochs.end_before_279(asked.leader_epoch, log.end_offset)
         return EpochEndOffset(asked.partition, Error.NONE, asked.leader_epoch, end_offset)
     end = log.epochs.end_of(asked.leader_epoch, log.end_offset)
     return EpochEndOffset(asked.partition, Error.NONE, *((end.epoch, end.end_offset) if end else (-1, -1)))
+
+
+def _epoch_end_for_consumer(state: State, asked: EpochAsked) -> EpochEndOffset:
+    """A consumer whose position is beyond the answer has read records that were truncated since (KIP-320)."""
+    partition, replica = asked.partition, state.leading(asked.partition)
+    if replica is None:
+        return EpochEndOffset(partition, state.why_not_leading(partition))
+    if 0 <= asked.current_leader_epoch != replica.leader_epoch:
+        return EpochEndOffset(partition, _wrong_epoch(replica, asked.current_leader_epoch))
+    if not 0 <= asked.leader_epoch <= replica.leader_epoch:
+        return EpochEndOffset(partition)
+    log = replica.log
+    end = log.epochs.end_of(asked.leader_epoch, log.end_offset) or EpochEnd(asked.leader_epoch, log.start_offset)
+    return EpochEndOffset(partition, Error.NONE, end.epoch, end.end_offset)

@@ -13,7 +13,12 @@ from algorithms.broker.commands import CommitOffsets, OffsetsCommitted, Polled, 
 from algorithms.broker.groups.group import STABLE, Group, Member
 from algorithms.broker.image import Image
 from algorithms.broker.machine import BrokerMachine
-from algorithms.broker.messages import OffsetCommitRequest, TxnOffsetCommitRequest
+from algorithms.broker.messages import (
+    DeleteGroupsRequest,
+    OffsetCommitRequest,
+    OffsetDeleteRequest,
+    TxnOffsetCommitRequest,
+)
 from algorithms.broker.messages.external import CONSUMER, ExternalOffset, ExternalSubscription
 from algorithms.broker.messages.group import NO_GENERATION
 from algorithms.broker.topics import TopicPartition
@@ -109,6 +114,8 @@ class GroupRules:
         request = event.message
         if type(request) is OffsetCommitRequest or type(request) is TxnOffsetCommitRequest:
             self._infer_seeks(request)
+        if type(request) is DeleteGroupsRequest or type(request) is OffsetDeleteRequest:
+            self._forget_deleted(request)
         if type(request) is OffsetCommitRequest:
             for each in request.offsets:
                 key = request.group, (each.partition, each.topic_id)
@@ -116,6 +123,13 @@ class GroupRules:
                     self._late[key] = (
                         f"{event.source} committed {each.offset} as a member of generation {request.generation}"
                     )
+
+    def _forget_deleted(self, request: DeleteGroupsRequest | OffsetDeleteRequest) -> None:
+        """A group begins anew where an administrator deletes its offsets. Those that stay are seen again at once."""
+        for group, log in tuple(self._offsets):
+            if group == request.group and (isinstance(request, DeleteGroupsRequest) or log[0] in request.partitions):
+                del self._offsets[group, log]
+                self._confirmed.pop((group, log), None)
 
     def _infer_seeks(self, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> None:
         """A real consumer seeks unseen. If it commits a lower offset and is no zombie, that is taken as its intent."""
