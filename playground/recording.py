@@ -124,7 +124,7 @@ def read(content: bytes, where: str, size: int | None = None) -> Stored:
         found = msgspec.json.decode(content.removeprefix(BOM_UTF8))
         _must_be_readable(found, where)
         services = msgspec.convert(found, _Outline).spec.services
-        found["spec"]["services"] = [_decoded(each, where) for each in services]
+        found["spec"]["services"] = [_decoded(each, where, bool(found["spec"].get("gateways"))) for each in services]
         recording = msgspec.convert({"plant": ""} | found, Recording)
         origin = msgspec.convert(found, _Signed).origin
     except (msgspec.ValidationError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
@@ -183,12 +183,14 @@ class _Outline(msgspec.Struct, tag=Recording.__name__):
     spec: _Services
 
 
-def _decoded(raw: _Service, where: str) -> ServiceSpec:
+def _decoded(raw: _Service, where: str, has_gateways: bool) -> ServiceSpec:
     try:
         system = system_of(raw.kind)
-        client = msgspec.convert(raw.client, system.client_settings)
+        earlier = system.earlier_gateway if has_gateways else {}
+        client = msgspec.convert({**earlier, **raw.client}, system.client_settings)
         special = tuple(
-            ClientSpec(each.client, msgspec.convert(each.settings, system.client_settings)) for each in raw.special
+            ClientSpec(each.client, msgspec.convert({**earlier, **each.settings}, system.client_settings))
+            for each in raw.special
         )
         return ServiceSpec(
             raw.name, raw.kind, msgspec.convert(raw.settings, system.settings), client, special, raw.members

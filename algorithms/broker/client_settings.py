@@ -81,3 +81,6 @@ class BrokerClientSettings(Record, frozen=True):
     before."""
     subscribe: tuple[str, ...] = ()
     """The topics that such a client consumes from its first start; with none, it waits for a command."""
+    # Real clients.
+    kafka_version: Literal["4.0", "2.3"] = "4.0"
+    """The release of Kafka whose requests and versions `playground serve` offers to real clients."""

@@ -10,6 +10,7 @@ import ast
 import inspect
 import re
 from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from importlib import import_module
 from itertools import pairwise
 from pathlib import Path
@@ -179,6 +180,11 @@ def storms() -> str:
     return table(("for", "kinds of faults"), ((who, ", ".join(f"`{kind}`" for kind in kinds)) for who, kinds in rows))
 
 
+def served(system: str) -> str:
+    """The requests that a system's gateway answers. The module of its adapter lists them in `served`."""
+    return table(("for", "served"), import_module(system_of(system).adapter).served())
+
+
 TABLES: Mapping[str, Callable[[], str]] = {
     "commands": lambda: language("command"),
     "selectors": lambda: language("selector"),
@@ -190,6 +196,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "checks": checks,
     "storms": storms,
     "limits": lambda: table(("what", "at most", "beyond it"), limits()),
+    **{f"served by {name}": partial(served, name) for name in BUILT_IN},
     "stable API": lambda: described(STABLE),
     "provisional API": lambda: described(PROVISIONAL),
 }

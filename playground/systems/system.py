@@ -311,6 +311,8 @@ class System(msgspec.Struct, frozen=True, kw_only=True):
     section lists their leaders need none."""
     adapter: str = ""
     """The module whose `ADAPTER` speaks a real protocol to real clients. Only a cluster with gateways imports it."""
+    earlier_gateway: Mapping[str, Any] = {}
+    """Client settings with which its gateways act as they did before these settings existed, for stored runs."""
 
     # ------------------------------------------------------------ how it is doing
 

@@ -269,10 +269,8 @@ def _list_readable(replica: Replica, asked: ExternalOffsetAsked, read_committed:
         return OffsetListed(partition, offset=log.start_offset, leader_epoch=log.epochs.epoch_at(log.start_offset))
     end = replica.last_stable_offset if read_committed else replica.high_watermark
     if asked.timestamp != LATEST:
-        newest = max(
-            (each.timestamp for batch in log.batches for each in batch.records if not batch.control), default=0
-        )
-        found = log.offset_of_time(newest if asked.timestamp == MAX_TIMESTAMP else asked.timestamp)
+        times = (each.timestamp for batch in log.batches if not batch.control for each in batch.records)
+        found = log.offset_of_time(max(times, default=0) if asked.timestamp == MAX_TIMESTAMP else asked.timestamp)
         if found is not None and found[0] < end:
             return OffsetListed(partition, Error.NONE, *found, log.epochs.epoch_at(found[0]))
     if log.epochs.epoch_at(replica.high_watermark) < log.epochs.latest:

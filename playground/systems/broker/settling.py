@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from algorithms.broker.topics import INTERNAL, TopicPartition
+from algorithms.broker.transactions.transaction import ONGOING, Transaction
 from nodes.world import World
 from playground.histories.load import load_of
 from playground.language.values import SetLoad
@@ -94,8 +95,9 @@ class BrokerSettling:
                 return f"{name} is {view.consumer_state} in group {view.group}"
         open_ones = (
             name
-            for name, (each, _) in overview.transactions(world, service).items()
+            for name, (each, coordinator) in overview.transactions(world, service).items()
             if each.now.state not in ("Empty", "CompleteCommit", "CompleteAbort")
+            and not self._is_left_to_its_program(each, coordinator)
         )
         unfinished = next(open_ones, "")
         if unfinished:
@@ -103,6 +105,18 @@ class BrokerSettling:
         for each in overview.hanging(world, service):
             return str(each)
         return self._unread()
+
+    def _is_left_to_its_program(self, transaction: Transaction, coordinator: str) -> bool:
+        """Whether a real program has the transaction open, and the coordinator is not late in aborting it.
+
+        The program may have died, or may still be at work. Neither is a fault of the cluster, and its timeout can be
+        far longer than the time to settle.
+        """
+        world, service, now = self._session.world, self._service, transaction.now
+        simulated = (each.view().producer_id for each in overview.clients(world, service).values())
+        if not self._session.spec.gateways or now.state != ONGOING or now.producer_id in simulated:
+            return False
+        return overview.brokers(world, service)[coordinator].now - transaction.began <= now.timeout
 
     def _unread(self) -> str:
         world, service = self._session.world, self._service

@@ -155,4 +155,5 @@ SYSTEM = System(
     ),
     mutations="playground.systems.broker.mutations",
     adapter="playground.systems.broker.kafka.adapter",
+    earlier_gateway={"kafka_version": "2.3"},
 )

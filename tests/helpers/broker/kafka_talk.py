@@ -21,6 +21,8 @@ from playground.systems.broker import overview
 from playground.systems.broker.kafka.adapter import CALLS
 
 APIS = {each.__name__: each for each in CALLS.values()}
+USUAL_VERSIONS = {"Fetch": 12, "FindCoordinator": 3, "OffsetFetch": 7, "DeleteTopics": 5, "JoinGroup": 3}
+"""Later versions take topic ids, lists or a second request. Other requests have their newest version by default."""
 NOON = 1_700_000_000_123
 T = TopicPartition("t", 0)
 TO_T = b"\0\0" + b"\0\0\0\1\0\1t" + b"\0\0\0\3own"
@@ -50,22 +52,33 @@ def element_of(field):
     return next((get_args(each)[0] for each in (field.type, *get_args(field.type)) if get_origin(each) is tuple), None)
 
 
+def structure_of(field):
+    """The type of a field that holds one structure."""
+    return next(each for each in (field.type, *get_args(field.type)) if dataclasses.is_dataclass(each))
+
+
 def _built(schema, values):
     """Fields that this version lacks are dropped, and those that are not given are zero or empty."""
     fields = {}
     for field in dataclasses.fields(schema):
         kind = field.metadata.get("kafka_type")
-        blank = () if element_of(field) else {"string": "", "bytes": b"", "records": None}.get(kind, 0)
+        blank = () if element_of(field) else {"string": "", "bytes": b"", "records": None, "uuid": None}.get(kind, 0)
         value = values.get(field.name, blank if field.default is dataclasses.MISSING else field.default)
-        if kind is None and value is not None:
+        if kind is None and isinstance(value, dict):
+            value = _built(structure_of(field), value)
+        elif kind is None and element_of(field) and value is not None:
             value = tuple(_built(element_of(field), each) for each in value)
         is_time = kind in ("timedelta_i32", "timedelta_i64") and isinstance(value, int)
         fields[field.name] = timedelta(milliseconds=value) if is_time else value
     return schema(**fields)
 
 
+def _version(api: str, version: int | None) -> int:
+    return USUAL_VERSIONS.get(api, APIS[api].versions[1]) if version is None else version
+
+
 def request(api: str, version: int | None = None, /, **fields) -> bytes:
-    key, version = APIS[api].key, APIS[api].versions[1] if version is None else version
+    key, version = APIS[api].key, _version(api, version)
     schema, buffer = load_request_schema(key, version), BytesIO()
     header = {"request_api_key": key, "request_api_version": version, "correlation_id": 7, "client_id": "test"}
     for kind, values in ((schema.__header_schema__, header), (schema, fields)):
@@ -74,7 +87,7 @@ def request(api: str, version: int | None = None, /, **fields) -> bytes:
 
 
 def response(api: str, version: int | None, data: bytes):
-    schema = load_response_schema(APIS[api].key, APIS[api].versions[1] if version is None else version)
+    schema = load_response_schema(APIS[api].key, _version(api, version))
     header, size = entity_reader(schema.__header_schema__)(data, 4)
     body, rest = entity_reader(schema)(data, 4 + size)
     assert (header.correlation_id, size + rest) == (7, len(data) - 4)

@@ -78,6 +78,7 @@ class Collector:
         self._sends: dict[_Sending, None] = {}
         self._in_doubt: dict[ProduceRecord, list[_Sending]] = {}
         """Sends of real clients that ended as unknown. A retry takes the place of one."""
+        self._retries: list[_Sending] = []
         self._polls: list[Poll] = []
         self._fresh: dict[str, dict[TopicPartition, None]] = {}
         """By process: newly assigned partitions without a polled record yet. A full poll may have no room for one."""
@@ -102,6 +103,11 @@ class Collector:
     def history(self) -> list[Operation]:
         """All sends, then all polls."""
         return [*(each.as_send() for each in self._sends), *self._polls]
+
+    @property
+    def retried(self) -> list[Send]:
+        """The sends of real clients that repeat one which was in doubt, and so may be in the log twice."""
+        return [each.as_send() for each in self._retries]
 
     @property
     def count(self) -> int:
@@ -158,6 +164,7 @@ class Collector:
                 sends = [self._sending(client, each, 0) for each in records]
                 for send in sends:
                     send.process = process
+                self._retries += [sends[index] for index in retries]
             case ProduceRecord() | ProduceRecords():
                 records = (command,) if isinstance(command, ProduceRecord) else command.records
                 sends = [self._sending(client, each, 0) for each in records]

@@ -77,7 +77,9 @@ class BrokerJudge:
         self.look(world)
         history = self.collector.history
         reader = LastReader(world, self._service, self._clients, self.collector, self.replication)
-        found = record_names.find(history, reader.logs(history), reader.known(self.real.reached))
+        found = record_names.find(
+            history, reader.logs(history), reader.known(self.real.reached), self.collector.retried
+        )
         size = f"; {len(history):,} sends and polls"
         of_history = [found.result(name, PROMISES[name]) for name in log_anomalies.NAMES]
         of_history[0] = found.result(NAMES[0], PROMISES[NAMES[0]] + size)

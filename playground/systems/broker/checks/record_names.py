@@ -13,9 +13,14 @@ from playground.checks.findings import Findings
 from playground.checks.log_anomalies import Known, Log, Operation, Partition, Send
 
 
-def find(history: Sequence[Operation], logs: Mapping[Partition, Log], known: Known) -> Findings:
-    """Like `log_anomalies.find`, for a history in which values may have been produced more than once."""
-    names = _Names(history)
+def find(
+    history: Sequence[Operation], logs: Mapping[Partition, Log], known: Known, retried: Sequence[Send] = ()
+) -> Findings:
+    """Like `log_anomalies.find`, for a history in which values may have been produced more than once.
+
+    `retried` are the sends that are known to have been made more than once.
+    """
+    names = _Names(history, retried)
     if names.repeated:
         who = {value: who for value, who in known.who.items() if value not in names.repeated}
         logs = names.logs(logs)
@@ -26,7 +31,8 @@ def find(history: Sequence[Operation], logs: Mapping[Partition, Log], known: Kno
 class _Names:
     """The names of the records in one history."""
 
-    def __init__(self, history: Sequence[Operation]) -> None:
+    def __init__(self, history: Sequence[Operation], retried: Sequence[Send]) -> None:
+        self._retried = {(each.partition, each.offset) for each in retried}
         by_value: dict[str, list[Send]] = {}
         for each in history:
             if isinstance(each, Send) and each.value:
@@ -76,9 +82,12 @@ class _Names:
         return self._at[place]
 
     def _copied(self, partition: Partition, offset: int, value: str) -> str:
-        """The last send before the copy in the same partition, or else the first send of the value."""
-        before = [send.offset for send in self.repeated[value] if send.partition == partition and send.offset < offset]
-        return self._at.get((partition, max(before, default=-1), value), value)
+        """The next send in the same partition that was retried, because its last attempt is the acknowledged one.
+        Otherwise the last send before the copy, or else the first send of the value."""
+        offsets = [send.offset for send in self.repeated[value] if send.partition == partition]
+        retried = [each for each in offsets if each > offset and (partition, each) in self._retried]
+        before = max((each for each in offsets if each < offset), default=-1)
+        return self._at.get((partition, min(retried, default=before), value), value)
 
 
 def _may_be_in(send: Send, partition: Partition) -> bool:

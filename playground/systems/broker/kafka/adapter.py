@@ -10,9 +10,10 @@ second copy does no harm. Otherwise, and in the end, its connection is closed.
 from __future__ import annotations
 
 import struct
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cache, partial
+from itertools import chain
 from typing import Any
 
 import msgspec
@@ -27,8 +28,8 @@ from algorithms.machine import CancelTimer, Machine, Note, Record, Send, SetTime
 from nodes.node import Factory
 from playground.language.sockets import SocketOpened
 from playground.serving.gateway import Adapter, Connection, Gateway, ProtocolError, Slot, framed
-from playground.systems.broker.kafka import data, groups, topics, transactions
-from playground.systems.broker.kafka.call import Brokers, Call, Context
+from playground.systems.broker.kafka import cluster, configs, data, group_administration, groups, topics, transactions
+from playground.systems.broker.kafka.call import Brokers, Call, Context, Memory
 from playground.systems.broker.kafka.codec import Fields, Reader, encode
 from playground.systems.broker.kafka.operations import Operations
 
@@ -51,23 +52,44 @@ UNANSWERED = 0
 class ApiVersions(Call[Response]):
     """The versions that are served. The gateway answers this by itself."""
 
-    key, versions = 18, (0, 3)
+    key, versions = 18, (0, 4)
+    newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request]:
         return ()
 
     def answer(self, responses: Sequence[Response]) -> Fields:
-        return SERVED
+        return _listed(self.context.kafka_version)
 
 
-_ALL: tuple[type[Call[Any]], ...] = (ApiVersions, *data.CALLS, *topics.CALLS, *groups.CALLS, *transactions.CALLS)
-CALLS = {each.key: each for each in sorted(_ALL, key=lambda each: each.key)}
-SERVED = {
-    "api_keys": [
-        {"api_key": key, "min_version": each.versions[0], "max_version": each.versions[1]}
-        for key, each in CALLS.items()
-    ]
+PURPOSES: dict[str, tuple[type[Call[Any]], ...]] = {
+    "connecting": (ApiVersions, topics.Metadata, groups.FindCoordinator),
+    "records": data.CALLS,
+    "groups": groups.CALLS,
+    "idempotence, transactions": transactions.CALLS,
+    "administration of topics": (*topics.CALLS, *configs.CALLS),
+    "administration of groups": group_administration.CALLS,
+    "administration of the cluster": cluster.CALLS,
 }
+CALLS = {each.key: each for each in sorted(chain(*PURPOSES.values()), key=lambda each: each.key)}
+OFFERED = {
+    "4.0": {key: each.versions for key, each in CALLS.items()},
+    "2.3": {key: (it.versions[0], it.newest_of_2_3) for key, it in CALLS.items() if it.newest_of_2_3 is not None},
+}
+"""By `kafka_version` and API key: the oldest and the newest version."""
+
+
+def _listed(kafka_version: str) -> Fields:
+    offered = OFFERED[kafka_version].items()
+    return {"api_keys": [{"api_key": key, "min_version": low, "max_version": high} for key, (low, high) in offered]}
+
+
+def served() -> Iterator[tuple[str, str]]:
+    """The rows of the guide's table: a purpose, and its requests with their versions."""
+    for purpose, calls in PURPOSES.items():
+        names = (f"{it.__name__} {'-'.join(map(str, dict.fromkeys(it.versions)))}" for it in calls if not it.refusal)
+        yield purpose, ", ".join(names)
+
 
 _request_schema, _response_schema = cache(load_request_schema), cache(load_response_schema)
 
@@ -96,8 +118,10 @@ class KafkaConnection(Connection):
 class KafkaGateway(Gateway[KafkaConnection]):
     """All connections of Kafka clients on one node. Each has one timer, `connection NUMBER`."""
 
-    def __init__(self, name: str, nodes: tuple[str, ...]) -> None:
+    def __init__(self, name: str, nodes: tuple[str, ...], kafka_version: str = "4.0") -> None:
         super().__init__(name)
+        self.kafka_version = kafka_version
+        self.memory = Memory()
         self.brokers = Brokers(nodes, self.ports)
         self.operations = Operations()
         self._correlation = UNANSWERED
@@ -124,14 +148,16 @@ class KafkaGateway(Gateway[KafkaConnection]):
         if len(frame) < START.size:
             raise ProtocolError(f"a request of {len(frame)} bytes is too short for its header")
         key, version, correlation_id = START.unpack_from(frame)
-        if key not in CALLS:
+        offered = OFFERED[self.kafka_version]
+        if key not in offered:
             raise ProtocolError(f"Kafka's API {key} is not served")
-        kind, (oldest, newest) = CALLS[key], CALLS[key].versions
+        kind, (oldest, newest) = CALLS[key], offered[key]
         if oldest <= version <= newest:
             self._begin(connection, self._read(connection, kind, version, frame), correlation_id)
         elif kind is ApiVersions:
             # Every client can read version 0, and finds in it the version to try next (KIP-511).
-            self.write(connection, _reply(key, 0, correlation_id, {**SERVED, "error_code": Error.UNSUPPORTED_VERSION}))
+            fields = {**_listed(self.kafka_version), "error_code": Error.UNSUPPORTED_VERSION}
+            self.write(connection, _reply(key, 0, correlation_id, fields))
         else:
             raise ProtocolError(f"{kind.__name__} is served in versions {oldest} to {newest}, not {version}")
         return True
@@ -145,7 +171,8 @@ class KafkaGateway(Gateway[KafkaConnection]):
         name = (reader.read(schema.__header_schema__).client_id or "")[:LONGEST_CLIENT_ID]
         body = reader.read(schema, _request_schema(kind.key, kind.versions[1]))
         client_id = f"{name if name and name.isprintable() else self.name}-{connection.number}"
-        return kind(body, version, Context(client_id, connection.host, self.now, self.brokers, self.operations))
+        shared = self.brokers, self.operations, self.memory, self.kafka_version
+        return kind(body, version, Context(client_id, connection.host, self.now, *shared))
 
     def _begin(self, connection: KafkaConnection, call: Call[Any], correlation_id: int) -> None:
         messages = call.ask()
@@ -158,6 +185,10 @@ class KafkaGateway(Gateway[KafkaConnection]):
         delay = connection.delay if type(call) in (data.Produce, data.Fetch) else 0
         backoff = min(FIRST_REPEAT + delay, PATIENCE // 2)
         exchange = connection.exchange = _Exchange(call, correlation_id, self.expect(connection), backoff)
+        self._ask(connection, exchange, messages)
+
+    def _ask(self, connection: KafkaConnection, exchange: _Exchange, messages: Sequence[Request | Response]) -> None:
+        call, exchange.responses, exchange.forwards = exchange.call, {}, 0
         for each in messages:
             self._correlation += 1
             if isinstance(each, Request):
@@ -211,12 +242,18 @@ class KafkaGateway(Gateway[KafkaConnection]):
             self._finish(connection, exchange)
 
     def _finish(self, connection: KafkaConnection, exchange: _Exchange) -> None:
-        call, connection.exchange = exchange.call, None
-        fields = call.answer([exchange.responses[number] for number in sorted(exchange.responses)])
+        call, responses = exchange.call, [exchange.responses[number] for number in sorted(exchange.responses)]
+        if messages := call.follow_up(responses):
+            self._ask(connection, exchange, messages)
+            return
+        connection.exchange = None
+        fields = call.answer(responses)
         self._report()
         connection.delay = max(0, self.now - call.context.now - call.usual_wait)
         connection.timeout = call.session_timeout or connection.timeout
         self.reply(connection, exchange.slot, _reply(call.key, call.version, exchange.correlation_id, fields))
+        if call.refusal:
+            self.close(connection, call.refusal)
 
     # ------------------------------------------------------------ silence
 
@@ -260,7 +297,7 @@ def _reply(key: int, version: int, correlation_id: int, fields: Fields) -> bytes
 
 def gateway(name: str, nodes: tuple[str, ...], settings: BrokerClientSettings) -> Factory:
     """A factory of gateways. Real clients bring their own settings."""
-    return partial(KafkaGateway, name, nodes)
+    return partial(KafkaGateway, name, nodes, settings.kafka_version)
 
 
 def is_serving(server: Machine) -> bool:

@@ -6,16 +6,54 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from types import SimpleNamespace
 from typing import Any, ClassVar, Generic, NamedTuple, TypeVar
+from uuid import UUID
 
 from algorithms.broker.messages import Request, Response
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.lives import MILLISECOND
 from playground.systems.broker.kafka.codec import Fields
-from playground.systems.broker.kafka.operations import Operations
+from playground.systems.broker.kafka.operations import REMEMBERED, Operations
 
 BLANK = "", 0
 """The header of a message, which the gateway fills in."""
 NO_BROKER = -1
+FIRST_UUID = int.from_bytes(b"playground") << 48
+"""Topic ids count from 1 in the simulation. Clients get them added to this, because Kafka reserves the smallest."""
+
+
+def uuid_of(topic_id: int) -> UUID | None:
+    """A topic's id as clients know it (KIP-516)."""
+    return None if topic_id == NO_TOPIC_ID else UUID(int=FIRST_UUID + topic_id)
+
+
+def topic_id_of(uuid: UUID | None) -> int:
+    """The reverse of `uuid_of`. For an id that a client has invented, it is a number that no topic has."""
+    return NO_TOPIC_ID if uuid is None else uuid.int - FIRST_UUID
+
+
+class Memory:
+    """What clients have been told, and will name in later requests. The oldest entries are forgotten."""
+
+    def __init__(self) -> None:
+        self.topic_names: dict[int, str] = {}
+        """By topic id. A client that names another id is sent to refresh its metadata."""
+        self.promised: dict[tuple[str, str], None] = {}
+        """The group and member id of new members that have not joined with that id yet (KIP-394)."""
+
+    def note_topic(self, topic_id: int, name: str) -> None:
+        """A client learns a topic's id."""
+        _remember(self.topic_names, topic_id, name)
+
+    def promise(self, group: str, member_id: str) -> None:
+        """A new member learns its id."""
+        _remember(self.promised, (group, member_id), None)
+
+
+def _remember(memory: dict[Any, Any], key: object, value: object) -> None:
+    memory.pop(key, None)
+    memory[key] = value
+    if len(memory) > REMEMBERED:
+        del memory[next(iter(memory))]
 
 
 class Brokers:
@@ -45,10 +83,20 @@ class Context(NamedTuple):
     now: int
     brokers: Brokers
     operations: Operations
+    memory: Memory
+    kafka_version: str
 
     def address(self, broker: str) -> Fields:
         """Where this client finds a broker."""
         return {"node_id": self.brokers.id_of(broker), "host": self.host, "port": self.brokers.ports[broker]}
+
+    def leader(self, leader: str, epoch: int) -> Fields:
+        """The leader that a refused client should try, without waiting for new metadata (KIP-951); empty if unknown."""
+        return {"leader_id": self.brokers.id_of(leader), "leader_epoch": epoch} if leader in self.brokers.ports else {}
+
+    def addresses(self, brokers: Iterable[str]) -> list[Fields]:
+        """The address of each of these brokers that has a port, once."""
+        return [self.address(name) for name in dict.fromkeys(brokers) if name in self.brokers.ports]
 
 
 R = TypeVar("R", bound=Response)
@@ -60,6 +108,10 @@ class Call(ABC, Generic[R]):
     key: ClassVar[int]
     versions: ClassVar[tuple[int, int]]
     """The oldest and the newest one that is served."""
+    newest_of_2_3: ClassVar[int | None] = None
+    """The newest version that is served as Kafka 2.3; None if the request is not served then."""
+    refusal = ""
+    """If set, the connection ends after the reply, and the person who runs the cluster reads this reason."""
     is_repeatable = True
     """Whether it does no harm if the broker gets it twice."""
     longest_wait = 0
@@ -80,9 +132,13 @@ class Call(ABC, Generic[R]):
     def ask(self) -> Sequence[Request | R]:
         """The messages for the broker. In place of one that is refused at once stands its response."""
 
+    def follow_up(self, responses: Sequence[R]) -> Sequence[Request | R]:
+        """Further messages that depend on these responses; none if the reply can be made."""
+        return ()
+
     @abstractmethod
     def answer(self, responses: Sequence[R]) -> Fields:
-        """The reply, from a response to each message."""
+        """The reply, from a response to each of the last messages."""
 
     def accepts(self, response: R) -> bool:
         """Whether the response counts. If not, the broker is asked again in a while."""

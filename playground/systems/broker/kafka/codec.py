@@ -20,6 +20,7 @@ from typing import Any, NamedTuple, Union, get_args, get_origin
 from kio.schema.errors import ErrorCode
 from kio.serial import readers, writers
 from kio.serial.errors import SerialError
+from kio.static.primitive import uvarint
 
 from algorithms.broker.errors import Error
 from playground.serving.gateway import ProtocolError
@@ -33,7 +34,7 @@ MOST_ELEMENTS = 10_000
 """In all arrays of one message together."""
 LONGEST_NAME = 4_096
 """Characters of a string. Names are repeated in the answers to other clients, and shown on the screen."""
-FREE_TEXT = ("client_id", "committed_metadata")
+FREE_TEXT = ("client_id", "committed_metadata", "reason")
 """The fields whose strings are not names."""
 
 
@@ -46,6 +47,15 @@ def _write_error(buffer: BytesIO, error: Error) -> None:
     writers.write_error_code(buffer, _code(error))
 
 
+def _read_compact_bytes(data: bytes, at: int) -> tuple[bytes | None, int]:
+    length, size = readers.read_unsigned_varint(data, at)
+    if not length:
+        return None, size
+    if at + size + length - 1 > len(data):
+        raise ValueError("the bytes are longer than their message")
+    return data[at + size : at + size + length - 1], size + length - 1
+
+
 PRIMITIVES: dict[str, tuple[Read, Write]] = {
     "bool": (readers.read_boolean, writers.write_boolean),
     "int8": (readers.read_int8, writers.write_int8),
@@ -53,11 +63,15 @@ PRIMITIVES: dict[str, tuple[Read, Write]] = {
     "error_code": (readers.read_error_code, _write_error),
     **dict.fromkeys(("int32", "timedelta_i32"), (readers.read_int32, writers.write_int32)),
     **dict.fromkeys(("int64", "timedelta_i64", "datetime_i64"), (readers.read_int64, writers.write_int64)),
+    "uuid": (readers.read_uuid, writers.write_uuid),
     "string": (readers.read_nullable_legacy_string, writers.write_nullable_legacy_string),
     **dict.fromkeys(("bytes", "records"), (readers.read_nullable_legacy_bytes, writers.write_nullable_legacy_bytes)),
 }
-COMPACT = PRIMITIVES | {"string": (readers.read_compact_string_nullable, writers.write_nullable_compact_string)}
-"""For the flexible versions (KIP-482). None of those that are served has bytes."""
+COMPACT: dict[str, tuple[Read, Write]] = PRIMITIVES | {
+    "string": (readers.read_compact_string_nullable, writers.write_nullable_compact_string),
+    **dict.fromkeys(("bytes", "records"), (_read_compact_bytes, writers.write_nullable_compact_string)),
+}
+"""For the flexible versions (KIP-482)."""
 UNSAID = {"string": "", "bytes": b"", "error_code": Error.NONE, "timedelta_i32": 0, "datetime_i64": -1}
 """What a field of this type is by default."""
 
@@ -80,6 +94,13 @@ def _fields(schema: Any) -> dict[str, _Field]:
 
 
 @cache
+def _tagged(schema: Any) -> dict[int, _Field]:
+    """The tagged fields, in the order of their tags."""
+    tagged = {each.metadata["tag"]: each for each in dataclasses.fields(schema) if "tag" in each.metadata}
+    return {tag: _field(schema, tagged[tag]) for tag in sorted(tagged)}
+
+
+@cache
 def _defaults(schema: Any) -> dict[str, object]:
     return {name: each.default for name, each in _fields(schema).items()}
 
@@ -89,9 +110,11 @@ def _field(schema: Any, field: dataclasses.Field[Any]) -> _Field:
     is_array, is_nullable = get_origin(choices[0]) is tuple, NoneType in choices
     kind = field.metadata.get("kafka_type", "")
     # The client id of a header is never compact: a broker must be able to read it in a version that it does not know.
-    primitives = COMPACT if schema.__flexible__ and field.name != "client_id" else PRIMITIVES
+    primitives = COMPACT if schema.__flexible__ and schema.__name__ != "RequestHeader" else PRIMITIVES
     if is_array:
         return _Field(field.name, True, is_nullable, get_args(choices[0])[0], primitives.get(kind), ())
+    if not kind:
+        return _Field(field.name, False, is_nullable, choices[0], None, None)
     default = UNSAID.get(kind, 0 if field.default is dataclasses.MISSING else field.default)
     if is_nullable and kind != "datetime_i64":
         default = None
@@ -140,7 +163,9 @@ class Reader:
         return values
 
     def _value(self, field: _Field) -> Any:
-        assert field.primitive is not None, f"{field.name} holds structures"
+        if field.primitive is None:
+            is_null = field.is_nullable and self._take(readers.read_int8) < 0
+            return None if is_null else self._structure(field.inner, field.inner)
         value, size = field.primitive[0](self._data, self._at)
         self._at += size
         is_name = isinstance(value, str) and field.name not in FREE_TEXT
@@ -176,15 +201,33 @@ def encode(schema: Any, values: Fields) -> bytes:
 
 
 def _write(buffer: BytesIO, schema: Any, values: Fields) -> None:
-    write_length: Write = writers.write_compact_array_length if schema.__flexible__ else writers.write_int32
-    for name, is_array, _, inner, primitive, default in _fields(schema).values():
-        value = values.get(name, default)
-        if is_array:
-            write_length(buffer, -1 if value is None else len(value))
-        for each in (value or ()) if is_array else (value,):
-            if primitive is None:
-                _write(buffer, inner, each)
+    is_flexible = schema.__flexible__
+    for field in _fields(schema).values():
+        _write_field(buffer, field, values.get(field.name, field.default), is_flexible)
+    if is_flexible:
+        given = [(tag, field) for tag, field in _tagged(schema).items() if values.get(field.name)]
+        writers.write_unsigned_varint(buffer, uvarint(len(given)))
+        for tag, field in given:
+            part = BytesIO()
+            _write_field(part, field, values[field.name], is_flexible)
+            writers.write_unsigned_varint(buffer, uvarint(tag))
+            writers.write_unsigned_varint(buffer, uvarint(part.tell()))
+            buffer.write(part.getvalue())
+
+
+def _write_field(buffer: BytesIO, field: _Field, value: Any, is_flexible: bool) -> None:
+    if field.is_array:
+        write_length: Write = writers.write_compact_array_length if is_flexible else writers.write_int32
+        write_length(buffer, -1 if value is None else len(value))
+        for each in value or ():
+            if field.primitive is None:
+                _write(buffer, field.inner, each)
             else:
-                primitive[1](buffer, each)
-    if schema.__flexible__:
-        writers.write_empty_tagged_fields(buffer)
+                field.primitive[1](buffer, each)
+    elif field.primitive is not None:
+        field.primitive[1](buffer, value)
+    else:
+        if field.is_nullable:
+            buffer.write(b"\xff" if value is None else b"\1")
+        if value is not None:
+            _write(buffer, field.inner, value)

@@ -1,32 +1,51 @@
-"""The APIs that write and read partitions: Produce, Fetch and ListOffsets."""
+"""The APIs that write and read partitions: Produce, Fetch, ListOffsets, OffsetForLeaderEpoch and DeleteRecords."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from types import SimpleNamespace
+
+from msgspec.structs import asdict
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
+    DeleteRecordsRequest,
     FetchRequest,
     FetchResponse,
     ListOffsetsRequest,
     ListOffsetsResponse,
+    OffsetForLeaderEpochRequest,
+    OffsetForLeaderEpochResponse,
     ProduceRequest,
     ProduceResponse,
     Request,
+    Response,
 )
 from algorithms.broker.messages.data import (
     EARLIEST,
     LATEST,
+    EpochAsked,
     FetchedPartition,
     OffsetAsked,
+    OffsetListed,
     PartitionBatch,
     PartitionProduceResponse,
 )
-from algorithms.broker.messages.external import ExternalFetchPartition
-from algorithms.broker.topics import TopicPartition
+from algorithms.broker.messages.external import MAX_TIMESTAMP, ExternalFetchPartition, ExternalOffsetAsked
+from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.corrections import corrected
 from algorithms.lives import MILLISECOND
 from playground.systems.broker.kafka.batches import LATEST_TIME, BadBatch, BatchReader, write_batch
-from playground.systems.broker.kafka.call import BLANK, USUAL, Call, by_partition, by_topic, microseconds
+from playground.systems.broker.kafka.call import (
+    BLANK,
+    USUAL,
+    Call,
+    by_partition,
+    by_topic,
+    microseconds,
+    topic_id_of,
+    uuid_of,
+)
 from playground.systems.broker.kafka.codec import Fields
 
 READ_COMMITTED = 1
@@ -34,12 +53,18 @@ LARGEST_FETCH = 1 << 20
 """Bytes of records after which a reply takes no further batch (the broker's fetch.max.bytes)."""
 LONGEST_POLL = 60_000_000
 """A broker remembers a fetch until it answers, even if the client is gone; so it answers after this long (us)."""
+EARLIEST_LOCAL, LATEST_TIERED = -4, -5
+"""In place of a time. Without tiered storage every record is local (KIP-405, KIP-1005)."""
+FIRST_VERSION_WITH = {EARLIEST: 0, LATEST: 0, MAX_TIMESTAMP: 7, EARLIEST_LOCAL: 8, LATEST_TIERED: 9}
+MOVED = Error.NOT_LEADER_OR_FOLLOWER, Error.FENCED_LEADER_EPOCH
+"""The errors that come with the new leader (KIP-951)."""
 
 
 class Produce(Call[ProduceResponse]):
     """One batch for each of some partitions. Those that cannot be read never reach the broker."""
 
-    key, versions = 0, (3, 7)
+    key, versions = 0, (3, 11)
+    newest_of_2_3 = 7
 
     def ask(self) -> Sequence[Request]:
         body, context, reader = self.body, self.context, BatchReader()
@@ -73,10 +98,13 @@ class Produce(Call[ProduceResponse]):
                 "error_code": each.error,
                 "base_offset": each.base_offset if each.error is Error.NONE else -1,
                 "log_start_offset": each.log_start_offset,
+                "error_message": each.error.value or None,
+                "current_leader": each.error in MOVED and self.context.leader(each.leader, each.leader_epoch),
             }
             for partition, each in self.answers.items()
         }
-        return {"responses": by_topic(found, "name", "partition_responses", "index")}
+        leaders = self.context.addresses([each.leader for each in self.answers.values() if each.error in MOVED])
+        return {"responses": by_topic(found, "name", "partition_responses", "index"), "node_endpoints": leaders}
 
     def repeated(self) -> None:
         for sending in self.sent.values():
@@ -90,17 +118,28 @@ class Produce(Call[ProduceResponse]):
 class Fetch(Call[FetchResponse]):
     """A consumer's long poll. The reply opens no fetch session (KIP-227), so each request names all its partitions."""
 
-    key, versions = 1, (4, 11)
+    key, versions = 1, (4, 17)
+    newest_of_2_3 = 11
 
-    def ask(self) -> Sequence[Request]:
+    def ask(self) -> Sequence[Request | FetchResponse]:
         body = self.body
+        self.unknown: list[Fields] = []
+        """The replies for topic ids that the gateway does not know."""
+        self.topic_ids: dict[str, int] = {}
+        if self.version >= 13:
+            self._name_topics()
         partitions = tuple(
             ExternalFetchPartition(
-                partition, each.fetch_offset, each.current_leader_epoch, max_bytes=max(1, each.partition_max_bytes)
+                partition,
+                each.fetch_offset,
+                each.current_leader_epoch,
+                each.last_fetched_epoch,
+                topic_id=self.topic_ids.get(partition.topic, NO_TOPIC_ID),
+                max_bytes=max(1, each.partition_max_bytes),
             )
             for partition, each in by_partition(body.topics, "topic", "partitions", "partition").items()
         )
-        waits = body.min_bytes > 0 and partitions
+        waits = body.min_bytes > 0 and partitions and not self.unknown
         self.longest_wait = self.usual_wait = min(microseconds(body.max_wait), LONGEST_POLL) if waits else 0
         self.request = FetchRequest(
             *BLANK,
@@ -113,18 +152,44 @@ class Fetch(Call[FetchResponse]):
             rack=body.rack_id,
             partitions=partitions,
         )
+        if body.session_epoch > 0 and self.context.kafka_version != "2.3":
+            return [FetchResponse(*BLANK, Error.FETCH_SESSION_ID_NOT_FOUND)]
         return [self.request]
+
+    def _name_topics(self) -> None:
+        """Give the request's topics their names. Of two ids for one name, the older belongs to a deleted topic."""
+        names, asked = self.context.memory.topic_names, [(topic_id_of(it.topic_id), it) for it in self.body.topics]
+        self.topic_ids = {names[each]: each for each in sorted(each for each, _ in asked) if each in names}
+        self.body.topics = []
+        for topic_id, topic in asked:
+            topic.topic = names.get(topic_id, "")
+            if self.topic_ids.get(topic.topic) == topic_id:
+                self.body.topics.append(topic)
+            else:
+                refusal = {"error_code": Error.UNKNOWN_TOPIC_ID, "high_watermark": -1, "records": b""}
+                partitions = [{"partition_index": each.partition, **refusal} for each in topic.partitions]
+                self.unknown.append({"topic_id": topic.topic_id, "partitions": partitions})
 
     def answer(self, responses: Sequence[FetchResponse]) -> Fields:
         (response,) = responses
         self.context.operations.fetched(self.context.client_id, self.request, response)
         found = {each.partition: self._partition(each) for each in response.partitions}
-        return {"responses": by_topic(found, "topic", "partitions", "partition_index")}
+        topics = by_topic(found, "topic", "partitions", "partition_index")
+        if self.topic_ids:
+            topics = [{**each, "topic_id": uuid_of(self.topic_ids[each["topic"]])} for each in topics]
+        leaders = self.context.addresses([each.leader for each in response.partitions if each.error in MOVED])
+        return {"error_code": response.error, "responses": topics + self.unknown, "node_endpoints": leaders}
 
     def _partition(self, fetched: FetchedPartition) -> Fields:
         aborted = [{"producer_id": each.producer_id, "first_offset": each.first_offset} for each in fetched.aborted]
+        error, diverging = fetched.error, fetched.diverging
+        if self.topic_ids and error in (Error.UNKNOWN_TOPIC_OR_PARTITION, Error.INCONSISTENT_TOPIC_ID):
+            error = Error.UNKNOWN_TOPIC_ID
+        is_moved = error in MOVED and self.version >= 16
         return {
-            "error_code": fetched.error,
+            "error_code": error,
+            "current_leader": is_moved and self.context.leader(fetched.leader, fetched.leader_epoch),
+            "diverging_epoch": error is Error.NONE and diverging and asdict(diverging),
             "high_watermark": fetched.high_watermark,
             "last_stable_offset": fetched.last_stable_offset,
             "log_start_offset": fetched.log_start_offset,
@@ -137,22 +202,105 @@ class Fetch(Call[FetchResponse]):
 class ListOffsets(Call[ListOffsetsResponse]):
     """The first or last offset of partitions, or the one for a timestamp."""
 
-    key, versions = 2, (1, 3)
+    key, versions = 2, (1, 10)
+    newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request]:
-        times = ((partition, each.timestamp) for partition, each in by_partition(self.body.topics, *USUAL).items())
-        asked = tuple(
-            OffsetAsked(partition, time if time in (EARLIEST, LATEST) else microseconds(min(time, LATEST_TIME)))
-            for partition, time in times
-        )
+        self.asked = by_partition(self.body.topics, *USUAL)
+        asked = tuple(self._question(partition, each) for partition, each in self.asked.items())
         return [ListOffsetsRequest(*BLANK, self.body.isolation_level == READ_COMMITTED, asked)]
 
+    def _question(self, partition: TopicPartition, asked: SimpleNamespace) -> OffsetAsked:
+        time = EARLIEST if asked.timestamp in (EARLIEST_LOCAL, LATEST_TIERED) else asked.timestamp
+        if self.context.kafka_version == "2.3":
+            return OffsetAsked(partition, time if time in (EARLIEST, LATEST) else microseconds(min(time, LATEST_TIME)))
+        time = time if time in FIRST_VERSION_WITH else microseconds(min(time, LATEST_TIME))
+        return ExternalOffsetAsked(partition, time, asked.current_leader_epoch)
+
     def answer(self, responses: Sequence[ListOffsetsResponse]) -> Fields:
+        return {"topics": by_topic({each.partition: self._listed(each) for each in responses[0].partitions}, *USUAL)}
+
+    def _listed(self, listed: OffsetListed) -> Fields:
+        time, error = self.asked[listed.partition].timestamp, listed.error
+        if time < 0 and (time not in FIRST_VERSION_WITH or self.version < FIRST_VERSION_WITH[time]):
+            corrected("0.2.0", "ListOffsets refuses a negative time that its version does not know")
+            error = Error.UNSUPPORTED_VERSION
+        elif error is Error.OFFSET_NOT_AVAILABLE and self.version < 5:
+            error = Error.LEADER_NOT_AVAILABLE
+        if error is not Error.NONE or time == LATEST_TIERED:
+            return {"error_code": error}
+        return {
+            "offset": listed.offset,
+            "timestamp": listed.timestamp // MILLISECOND,
+            "leader_epoch": listed.leader_epoch,
+        }
+
+
+class OffsetForLeaderEpoch(Call[OffsetForLeaderEpochResponse]):
+    """Where an epoch ends. After a change of leader, a consumer asks whether what it has read is still there."""
+
+    key, versions = 23, (2, 4)
+    names = "topic", "partitions", "partition"
+
+    def ask(self) -> Sequence[Request]:
+        asked = by_partition(self.body.topics, *self.names).items()
+        epochs = tuple(EpochAsked(partition, each.current_leader_epoch, each.leader_epoch) for partition, each in asked)
+        return [OffsetForLeaderEpochRequest(*BLANK, "", epochs)]
+
+    def answer(self, responses: Sequence[OffsetForLeaderEpochResponse]) -> Fields:
         found = {
-            it.partition: {"error_code": it.error, "offset": it.offset, "timestamp": it.timestamp // MILLISECOND}
-            for it in responses[0].partitions
+            each.partition: {"error_code": each.error, "leader_epoch": each.leader_epoch, "end_offset": each.end_offset}
+            for each in responses[0].partitions
+        }
+        return {"topics": by_topic(found, *self.names)}
+
+
+class DeleteRecords(Call[Response]):
+    """Lets partitions begin at a later offset; -1 stands for the high watermark (KIP-107).
+
+    The gateway first asks where the logs begin and end. Then it repeats the deletion until the followers have made it
+    too, or the client's time is up.
+    """
+
+    key, versions = 21, (0, 2)
+
+    def ask(self) -> Sequence[Request]:
+        self.offsets = {partition: each.offset for partition, each in by_partition(self.body.topics, *USUAL).items()}
+        self.errors: dict[TopicPartition, Error] = {}
+        self.open: list[TopicPartition] = []
+        self.longest_wait = self.time_left = min(microseconds(self.body.timeout), LONGEST_POLL)
+        asked = (tuple(OffsetAsked(partition, time) for partition in self.offsets) for time in (EARLIEST, LATEST))
+        return [ListOffsetsRequest(*BLANK, False, each) for each in asked]
+
+    def follow_up(self, responses: Sequence[Response]) -> Sequence[Request]:
+        match responses:
+            case ListOffsetsResponse(partitions=starts), ListOffsetsResponse(partitions=ends):
+                for start, end in zip(starts, ends, strict=True):
+                    self._resolve(start, end)
+                self.reply_delay = 50_000
+            case _:
+                self.errors |= {partition: each.error for partition, each in zip(self.open, responses, strict=True)}
+                self.time_left -= self.reply_delay
+                unfinished = [each for each in self.open if self.errors[each] is Error.REQUEST_TIMED_OUT]
+                self.open = unfinished if self.time_left > 0 else []
+        return [DeleteRecordsRequest(*BLANK, each, self.offsets[each]) for each in self.open]
+
+    def _resolve(self, start: OffsetListed, end: OffsetListed) -> None:
+        partition, offset = start.partition, self.offsets[start.partition]
+        if start.error is not Error.NONE or end.error is not Error.NONE:
+            self.errors[partition] = end.error if start.error is Error.NONE else start.error
+        elif offset < -1:
+            self.errors[partition] = Error.OFFSET_OUT_OF_RANGE
+        else:
+            self.offsets[partition] = end.offset if offset == -1 else max(offset, start.offset)
+            self.open.append(partition)
+
+    def answer(self, responses: Sequence[Response]) -> Fields:
+        found = {
+            partition: {"error_code": error, "low_watermark": self.offsets[partition] if error is Error.NONE else -1}
+            for partition, error in self.errors.items()
         }
         return {"topics": by_topic(found, *USUAL)}
 
 
-CALLS = Produce, Fetch, ListOffsets
+CALLS = Produce, Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords

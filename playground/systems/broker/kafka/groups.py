@@ -18,9 +18,16 @@ from algorithms.broker import messages
 from algorithms.broker.discovery import GROUP, TRANSACTION
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import Request, Response
-from algorithms.broker.messages.external import CONSUMER, DescribedMember, ExternalOffset, ExternalSubscription
-from algorithms.broker.messages.group import GroupProtocol, MemberAssignment, Subscription
+from algorithms.broker.messages.external import CONSUMER, ExternalOffset, ExternalSubscription
+from algorithms.broker.messages.group import (
+    UNKNOWN_MEMBER,
+    CommittedOffset,
+    GroupProtocol,
+    MemberAssignment,
+    Subscription,
+)
 from algorithms.broker.topics import TopicPartition
+from algorithms.corrections import corrected
 from playground.serving.gateway import ProtocolError
 from playground.systems.broker.kafka.call import BLANK, NO_BROKER, USUAL, Call, by_partition, by_topic, microseconds
 from playground.systems.broker.kafka.codec import Fields, Reader, encode
@@ -38,6 +45,8 @@ LONGEST_REBALANCE = 300_000_000
 """How long a member waits for its assignment (us): the default of max.poll.interval.ms."""
 VERSION_0, VERSION_1 = b"\0\0", b"\0\1"
 """A subscription or assignment begins with its version. Later versions only add fields at the end."""
+MEMBER_ERRORS = Error.NONE, Error.UNKNOWN_MEMBER_ID, Error.FENCED_INSTANCE_ID
+"""The results that concern one member of a LeaveGroup, and not the whole request."""
 
 
 def group_name(group_id: str) -> str:
@@ -45,7 +54,7 @@ def group_name(group_id: str) -> str:
     return group_id.replace(" ", SPACE)
 
 
-def _assignor(name: str) -> str:
+def assignor_name(name: str) -> str:
     """Translate the name of an assignor, in either direction."""
     return SWAPPED.get(name, name)
 
@@ -69,7 +78,8 @@ def _read_subscription(protocol_type: str, data: bytes) -> Subscription:
     return ExternalSubscription(topics, owned, protocol_type=protocol_type, data=data)
 
 
-def _write_subscription(subscription: Subscription) -> bytes:
+def write_subscription(subscription: Subscription) -> bytes:
+    """A real member's own bytes, or those that a simulated one would have sent."""
     if isinstance(subscription, ExternalSubscription):
         return subscription.data
     owned = by_topic(dict.fromkeys(subscription.owned_partitions), "topic", "partitions")
@@ -82,7 +92,8 @@ def _read_assignment(member_id: str, data: bytes) -> MemberAssignment:
     return MemberAssignment(member_id, tuple(partitions), data)
 
 
-def _write_assignment(partitions: tuple[TopicPartition, ...], data: bytes | None) -> bytes:
+def write_assignment(partitions: tuple[TopicPartition, ...], data: bytes | None) -> bytes:
+    """A real leader's own bytes, or those that a simulated one would have sent."""
     if data is not None:
         return data
     assigned = by_topic(dict.fromkeys(partitions), "topic", "partitions")
@@ -93,21 +104,26 @@ def _write_assignment(partitions: tuple[TopicPartition, ...], data: bytes | None
 
 
 class FindCoordinator(Call[messages.FindCoordinatorResponse]):
-    """The address of the coordinator of a group or a transactional id."""
+    """The addresses of the coordinators of groups, or of transactional ids."""
 
-    key, versions = 10, (0, 1)
+    key, versions = 10, (0, 6)
+    newest_of_2_3 = 1
 
     def ask(self) -> Sequence[Request | messages.FindCoordinatorResponse]:
+        self.keys = self.body.coordinator_keys if self.version >= 4 else [self.body.key]
         match self.body.key_type:
             case 0:
-                return [messages.FindCoordinatorRequest(*BLANK, group_name(self.body.key), GROUP)]
+                return [messages.FindCoordinatorRequest(*BLANK, group_name(each), GROUP) for each in self.keys]
             case 1:
-                return [messages.FindCoordinatorRequest(*BLANK, self.body.key, TRANSACTION)]
+                return [messages.FindCoordinatorRequest(*BLANK, each, TRANSACTION) for each in self.keys]
             case _:
-                return [messages.FindCoordinatorResponse(*BLANK, Error.INVALID_REQUEST)]
+                return [messages.FindCoordinatorResponse(*BLANK, Error.INVALID_REQUEST) for _ in self.keys]
 
     def answer(self, responses: Sequence[messages.FindCoordinatorResponse]) -> Fields:
-        (response,) = responses
+        found = [{"key": key, **self._coordinator(each)} for key, each in zip(self.keys, responses, strict=True)]
+        return {"coordinators": found} if self.version >= 4 else found[0]
+
+    def _coordinator(self, response: messages.FindCoordinatorResponse) -> Fields:
         if response.hint in self.context.brokers.ports:
             return self.context.address(response.hint)
         error = Error.COORDINATOR_NOT_AVAILABLE if response.error is Error.NONE else response.error
@@ -115,22 +131,45 @@ class FindCoordinator(Call[messages.FindCoordinatorResponse]):
 
 
 class JoinGroup(Call[messages.JoinGroupResponse]):
-    """The first phase of a rebalance. A new member is named after its connection."""
+    """The first phase of a rebalance. A new member is named after its connection.
 
-    key, versions = 11, (0, 5)
+    From version 4 on it is told that name first, and joins again with it. If it then loses a reply and its connection,
+    it is still one member and not two (KIP-394).
+    """
 
-    def ask(self) -> Sequence[Request]:
-        body = self.body
+    key, versions = 11, (0, 9)
+    newest_of_2_3 = 5
+
+    def ask(self) -> Sequence[Request | messages.JoinGroupResponse]:
+        body, context = self.body, self.context
+        if self.version >= 4 and not (body.member_id or body.group_instance_id or context.kafka_version == "2.3"):
+            context.memory.promise(body.group_id, context.client_id)
+            return [messages.JoinGroupResponse(*BLANK, Error.MEMBER_ID_REQUIRED, member_id=context.client_id)]
+        return [self._join(body.member_id)]
+
+    def follow_up(self, responses: Sequence[messages.JoinGroupResponse]) -> Sequence[Request]:
+        """The coordinator does not know the id that a new member was promised, and admits it as one without an id."""
+        promised, member = self.context.memory.promised, (self.body.group_id, self.body.member_id)
+        error = responses[0].error
+        if member not in promised or error not in (Error.NONE, Error.UNKNOWN_MEMBER_ID):
+            return ()
+        if error is Error.UNKNOWN_MEMBER_ID and self.named != UNKNOWN_MEMBER:
+            return [self._join(UNKNOWN_MEMBER)]
+        del promised[member]
+        return ()
+
+    def _join(self, member_id: str) -> Request:
+        body, self.named = self.body, member_id
         protocols = tuple(
-            GroupProtocol(_assignor(each.name), _read_subscription(body.protocol_type, each.metadata))
+            GroupProtocol(assignor_name(each.name), _read_subscription(body.protocol_type, each.metadata))
             for each in body.protocols[:MOST_PROTOCOLS]
             if each.name and body.protocol_type
         )
         session = microseconds(body.session_timeout)
         rebalance = microseconds(body.rebalance_timeout) or session
         self.longest_wait = max(rebalance, LONGEST_REBALANCE)
-        member = group_name(body.group_id), body.member_id, body.group_instance_id or ""
-        return [messages.JoinGroupRequest(*BLANK, *member, session, rebalance, protocols)]
+        member = group_name(body.group_id), member_id, body.group_instance_id or ""
+        return messages.JoinGroupRequest(*BLANK, *member, session, rebalance, protocols)
 
     def answer(self, responses: Sequence[messages.JoinGroupResponse]) -> Fields:
         (response,) = responses
@@ -140,14 +179,16 @@ class JoinGroup(Call[messages.JoinGroupResponse]):
             {
                 "member_id": each.member_id,
                 "group_instance_id": each.instance_id or None,
-                "metadata": _write_subscription(each.subscription),
+                "metadata": write_subscription(each.subscription),
             }
             for each in response.members
         ]
         return {
             "error_code": response.error,
             "generation_id": response.generation,
-            "protocol_name": _assignor(response.protocol),
+            "protocol_type": self.body.protocol_type if response.error is Error.NONE else None,
+            "protocol_name": assignor_name(response.protocol) or (None if self.version >= 7 else ""),
+            "skip_assignment": response.skip_assignment,
             "leader": response.leader,
             "member_id": response.member_id or self.body.member_id,
             "members": members,
@@ -157,7 +198,8 @@ class JoinGroup(Call[messages.JoinGroupResponse]):
 class SyncGroup(Call[messages.SyncGroupResponse]):
     """The second phase of a rebalance."""
 
-    key, versions = 14, (0, 3)
+    key, versions = 14, (0, 5)
+    newest_of_2_3 = 3
     longest_wait = LONGEST_REBALANCE
 
     def ask(self) -> Sequence[Request]:
@@ -168,35 +210,73 @@ class SyncGroup(Call[messages.SyncGroupResponse]):
 
     def answer(self, responses: Sequence[messages.SyncGroupResponse]) -> Fields:
         (response,) = responses
+        if response.error is Error.COORDINATOR_LOAD_IN_PROGRESS:
+            corrected("0.2.0", "a coordinator that is loading tells a real member in SyncGroup to join again")
+            return {"error_code": Error.REBALANCE_IN_PROGRESS}
         if response.error is not Error.NONE:
             return {"error_code": response.error}
+        protocol = {"protocol_type": self.body.protocol_type, "protocol_name": assignor_name(response.protocol)}
+        if self.body.protocol_name not in (None, protocol["protocol_name"]):
+            return {"error_code": Error.INCONSISTENT_GROUP_PROTOCOL}
         data = response.data if isinstance(response, messages.ExternalSyncGroupResponse) else None
-        return {"assignment": _write_assignment(response.partitions, data)}
+        return {**protocol, "assignment": write_assignment(response.partitions, data)}
 
 
 class Heartbeat(Call[Response]):
     """A member's sign of life."""
 
-    key, versions = 12, (0, 1)
+    key, versions = 12, (0, 4)
+    newest_of_2_3 = 1
 
     def ask(self) -> Sequence[Request]:
         body = self.body
-        return [messages.HeartbeatRequest(*BLANK, group_name(body.group_id), body.generation_id, body.member_id, "")]
+        member = body.member_id, body.group_instance_id or ""
+        return [messages.HeartbeatRequest(*BLANK, group_name(body.group_id), body.generation_id, *member)]
 
     def answer(self, responses: Sequence[Response]) -> Fields:
+        if responses[0].error is Error.COORDINATOR_LOAD_IN_PROGRESS:
+            # No session runs meanwhile. Kafka never sends this error here, and some clients take it for fatal.
+            corrected("0.2.0", "a coordinator that is loading answers a real member's heartbeat without an error")
+            return {}
         return {"error_code": responses[0].error}
 
 
 class LeaveGroup(Call[Response]):
-    """A member leaves, so that the others need not wait for its session to expire."""
+    """Members leave, or an administrator removes them, so that the others need not wait for their sessions to end."""
 
-    key, versions = 13, (0, 1)
+    key, versions = 13, (0, 5)
+    newest_of_2_3 = 1
 
     def ask(self) -> Sequence[Request]:
-        return [messages.LeaveGroupRequest(*BLANK, group_name(self.body.group_id), self.body.member_id, "")]
+        body, group = self.body, group_name(self.body.group_id)
+        if self.version < 3:
+            return [messages.LeaveGroupRequest(*BLANK, group, body.member_id, "")]
+        return [
+            messages.LeaveGroupRequest(*BLANK, group, it.member_id, it.group_instance_id or "") for it in body.members
+        ]
 
     def answer(self, responses: Sequence[Response]) -> Fields:
-        return {"error_code": responses[0].error}
+        for each in responses:
+            if self.version < 3 or each.error not in MEMBER_ERRORS:
+                return {"error_code": each.error}
+        results = zip(self.body.members, responses, strict=True)
+        return {"members": [{**vars(member), "error_code": each.error} for member, each in results]}
+
+
+class ConsumerGroupHeartbeat(Call[Response]):
+    """The consumer protocol of KIP-848, which is refused.
+
+    It is offered all the same, because a client that does not find it in ApiVersions may wait without a word.
+    """
+
+    key, versions = 68, (0, 1)
+    refusal = "group.protocol=consumer (KIP-848) is not served; set group.protocol=classic in the client"
+
+    def ask(self) -> Sequence[Request]:
+        return ()
+
+    def answer(self, responses: Sequence[Response]) -> Fields:
+        return {"error_code": Error.UNSUPPORTED_VERSION, "error_message": self.refusal}
 
 
 # ---------------------------------------------------------------- offsets
@@ -205,7 +285,9 @@ class LeaveGroup(Call[Response]):
 def offsets_of(body: SimpleNamespace) -> tuple[ExternalOffset, ...]:
     """The offsets in a request to commit, except those with too much metadata."""
     return tuple(
-        ExternalOffset(partition, each.committed_offset, metadata=each.committed_metadata or "")
+        ExternalOffset(
+            partition, each.committed_offset, each.committed_leader_epoch, metadata=each.committed_metadata or ""
+        )
         for partition, each in by_partition(body.topics, *USUAL).items()
         if len(each.committed_metadata or "") <= LONGEST_METADATA
     )
@@ -222,12 +304,14 @@ def commit_reply(body: SimpleNamespace, error: Error, unknown: Sequence[TopicPar
 class OffsetCommit(Call[messages.OffsetCommitResponse]):
     """Where a group is to continue."""
 
-    key, versions = 8, (2, 3)
+    key, versions = 8, (2, 9)
+    newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request]:
         body = self.body
         group, generation = group_name(body.group_id), body.generation_id_or_member_epoch
-        return [messages.OffsetCommitRequest(*BLANK, group, generation, body.member_id, "", offsets_of(body))]
+        member = body.member_id, body.group_instance_id or ""
+        return [messages.OffsetCommitRequest(*BLANK, group, generation, *member, offsets_of(body))]
 
     def answer(self, responses: Sequence[messages.OffsetCommitResponse]) -> Fields:
         (response,) = responses
@@ -235,84 +319,65 @@ class OffsetCommit(Call[messages.OffsetCommitResponse]):
 
 
 class OffsetFetch(Call[messages.OffsetFetchResponse]):
-    """What a group has committed for some partitions, or for all."""
+    """What groups have committed for some partitions, or for all.
 
-    key, versions = 9, (1, 3)
+    With `require_stable` a partition is refused while a transaction may still change its offset, so that its next
+    owner does not process the same records again (KIP-447). The broker then refuses the whole message, and the gateway
+    asks for each partition alone.
+    """
+
+    key, versions = 9, (1, 9)
+    newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request]:
-        self.asked = tuple(by_partition(self.body.topics or (), "name", "partition_indexes"))
-        return [messages.OffsetFetchRequest(*BLANK, group_name(self.body.group_id), self.asked)]
+        self.groups = {each.group_id: each.topics for each in (self.body.groups if self.version >= 8 else [self.body])}
+        self.errors = dict.fromkeys(self.groups, Error.NONE)
+        self.found: dict[str, dict[TopicPartition, Fields]] = {group: {} for group in self.groups}
+        self.asked = [
+            (group, tuple(by_partition(topics or (), "name", "partition_indexes")), self.body.require_stable)
+            for group, topics in self.groups.items()
+        ]
+        return self._requests()
+
+    def _requests(self) -> list[Request]:
+        return [
+            messages.OffsetFetchRequest(*BLANK, group_name(group), partitions, is_stable)
+            for group, partitions, is_stable in self.asked
+        ]
+
+    def follow_up(self, responses: Sequence[messages.OffsetFetchResponse]) -> Sequence[Request]:
+        asked, self.asked = self.asked, []
+        for (group, partitions, is_stable), response in zip(asked, responses, strict=True):
+            is_unstable = response.error is Error.UNSTABLE_OFFSET_COMMIT
+            if is_unstable and not partitions:
+                self.asked.append((group, (), False))  # To learn which partitions the group has.
+            elif is_unstable and len(partitions) > 1:
+                self.asked += [(group, (each,), True) for each in partitions]
+            elif self.body.require_stable and not is_stable and response.error is Error.NONE:
+                self.asked += [(group, (each.partition,), True) for each in response.offsets]
+            else:
+                self._take(group, partitions, response)
+        return self._requests()
+
+    def _take(self, group: str, partitions: tuple[TopicPartition, ...], response: messages.OffsetFetchResponse) -> None:
+        if response.error not in (Error.NONE, Error.UNSTABLE_OFFSET_COMMIT):
+            self.errors[group] = response.error
+        nothing = {"committed_offset": -1, "metadata": "", "error_code": response.error}
+        self.found[group] |= dict.fromkeys(partitions, nothing)
+        if self.groups[group] is None or any(each.partition_indexes for each in self.groups[group]):
+            self.found[group] |= {each.partition: _committed(each) for each in response.offsets}
 
     def answer(self, responses: Sequence[messages.OffsetFetchResponse]) -> Fields:
-        (response,) = responses
-        found = {each: {"committed_offset": -1, "metadata": "", "error_code": response.error} for each in self.asked}
-        for each in response.offsets if self.asked or self.body.topics is None else ():
-            metadata = each.metadata if isinstance(each, ExternalOffset) else ""
-            found[each.partition] = {"committed_offset": each.offset, "metadata": metadata}
-        return {"error_code": response.error, "topics": by_topic(found, *USUAL)}
-
-
-# ---------------------------------------------------------------- for administrators
-
-
-class DescribeGroups(Call[messages.DescribeGroupsResponse]):
-    """The states and members of groups. A member's host is its node."""
-
-    key, versions = 15, (0, 4)
-
-    def ask(self) -> Sequence[Request]:
-        self.groups = tuple(dict.fromkeys(self.body.groups))
-        return [messages.DescribeGroupsRequest(*BLANK, group_name(each)) for each in self.groups]
-
-    def answer(self, responses: Sequence[messages.DescribeGroupsResponse]) -> Fields:
         groups = [
-            {
-                "error_code": each.error,
-                "group_id": name,
-                "group_state": each.state,
-                "protocol_type": each.protocol_type,
-                "protocol_data": _assignor(each.protocol),
-                "members": [_described(member) for member in each.members],
-            }
-            for name, each in zip(self.groups, responses, strict=True)
+            {"group_id": group, "error_code": self.errors[group], "topics": by_topic(found, *USUAL)}
+            for group, found in self.found.items()
         ]
-        return {"groups": groups}
+        return {"groups": groups} if self.version >= 8 else groups[0]
 
 
-def _described(member: DescribedMember) -> Fields:
-    connection = member.member_id.removeprefix(f"{member.instance_id}-") if member.instance_id else member.member_id
-    subscription = member.subscription
-    return {
-        "member_id": member.member_id,
-        "group_instance_id": member.instance_id or None,
-        "client_id": connection.rpartition("-")[0] or member.client,
-        "client_host": f"/{member.client}",
-        "member_metadata": _write_subscription(subscription) if subscription else b"",
-        "member_assignment": _write_assignment(member.partitions, member.data) if subscription else b"",
-    }
+def _committed(offset: CommittedOffset) -> Fields:
+    metadata = offset.metadata if isinstance(offset, ExternalOffset) else ""
+    return {"committed_offset": offset.offset, "committed_leader_epoch": offset.leader_epoch, "metadata": metadata}
 
 
-class ListGroups(Call[messages.ListGroupsResponse]):
-    """The groups that one broker coordinates."""
-
-    key, versions = 16, (0, 2)
-
-    def ask(self) -> Sequence[Request]:
-        return [messages.ListGroupsRequest(*BLANK)]
-
-    def answer(self, responses: Sequence[messages.ListGroupsResponse]) -> Fields:
-        groups = responses[0].groups
-        return {"groups": [{"group_id": name.replace(SPACE, " "), "protocol_type": kind} for name, kind in groups]}
-
-
-CALLS = (
-    FindCoordinator,
-    JoinGroup,
-    SyncGroup,
-    Heartbeat,
-    LeaveGroup,
-    OffsetCommit,
-    OffsetFetch,
-    DescribeGroups,
-    ListGroups,
-)
+CALLS = JoinGroup, SyncGroup, Heartbeat, LeaveGroup, OffsetCommit, OffsetFetch, ConsumerGroupHeartbeat

@@ -1,137 +1,160 @@
-"""The APIs that describe, create and delete topics."""
+"""The APIs that describe, create, enlarge and delete topics."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from types import SimpleNamespace
-from typing import Any
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AdministrationResponse,
     DeleteTopicsRequest,
+    DescribeClusterRequest,
+    DescribeClusterResponse,
+    ExternalAlterTopicRequest,
     ExternalCreateTopicsRequest,
     MetadataRequest,
     MetadataResponse,
     Request,
+    Response,
 )
 from algorithms.broker.messages.data import PartitionMetadata, TopicMetadata
 from algorithms.broker.topics import INTERNAL, TopicConfig, is_topic_name
-from algorithms.lives import MILLISECOND
-from playground.serving.gateway import ProtocolError
-from playground.systems.broker.kafka.batches import LATEST_TIME
-from playground.systems.broker.kafka.call import BLANK, Call
+from playground.systems.broker.kafka.administration import MOST_TOPICS, Administration, Inquiry, limited, outcome
+from playground.systems.broker.kafka.call import BLANK, Call, Context, topic_id_of, uuid_of
 from playground.systems.broker.kafka.codec import Fields
+from playground.systems.broker.kafka.configs import config_of, described
 from playground.systems.broker.settings import PARTITIONS
 
 CLUSTER_ID = "cluster-playground"
 DEFAULT = -1
 """As a number of partitions or replicas: the cluster's."""
-MOST_TOPICS = 100
-"""How many topics one request may create or delete."""
-SETTINGS = {name.replace("_time", "_ms").replace("_", "."): name for name in TopicConfig.__struct_fields__}
-"""The settings of a topic, by Kafka's names."""
-IGNORED = (
-    "compression.type",
-    "file.delete.delay.ms",
-    "flush.ms",
-    "index.interval.bytes",
-    "max.compaction.lag.ms",
-    "message.timestamp.type",
-    "min.cleanable.dirty.ratio",
-    "min.compaction.lag.ms",
-    "preallocate",
-    "segment.index.bytes",
-    "segment.jitter.ms",
-)
-"""Kafka's settings that the brokers lack. They are accepted, so that a program need not be changed to run here."""
+MOST_DESCRIBED = 2_000
+"""Partitions in one reply to DescribeTopicPartitions (max.request.partition.size.limit)."""
+
+
+def brokers_up(context: Context, response: MetadataResponse) -> tuple[list[str], int]:
+    """The brokers that a client can use, and the id of the one to which it is to send requests for the controller."""
+    up = [name for name in response.brokers if name in context.brokers.ports]
+    # Any broker passes a request on to the controller, so any will do while there is none.
+    return up, context.brokers.id_of(response.controller if response.controller in up else next(iter(up), ""))
+
+
+def _topic(context: Context, name: str, known: TopicMetadata | None, up: list[str]) -> Fields:
+    if not is_topic_name(name):
+        return {"name": name, "error_code": Error.INVALID_TOPIC_EXCEPTION}
+    if known is None or known.error is not Error.NONE:
+        return {
+            "name": name,
+            "error_code": Error.UNKNOWN_TOPIC_OR_PARTITION,
+            "is_internal": bool(known) and name in INTERNAL,
+        }
+    context.memory.note_topic(known.topic_id, name)
+    partitions = [_partition(context, each, up) for each in known.partitions]
+    return {
+        "name": name,
+        "topic_id": uuid_of(known.topic_id),
+        "is_internal": name in INTERNAL,
+        "partitions": partitions,
+    }
+
+
+def _partition(context: Context, known: PartitionMetadata, up: list[str]) -> Fields:
+    id_of = context.brokers.id_of
+    return {
+        "error_code": known.error,
+        "partition_index": known.partition.partition,
+        "leader_id": id_of(known.leader),
+        "leader_epoch": known.leader_epoch,
+        "replica_nodes": [id_of(name) for name in known.replicas],
+        "isr_nodes": [id_of(name) for name in known.in_sync_replicas],
+        "eligible_leader_replicas": [id_of(name) for name in known.eligible_leader_replicas],
+        "offline_replicas": [id_of(name) for name in known.replicas if name not in up],
+    }
 
 
 class Metadata(Call[MetadataResponse]):
-    """The brokers with their addresses, and the leaders of some topics or of all."""
+    """The brokers with their addresses, and the leaders of some topics or of all. Topics are named, or given by id."""
 
-    key, versions = 3, (0, 5)
+    key, versions = 3, (0, 13)
+    newest_of_2_3 = 5
 
     def ask(self) -> Sequence[Request]:
         """A broker may create the topics that it is asked for by name. The others are picked from the list of all."""
         body = self.body
         self.wants_all = body.topics is None or (self.version == 0 and not body.topics)
-        self.names = tuple(dict.fromkeys(each.name for each in body.topics or ()))
+        self.ids = tuple(dict.fromkeys(each.topic_id for each in body.topics or () if each.topic_id))
+        self.names = tuple(dict.fromkeys(each.name or "" for each in body.topics or () if not each.topic_id))
         named = tuple(name for name in self.names if body.allow_auto_topic_creation or name in INTERNAL)[:MOST_TOPICS]
         lists = (named,) if named in (self.names, ()) else (named, ())
-        return [MetadataRequest(*BLANK, each) for each in lists]
+        requests: list[Request] = [MetadataRequest(*BLANK, each) for each in lists]
+        if self.ids or (self.wants_all and self.context.kafka_version != "2.3"):
+            requests.append(DescribeClusterRequest(*BLANK))  # It lists the internal topics as well.
+        return requests
 
     def accepts(self, response: MetadataResponse) -> bool:
         """Kafka has no way to say that a broker is still starting: its port would not be open yet."""
         return bool(response.brokers)
 
     def answer(self, responses: Sequence[MetadataResponse]) -> Fields:
-        known = {each.topic: each for response in responses for each in response.topics}
-        brokers, last = self.context.brokers, responses[-1]
-        up = [name for name in last.brokers if name in brokers.ports]
-        # Any broker passes a request on to the controller, so any will do while there is none.
-        controller = last.controller if last.controller in up else next(iter(up), "")
+        context, known = self.context, {each.topic: each for response in responses for each in response.topics}
+        up, controller = brokers_up(context, responses[-1])
+        topics = [_topic(context, name, known.get(name), up) for name in (known if self.wants_all else self.names)]
+        by_id = {uuid_of(each.topic_id): each for each in known.values()} if self.ids else {}
+        for uuid in self.ids:
+            missing = {
+                "name": None if self.version >= 12 else "",
+                "topic_id": uuid,
+                "error_code": Error.UNKNOWN_TOPIC_ID,
+            }
+            topics.append(_topic(context, by_id[uuid].topic, by_id[uuid], up) if uuid in by_id else missing)
         return {
-            "brokers": [self.context.address(name) for name in up],
+            "brokers": context.addresses(up),
             "cluster_id": CLUSTER_ID,
-            "controller_id": brokers.id_of(controller),
-            "topics": [self._topic(name, known.get(name), up) for name in (known if self.wants_all else self.names)],
-        }
-
-    def _topic(self, name: str, known: TopicMetadata | None, up: list[str]) -> Fields:
-        if not is_topic_name(name):
-            return {"name": name, "error_code": Error.INVALID_TOPIC_EXCEPTION}
-        if known is None:
-            return {"name": name, "error_code": Error.UNKNOWN_TOPIC_OR_PARTITION}
-        partitions = [self._partition(each, up) for each in known.partitions]
-        return {"name": name, "error_code": known.error, "is_internal": name in INTERNAL, "partitions": partitions}
-
-    def _partition(self, known: PartitionMetadata, up: list[str]) -> Fields:
-        id_of = self.context.brokers.id_of
-        return {
-            "error_code": known.error,
-            "partition_index": known.partition.partition,
-            "leader_id": id_of(known.leader),
-            "replica_nodes": [id_of(name) for name in known.replicas],
-            "isr_nodes": [id_of(name) for name in known.in_sync_replicas],
-            "offline_replicas": [id_of(name) for name in known.replicas if name not in up],
+            "controller_id": controller,
+            "topics": topics,
         }
 
 
-class _Administration(Call[AdministrationResponse]):
-    """A request to the controller.
+class DescribeTopicPartitions(Inquiry):
+    """The partitions of some topics or of all, by name and in pages, with their eligible leaders (KIP-966)."""
 
-    The other brokers learn of its decision with its next heartbeat. The reply waits for that, because programs go on to
-    use a new topic at once.
-    """
+    key, versions = 75, (0, 0)
 
-    is_repeatable = False
-    reply_delay = 100_000
-
-    @staticmethod
-    def limited(topics: list[Any]) -> list[Any]:
-        """The topics of the request. Raises ProtocolError if they are too many."""
-        if len(topics) > MOST_TOPICS:
-            raise ProtocolError(f"a request for {len(topics):,} topics, and the limit is {MOST_TOPICS}")
-        return topics
-
-    @staticmethod
-    def results(names: list[str], responses: Sequence[AdministrationResponse]) -> list[Fields]:
-        """The outcome for each topic."""
-        return [
-            {"name": name, "error_code": each.error, "error_message": each.message or each.error.value or None}
-            for name, each in zip(names, responses, strict=True)
-        ]
+    def answer(self, responses: Sequence[DescribeClusterResponse]) -> Fields:
+        body, known = self.body, {each.topic: each for each in responses[0].topics}
+        up, _ = brokers_up(self.context, responses[0])
+        first, start = (body.cursor.topic_name, max(0, body.cursor.partition_index)) if body.cursor else ("", 0)
+        names = sorted(name for name in dict.fromkeys(each.name for each in body.topics) or known if name >= first)
+        topics: list[Fields] = []
+        room = max(1, min(body.response_partition_limit, MOST_DESCRIBED))
+        for name in names:
+            topic, skipped = _topic(self.context, name, known.get(name), up), start if name == first else 0
+            rest = [{**each, "error_code": Error.NONE} for each in topic.get("partitions", [])[skipped:]]
+            if room or not rest:
+                topics.append({**topic, "partitions": rest[:room]})
+            if len(rest) > room:
+                return {"topics": topics, "next_cursor": {"topic_name": name, "partition_index": skipped + room}}
+            room -= len(rest)
+        return {"topics": topics}
 
 
-class CreateTopics(_Administration):
+class CreateTopics(Administration):
     """New topics, with numbers of partitions and replicas or with the brokers of each partition."""
 
-    key, versions = 19, (2, 4)
+    key, versions = 19, (2, 7)
+    newest_of_2_3 = 4
 
-    def ask(self) -> Sequence[Request | AdministrationResponse]:
-        return [self._creation(each) for each in self.limited(self.body.topics)]
+    def ask(self) -> Sequence[Request | Response]:
+        self.asked = [self._creation(each) for each in limited(self.body.topics)]
+        return self.asked
+
+    def follow_up(self, responses: Sequence[Response]) -> Sequence[Request]:
+        """From version 5 on the reply describes the new topics (KIP-525)."""
+        if responses and isinstance(responses[0], DescribeClusterResponse):
+            return ()
+        self.outcomes = responses
+        return self.look_up() if self.version >= 5 else ()
 
     def _creation(self, topic: SimpleNamespace) -> Request | AdministrationResponse:
         given = {each.partition_index: each.broker_ids for each in topic.assignments}
@@ -146,7 +169,7 @@ class CreateTopics(_Administration):
         if factor != DEFAULT and factor < 1:
             return AdministrationResponse(*BLANK, Error.INVALID_REPLICATION_FACTOR, "a partition needs a replica")
         try:
-            config = _config(topic.configs)
+            config = config_of((each.name, each.value) for each in topic.configs)
         except ValueError as error:
             return AdministrationResponse(*BLANK, Error.INVALID_CONFIG, str(error))
         size = max(0, count), max(0, factor)
@@ -154,47 +177,79 @@ class CreateTopics(_Administration):
             *BLANK, topic.name, *size, config, assignments=assignments, validate_only=self.body.validate_only
         )
 
-    def answer(self, responses: Sequence[AdministrationResponse]) -> Fields:
-        return {"topics": self.results([each.name for each in self.body.topics], responses)}
+    def answer(self, responses: Sequence[Response]) -> Fields:
+        topics = []
+        for topic, asked, response in zip(self.body.topics, self.asked, self.outcomes, strict=True):
+            result = {"name": topic.name, **outcome(response)}
+            if isinstance(responses[0], DescribeClusterResponse) and response.error is Error.NONE:
+                assert isinstance(asked, ExternalCreateTopicsRequest), f"{topic.name} was created without a request"
+                result |= _created(asked, responses[0])
+            topics.append(result)
+        return {"topics": topics}
 
 
-def _config(configs: list[SimpleNamespace]) -> TopicConfig:
-    """Raises ValueError with a sentence for the client."""
-    values = {}
-    for each in configs:
-        if each.name in SETTINGS:
-            values[SETTINGS[each.name]] = _setting(each.name, (each.value or "").replace(" ", "").lower())
-        elif each.name not in IGNORED:
-            raise ValueError(f"a topic has no setting {each.name}; it has {', '.join(SETTINGS)}")
-    return TopicConfig(**values)
+def _created(asked: ExternalCreateTopicsRequest, cluster: DescribeClusterResponse) -> Fields:
+    """A new topic, or what it would be. It has no id if it was only validated, or this broker has not heard of it."""
+    usual = dict(cluster.settings)
+    factor = min(usual["default_replication_factor"], len(cluster.registered))
+    return {
+        "topic_id": next((uuid_of(each.topic_id) for each in cluster.topics if each.topic == asked.topic), None),
+        "num_partitions": asked.partitions or usual["num_partitions"],
+        "replication_factor": asked.replication_factor or factor,
+        "configs": described(asked.config, cluster.defaults),
+    }
 
 
-def _setting(name: str, text: str) -> Any:
-    if name == "cleanup.policy":
-        return ",".join(sorted(text.split(",")))
-    if name.endswith(".enable"):
-        if text not in ("true", "false"):
-            raise ValueError(f"{name} must be true or false")
-        return text == "true"
-    is_retention = name.startswith("retention.")
-    if is_retention and text == "-1":
-        return 0  # For Kafka -1 means no limit, and 0 the lowest one.
-    if not re.fullmatch("[0-9]{1,19}", text):
-        raise ValueError(f"{name} must be a whole number, 0 or more")
-    number = max(int(is_retention), min(int(text), LATEST_TIME))
-    return number * MILLISECOND if name.endswith(".ms") else number
+class CreatePartitions(Administration):
+    """More partitions for topics. `count` is the new total."""
+
+    key, versions = 37, (0, 3)
+
+    def ask(self) -> Sequence[Request | Response]:
+        return [self._growth(each) for each in limited(self.body.topics)]
+
+    def _growth(self, topic: SimpleNamespace) -> Request | Response:
+        if not 1 <= topic.count <= PARTITIONS.most:
+            what = f"a topic has 1 to {PARTITIONS.most} partitions, not {topic.count}"
+            return AdministrationResponse(*BLANK, Error.INVALID_PARTITIONS, what)
+        given = tuple(tuple(map(self.context.brokers.name_of, each.broker_ids)) for each in topic.assignments or ())
+        return ExternalAlterTopicRequest(
+            *BLANK, topic.name, TopicConfig(), topic.count, assignments=given, validate_only=self.body.validate_only
+        )
+
+    def answer(self, responses: Sequence[Response]) -> Fields:
+        results = zip(self.body.topics, responses, strict=True)
+        return {"results": [{"name": topic.name, **outcome(each)} for topic, each in results]}
 
 
-class DeleteTopics(_Administration):
+class DeleteTopics(Administration):
     """The end of topics, with their records and the offsets that groups have committed for them."""
 
-    key, versions = 20, (1, 3)
+    key, versions = 20, (1, 6)
+    newest_of_2_3 = 3
 
-    def ask(self) -> Sequence[Request]:
-        return [DeleteTopicsRequest(*BLANK, name) for name in self.limited(self.body.topic_names)]
+    def ask(self) -> Sequence[Request | Response]:
+        named = (SimpleNamespace(name=name, topic_id=None) for name in getattr(self.body, "topic_names", ()))
+        self.topics = limited([*named, *self.body.topics])
+        return self.look_up() if any(each.topic_id for each in self.topics) else self.decide(None)
 
-    def answer(self, responses: Sequence[AdministrationResponse]) -> Fields:
-        return {"responses": self.results(self.body.topic_names, responses)}
+    def decide(self, cluster: DescribeClusterResponse | None) -> Sequence[Request | Response]:
+        names = {each.topic_id: each.topic for each in cluster.topics} if cluster else {}
+        return [self._deletion(each, names) for each in self.topics]
+
+    @staticmethod
+    def _deletion(topic: SimpleNamespace, names: dict[int, str]) -> Request | Response:
+        if (topic.name is None) == (topic.topic_id is None):
+            return AdministrationResponse(*BLANK, Error.INVALID_REQUEST, "a topic needs either its name or its id")
+        if topic.topic_id is not None:
+            topic.name = names.get(topic_id_of(topic.topic_id))
+        if topic.name is None:
+            return AdministrationResponse(*BLANK, Error.UNKNOWN_TOPIC_ID)
+        return DeleteTopicsRequest(*BLANK, topic.name)
+
+    def answer(self, responses: Sequence[Response]) -> Fields:
+        results = zip(self.topics, responses, strict=True)
+        return {"responses": [{**vars(topic), **outcome(each)} for topic, each in results]}
 
 
-CALLS = Metadata, CreateTopics, DeleteTopics
+CALLS = DescribeTopicPartitions, CreateTopics, CreatePartitions, DeleteTopics

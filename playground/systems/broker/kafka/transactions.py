@@ -1,6 +1,7 @@
-"""The APIs of idempotent and transactional producers (KIP-98, KIP-447).
+"""The APIs of idempotent and transactional producers (KIP-98, KIP-360, KIP-447).
 
-These versions are from before KIP-890: a producer keeps its epoch from one transaction to the next.
+The gateway does not announce the feature `transaction.version` 2 (KIP-890). So a producer adds its partitions itself,
+and keeps its epoch from one transaction to the next.
 """
 
 from __future__ import annotations
@@ -15,31 +16,38 @@ from playground.systems.broker.kafka.codec import Fields
 from playground.systems.broker.kafka.groups import commit_reply, group_name, offsets_of
 
 
-def _error(response: Response, version: int) -> Error:
-    """The error as a client knows it: PRODUCER_FENCED came with version 2 of these requests (KIP-588)."""
-    return Error.INVALID_PRODUCER_EPOCH if response.error is Error.PRODUCER_FENCED and version < 2 else response.error
+def _error(response: Response, version: int, since: int = 2) -> Error:
+    """The error as a client knows it: PRODUCER_FENCED came with the version `since` of its request (KIP-588)."""
+    is_unknown = response.error is Error.PRODUCER_FENCED and version < since
+    return Error.INVALID_PRODUCER_EPOCH if is_unknown else response.error
 
 
 class InitProducerId(Call[messages.InitProducerIdResponse]):
-    """A producer's id and epoch."""
+    """A producer's id and epoch. One that names those it has gets the next epoch, unless it is fenced (KIP-360)."""
 
-    key, versions = 22, (0, 1)
+    key, versions = 22, (0, 5)
+    newest_of_2_3 = 1
 
-    def ask(self) -> Sequence[Request]:
-        name = self.body.transactional_id or ""
-        self.is_repeatable = not name  # A second copy would fence the producer that the first one was answered to.
-        return [messages.InitProducerIdRequest(*BLANK, name, microseconds(self.body.transaction_timeout))]
+    def ask(self) -> Sequence[Request | messages.InitProducerIdResponse]:
+        body, name = self.body, self.body.transactional_id or ""
+        if (body.producer_id < 0) != (body.producer_epoch < 0):
+            return [messages.InitProducerIdResponse(*BLANK, Error.INVALID_REQUEST)]
+        had = (body.producer_id, body.producer_epoch) if body.producer_id >= 0 else (-1, -1)
+        # A second copy of a producer's first request would fence the producer that the first copy was answered to.
+        self.is_repeatable = not name or body.producer_id >= 0
+        return [messages.InitProducerIdRequest(*BLANK, name, microseconds(body.transaction_timeout), *had)]
 
     def answer(self, responses: Sequence[messages.InitProducerIdResponse]) -> Fields:
         (response,) = responses
-        error = _error(response, self.version)
+        error = _error(response, self.version, since=4)
         return {"error_code": error, "producer_id": response.producer_id, "producer_epoch": response.producer_epoch}
 
 
 class AddPartitionsToTxn(Call[Response]):
     """The partitions that a transaction is about to write to."""
 
-    key, versions = 24, (0, 2)
+    key, versions = 24, (0, 3)
+    newest_of_2_3 = 2
 
     def ask(self) -> Sequence[Request]:
         body, name = self.body, self.body.v3_and_below_transactional_id
@@ -67,7 +75,8 @@ class _OfProducer(Call[Response]):
 class AddOffsetsToTxn(_OfProducer):
     """The group whose offsets a transaction is about to commit."""
 
-    key, versions = 25, (0, 2)
+    key, versions = 25, (0, 4)
+    newest_of_2_3 = 2
 
     def ask(self) -> Sequence[Request]:
         name, group = self.body.transactional_id, group_name(self.body.group_id)
@@ -83,7 +92,8 @@ class AddOffsetsToTxn(_OfProducer):
 class TxnOffsetCommit(_OfProducer):
     """Offsets that count if the transaction commits."""
 
-    key, versions = 28, (0, 3)
+    key, versions = 28, (0, 4)
+    newest_of_2_3 = 3
 
     def ask(self) -> Sequence[Request | Response]:
         body = self.body
@@ -100,7 +110,8 @@ class TxnOffsetCommit(_OfProducer):
 class EndTxn(_OfProducer):
     """The decision to commit or abort."""
 
-    key, versions = 26, (0, 2)
+    key, versions = 26, (0, 4)
+    newest_of_2_3 = 2
 
     def ask(self) -> Sequence[Request]:
         body = self.body

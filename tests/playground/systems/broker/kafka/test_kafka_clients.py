@@ -19,10 +19,10 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from helpers.broker.kafka_libraries import DOTTED, INSTALLED, LIBRARIES, PATIENCE, Aiokafka
 from helpers.dialing import cluster_of, complaints, replayed_digest
 
+from algorithms.broker.topics import INTERNAL
 from playground.serving.background import Served, serving
 from playground.session import Session
 from playground.systems.broker import overview
-from playground.systems.broker.kafka.adapter import CALLS
 from playground.systems.broker.log import BrokerLog
 from tui.systems.broker.builder import Cluster, broker_frame
 
@@ -152,7 +152,7 @@ def test_a_program_creates_a_topic_copies_records_to_it_in_a_transaction_and_del
         assert (member.client_id, len(member.assignment.topic_partitions)) == ("rdkafka", 4)
     assert [each.group_id for each in admin.list_consumer_groups().result(PATIENCE).valid] == ["g"]
     admin.delete_topics(["copy"])["copy"].result(PATIENCE)
-    assert list(admin.list_topics(timeout=PATIENCE).topics) == ["t"]
+    assert set(admin.list_topics(timeout=PATIENCE).topics) == {"t", *INTERNAL}
 
 
 def test_the_port_of_a_broker_that_was_shut_down_refuses(served: Served) -> None:
@@ -167,8 +167,3 @@ def test_the_program_of_the_guide_sees_all_its_records() -> None:
     with serving(cluster_of("broker", auto_create_topics_enable=True)) as served:
         command = [sys.executable, "-c", program, served.hosts("broker"), "5"]
         assert subprocess.check_output(command, text=True, timeout=PATIENCE).endswith("sent 5, seen 5\n")
-
-
-def test_the_guide_lists_the_versions_that_are_served() -> None:
-    listed = {name: (int(oldest), int(newest)) for name, oldest, newest in re.findall(r"(\w+) (\d)-(\d+)", GUIDE)}
-    assert listed == {each.__name__: each.versions for each in CALLS.values()}

@@ -7,6 +7,7 @@ import struct
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from itertools import product
+from uuid import UUID
 
 import google_crc32c
 import pytest
@@ -24,6 +25,7 @@ from helpers.broker.kafka_talk import (
     records_in,
     request,
     response,
+    structure_of,
 )
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
@@ -31,6 +33,7 @@ from kio.index import load_request_schema
 
 from playground.serving.gateway import framed
 from playground.systems.broker.kafka.batches import BadBatch, BatchReader, summary, write_batch
+from playground.systems.broker.kafka.call import uuid_of
 from playground.systems.broker.kafka.groups import SWAPPED
 
 CONVERSATION = (
@@ -42,6 +45,10 @@ CONVERSATION = (
     request("OffsetCommit", **committing(1)),
     request("TxnOffsetCommit", **committing(1)),
     request("CreateTopics", topics=[{"name": "u", "num_partitions": 1, "replication_factor": 1}], validate_only=True),
+    request("Fetch", 17, topics=[{"topic_id": uuid_of(1), "partitions": [{}]}], replica_state={"replica_id": 1}),
+    request("SyncGroup", group_id="g", assignments=[{"assignment": ALL_OF_T}]),
+    request("DescribeTopicPartitions", topics=[{"name": "t"}], cursor={"topic_name": "t"}),
+    request("DescribeConfigs", resources=[{"resource_type": 2, "resource_name": "t"}]),
 )
 
 
@@ -79,7 +86,7 @@ def test_requests_that_are_cut_or_changed_anywhere_harm_nobody() -> None:
         (framed(struct.pack(">hhi", 17, 1, 7)), "Kafka's API 17 is not served"),
         (request("Metadata", 1)[:-4] + b"\x7f\xff\xff\xff", "a request lists more than 10,000 things"),
         (request("Heartbeat", group_id="\x1b[2J"), "group_id must be at most 4,096 printable characters"),
-        (request("DeleteTopics", topic_names=None), "topic_names of DeleteTopicsRequest is null"),
+        (request("DeleteTopics", 3, topic_names=None), "topic_names of DeleteTopicsRequest is null"),
     ],
     ids=["http", "empty", "sasl", "huge array", "escape", "null"],
 )
@@ -110,7 +117,9 @@ def test_a_simulated_consumer_outlasts_a_member_that_invents_partitions(assignor
 def values_of(field) -> st.SearchStrategy:
     kind = field.metadata.get("kafka_type")
     if kind is None:
-        one = bodies_of(element_of(field))
+        one = bodies_of(element_of(field) or structure_of(field))
+    elif kind == "uuid":
+        one = st.sampled_from([None, uuid_of(1), uuid_of(1), uuid_of(99), UUID(int=1), UUID(int=(1 << 128) - 1)])
     elif kind == "string":
         one = st.sampled_from(["t", "t", "t", "", "a b", "__consumer_offsets", "retention.ms", "consumer", "é" * 4000])
     elif kind in ("bytes", "records"):

@@ -42,14 +42,15 @@ def test_every_error_has_a_code_in_kafka() -> None:
 
 
 def test_every_version_that_is_offered_is_answered() -> None:
-    talk = Brokers().dial()
+    brokers = Brokers()
+    talk = brokers.dial()
     offered = {each.api_key: (each.min_version, each.max_version) for each in talk.ask("ApiVersions").api_keys}
     bodies = {"Produce": producing(batch(b"v")), "Fetch": fetching(), "OffsetCommit": committing(0)}
     for name, api in APIS.items():
         oldest, newest = offered[api.key]
         for version in range(oldest, newest + 1):
-            talk.ask(name, version, **bodies.get(name, {}))
-    assert talk.values() == [b"v"] * 5
+            (brokers.dial() if api.refusal else talk).ask(name, version, **bodies.get(name, {}))
+    assert talk.values() == [b"v"] * 9
 
 
 def test_an_unknown_version_of_api_versions_gets_version_0_and_any_other_ends_the_connection() -> None:
@@ -57,8 +58,8 @@ def test_an_unknown_version_of_api_versions_gets_version_0_and_any_other_ends_th
     talk.send(framed(struct.pack(">hhi", 18, 99, 7)))
     found = response("ApiVersions", 0, talk.read())
     assert (found.error_code, len(found.api_keys)) == (35, len(APIS))
-    talk.send(request("Metadata", 9))
-    assert (talk.read(), talk.hung_up.why) == (b"", "Metadata is served in versions 0 to 5, not 9")
+    talk.send(request("Produce", 12))
+    assert (talk.read(), talk.hung_up.why) == (b"", "Produce is served in versions 3 to 11, not 12")
 
 
 # ---------------------------------------------------------------- records

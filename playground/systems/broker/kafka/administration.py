@@ -1,0 +1,73 @@
+"""What the requests of administrators have in common."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TypeVar
+
+from algorithms.broker.errors import Error
+from algorithms.broker.messages import DescribeClusterRequest, DescribeClusterResponse, Request, Response
+from playground.serving.gateway import ProtocolError
+from playground.systems.broker.kafka.call import BLANK, Call
+from playground.systems.broker.kafka.codec import Fields
+
+MOST_TOPICS = 100
+"""How many topics one request may create, alter or delete."""
+SPREADING = 100_000
+"""How long a decision of the controller takes to reach the other brokers, with its next heartbeat (us)."""
+
+T = TypeVar("T")
+
+
+class Inquiry(Call[DescribeClusterResponse]):
+    """A request that any broker answers from its copy of the metadata."""
+
+    def ask(self) -> Sequence[Request]:
+        return [DescribeClusterRequest(*BLANK)]
+
+    def accepts(self, response: DescribeClusterResponse) -> bool:
+        return has_started(response)
+
+
+class Administration(Call[Response]):
+    """A request to the controller. Its reply waits for the other brokers, because programs use a new topic at once."""
+
+    is_repeatable = False
+    reply_delay = SPREADING
+
+    def look_up(self) -> Sequence[Request]:
+        """The message for a round that only reads the metadata."""
+        self.is_repeatable, self.reply_delay = True, 0
+        return [DescribeClusterRequest(*BLANK)]
+
+    def follow_up(self, responses: Sequence[Response]) -> Sequence[Request | Response]:
+        match responses:
+            case [DescribeClusterResponse() as cluster]:
+                self.is_repeatable, self.reply_delay = False, SPREADING
+                return self.decide(cluster)
+            case _:
+                return ()
+
+    def decide(self, cluster: DescribeClusterResponse) -> Sequence[Request | Response]:
+        """The messages for the controller, after `look_up`."""
+        return ()
+
+    def accepts(self, response: Response) -> bool:
+        return not isinstance(response, DescribeClusterResponse) or has_started(response)
+
+
+def has_started(response: Response) -> bool:
+    """Kafka has no way to say that a broker is still starting: its port would not be open yet."""
+    return response.error is not Error.BROKER_NOT_AVAILABLE
+
+
+def limited(topics: list[T]) -> list[T]:
+    """The topics of a request. Raises ProtocolError if they are too many."""
+    if len(topics) > MOST_TOPICS:
+        raise ProtocolError(f"a request for {len(topics):,} topics, and the limit is {MOST_TOPICS}")
+    return topics
+
+
+def outcome(response: Response) -> Fields:
+    """The error of a response, with its sentence."""
+    return {"error_code": response.error, "error_message": response.message or response.error.value or None}
