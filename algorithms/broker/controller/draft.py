@@ -22,6 +22,8 @@ class Draft:
         self.offset = offset
         self.settings = settings
         self.nodes = nodes
+        self.is_starting = False
+        """Whether the controller has booted so recently that a fenced broker is probably about to be unfenced."""
         self.records: list[MetadataRecord] = []
         self.notes: list[tuple[str, Rule]] = []
 

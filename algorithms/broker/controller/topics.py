@@ -55,7 +55,8 @@ def create(draft: Draft, request: CreateTopicsRequest) -> AdministrationResponse
         return AdministrationResponse(*header, Error.INVALID_CONFIG, wrong)
     brokers = image.active_brokers()
     factor = request.replication_factor or min(draft.settings.default_replication_factor, len(image.brokers))
-    if brokers and len(brokers) < factor <= len(image.brokers):
+    # A client asks for a coordinator again and again, so an internal topic can wait for brokers that are starting.
+    if brokers and len(brokers) < factor <= len(image.brokers) and not (request.internal and draft.is_starting):
         corrected("0.2.0", PLACEMENT)
     elif factor < 1 or factor > len(brokers):
         what = f"{factor} replicas were requested, and {len(brokers)} brokers are up"

@@ -11,6 +11,7 @@ from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.groups.group import Group
 from algorithms.broker.image import Image
 from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.messages.external import ExternalSubscription
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
@@ -214,12 +215,20 @@ def unrest(world: World, service: str) -> str:
             return f"{record.partition} has no leader"
         if len(record.in_sync_replicas) < len(record.replicas) or record.adding or record.removing:
             return f"{record.partition} has {len(record.in_sync_replicas)} of {len(record.replicas)} replicas in sync"
-    unsettled = (f"group {each.name} is {each.state}" for each in groups(world, service).values() if _moves(each))
+    moving = (each for each in groups(world, service).values() if _moves(world, service, each))
+    unsettled = (f"group {each.name} is {each.state}" for each in moving)
     return next(unsettled, "") or _apart(world, service, image)
 
 
-def _moves(group: Group) -> bool:
-    return group.state not in ("Stable", "Empty")
+def _moves(world: World, service: str, group: Group) -> bool:
+    """Whether the group rebalances. It does not count while it may still wait for a real program, which may have died:
+    that is no fault of the cluster, and the program's timeouts can be far longer than the time to settle."""
+    if group.state in ("Stable", "Empty"):
+        return False
+    found = group_and_coordinator(world, service, group.name)
+    silent = (each for each in group.members.values() if not each.is_waiting)
+    is_real = any(isinstance(it.subscription, ExternalSubscription) for each in silent for it in each.protocols)
+    return not (is_real and found is not None and brokers(world, service)[found[1]].now <= group.next_deadline())
 
 
 def _apart(world: World, service: str, image: Image) -> str:

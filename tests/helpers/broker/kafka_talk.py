@@ -159,3 +159,29 @@ class Brokers:
         talk.ask("FindCoordinator", key_type=key_type)
         self.wait(0.3)
         return self.dial(f"n{talk.ask('FindCoordinator', key_type=key_type).node_id}")
+
+
+class Transactional:
+    """A producer with the transactional id `x`."""
+
+    def __init__(self, brokers: Brokers, timeout: int = 60_000) -> None:
+        self.coordinator, self.leader, self.sequence = brokers.coordinator(1), brokers.dial(), 0
+        found = self._ask("InitProducerId", transactional_id="x", transaction_timeout=timeout)
+        self.ids = found.producer_id, found.producer_epoch
+        self.who = {"transactional_id": "x", "producer_id": found.producer_id, "producer_epoch": found.producer_epoch}
+
+    def _ask(self, *api, **fields):
+        answers = (self.coordinator.ask(*api, **fields) for _ in range(1000))
+        return next(each for each in answers if "concurrent_transactions" not in repr(each))
+
+    def begin(self) -> None:
+        fields = {**self.who, "topics": [{"name": "t", "partitions": (0,)}]}
+        self._ask("AddPartitionsToTxn", **{f"v3_and_below_{name}": each for name, each in fields.items()})
+
+    def produce(self, value: bytes) -> str:
+        error, _ = self.leader.produce(batch(value, producer=self.ids, sequence=self.sequence, transactional=True))
+        self.sequence += error == "none"
+        return error
+
+    def end(self, committed: bool, version: int = 2) -> str:
+        return self._ask("EndTxn", version, **self.who, committed=committed).error_code.name

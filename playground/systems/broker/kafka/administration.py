@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from types import SimpleNamespace
 from typing import TypeVar
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import DescribeClusterRequest, DescribeClusterResponse, Request, Response
 from playground.serving.gateway import ProtocolError
-from playground.systems.broker.kafka.call import BLANK, Call
+from playground.systems.broker.kafka.call import BLANK, Call, Context
 from playground.systems.broker.kafka.codec import Fields
 
 MOST_TOPICS = 100
@@ -30,20 +31,26 @@ class Inquiry(Call[DescribeClusterResponse]):
 
 
 class Administration(Call[Response]):
-    """A request to the controller. Its reply waits for the other brokers, because programs use a new topic at once."""
+    """A request to the controller. Its reply waits for the other brokers, because programs use a new topic at once.
 
-    is_repeatable = False
+    It is repeated if the controller dies, as a Kafka broker repeats what it has passed on (KIP-590).
+    """
+
     reply_delay = SPREADING
+
+    def __init__(self, body: SimpleNamespace, version: int, context: Context) -> None:
+        super().__init__(body, version, context)
+        self.is_repeatable = context.kafka_version != "2.3"
 
     def look_up(self) -> Sequence[Request]:
         """The message for a round that only reads the metadata."""
-        self.is_repeatable, self.reply_delay = True, 0
+        self.reply_delay = 0
         return [DescribeClusterRequest(*BLANK)]
 
     def follow_up(self, responses: Sequence[Response]) -> Sequence[Request | Response]:
         match responses:
             case [DescribeClusterResponse() as cluster]:
-                self.is_repeatable, self.reply_delay = False, SPREADING
+                self.reply_delay = SPREADING
                 return self.decide(cluster)
             case _:
                 return ()

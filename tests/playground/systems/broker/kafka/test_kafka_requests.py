@@ -12,6 +12,7 @@ from helpers.broker.kafka_talk import (
     TO_T,
     Brokers,
     T,
+    Transactional,
     batch,
     committing,
     fetching,
@@ -305,32 +306,6 @@ def test_offsets_keep_their_metadata_may_be_set_back_and_go_with_their_topic() -
 
 
 # ---------------------------------------------------------------- transactions
-
-
-class Transactional:
-    """A producer with the transactional id `x`."""
-
-    def __init__(self, brokers: Brokers) -> None:
-        self.coordinator, self.leader, self.sequence = brokers.coordinator(1), brokers.dial(), 0
-        found = self._ask("InitProducerId", transactional_id="x", transaction_timeout=60_000)
-        self.ids = found.producer_id, found.producer_epoch
-        self.who = {"transactional_id": "x", "producer_id": found.producer_id, "producer_epoch": found.producer_epoch}
-
-    def _ask(self, *api, **fields):
-        answers = (self.coordinator.ask(*api, **fields) for _ in range(1000))
-        return next(each for each in answers if "concurrent_transactions" not in repr(each))
-
-    def begin(self) -> None:
-        fields = {**self.who, "topics": [{"name": "t", "partitions": (0,)}]}
-        self._ask("AddPartitionsToTxn", **{f"v3_and_below_{name}": each for name, each in fields.items()})
-
-    def produce(self, value: bytes) -> str:
-        error, _ = self.leader.produce(batch(value, producer=self.ids, sequence=self.sequence, transactional=True))
-        self.sequence += error == "none"
-        return error
-
-    def end(self, committed: bool, version: int = 2) -> str:
-        return self._ask("EndTxn", version, **self.who, committed=committed).error_code.name
 
 
 @pytest.mark.parametrize("version", [1, 2])
