@@ -79,7 +79,10 @@ class Controls:
             return await self.screen.app.run_action(action)
         if await perform(self.chain, action):
             return True
-        if self.views.name == DETAIL or not has_action(self.views[DETAIL], action):
+        if self.views.name == DETAIL:
+            self.voice.attempt(lambda: self.voice.warn("That key works only on the dashboard."))
+            return True
+        if not has_action(self.views[DETAIL], action):
             return False
         self.views.show(DETAIL)
         self.views.is_detour = True

@@ -53,6 +53,11 @@ class Finder(Modal[None]):
         """The entries that match `words`; all of them if `words` is empty."""
         raise NotImplementedError
 
+    @property
+    def line_width(self) -> int:
+        """The columns of a line: the box of finder.tcss without its border, padding and scrollbar."""
+        return min(96, self.app.size.width * 96 // 100) - 6
+
     def compose(self) -> ComposeResult:
         with Vertical(id="finder") as box:
             box.border_title = self._title

@@ -6,6 +6,7 @@ Enter carries out the marked line.
 from __future__ import annotations
 
 from functools import partial
+from textwrap import wrap
 from typing import Any
 
 from rich.cells import cell_len
@@ -39,12 +40,13 @@ class Help(Finder):
     def entries(self, words: str) -> list[Entry]:
         """A search leaves out the headings, and lists the signs last."""
         controls, keys = self._controls, matching(words, self._keys)
+        width = self.line_width
         forms = [form for form in FORMS if has_all(words, f"{form.form} {form.help}")]
         parts = {
             "Signs on the screen": [
-                Entry(_sign_line(*each)) for each in self._legend if has_all(words, f"{each[0]} {each[2]}")
+                Entry(_sign_line(*each, width)) for each in self._legend if has_all(words, f"{each[0]} {each[2]}")
             ],
-            "Keys": [Entry(_key_line(key), partial(controls.perform, key.action)) for key in keys],
+            "Keys": [Entry(_key_line(key, width), partial(controls.perform, key.action)) for key in keys],
             "Commands of the console": [
                 Entry(_form_line(form), partial(controls.console.action_console, form.example)) for form in forms
             ],
@@ -69,12 +71,19 @@ def _heading(title: str) -> Entry:
     return Entry(Content.styled(title, "bold $text-primary"))
 
 
-def _sign_line(sign: str, style: Style, meaning: str) -> Content:
-    return Content.assemble(" " * (10 - cell_len(sign)), Content.from_rich_text(Text(sign, style)), f"  {meaning}")
+def _sign_line(sign: str, style: Style, meaning: str, width: int) -> Content:
+    drawn = Content.from_rich_text(Text(sign, style))
+    return _hanging(Content.assemble(" " * (10 - cell_len(sign)), drawn, "  "), meaning, width)
 
 
-def _key_line(key: Key) -> Content:
-    return Content.assemble((f"{key.shown:>10}  ", "bold $accent"), (f"{key.label:<10} ", "bold"), key.help)
+def _key_line(key: Key, width: int) -> Content:
+    head = Content.assemble((f"{key.shown:>10}  ", "bold $accent"), (f"{key.label:<10} ", "bold"))
+    return _hanging(head, key.help, width)
+
+
+def _hanging(head: Content, text: str, width: int) -> Content:
+    """The text beside `head`. What does not fit goes on below its beginning."""
+    return head + f"\n{' ' * head.cell_length}".join(wrap(text, max(20, width - head.cell_length)))
 
 
 def _form_line(form: Form) -> Content:
