@@ -73,6 +73,7 @@ nav:
       - reference/conditions.md
       - reference/settings.md
       - reference/checks.md
+      - reference/protocols.md
       - reference/limits.md
       - reference/api.md
       - reference/promises.md

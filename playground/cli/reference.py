@@ -185,6 +185,15 @@ def served(system: str) -> str:
     return table(("for", "served"), import_module(system_of(system).adapter).served())
 
 
+# ---------------------------------------------------------------- protocols
+
+
+def protocol(package: str) -> str:
+    """What real clients are served, from the module `served` in this package below `playground.systems`."""
+    served = import_module(f"playground.systems.{package}.served")
+    return table(served.COLUMNS, served.rows())
+
+
 TABLES: Mapping[str, Callable[[], str]] = {
     "commands": lambda: language("command"),
     "selectors": lambda: language("selector"),
@@ -197,6 +206,8 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "storms": storms,
     "limits": lambda: table(("what", "at most", "beyond it"), limits()),
     **{f"served by {name}": partial(served, name) for name in BUILT_IN},
+    "Redis commands": lambda: protocol("store.redis"),
+    "ZooKeeper requests": lambda: protocol("keeper.zookeeper"),
     "stable API": lambda: described(STABLE),
     "provisional API": lambda: described(PROVISIONAL),
 }

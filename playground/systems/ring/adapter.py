@@ -6,18 +6,16 @@ from algorithms import kv
 from algorithms.machine import Record
 from algorithms.ring.client import RingClient
 from algorithms.ring.commands import Delete, Found, Read, Write
-from playground.outside.escaping import brief
 from playground.systems.ring.reading import plain
+from playground.systems.store.redis.entries import Siblings
 from playground.systems.store.redis.gateway import Store, redis_adapter
-from playground.systems.store.redis.resp import Refusal
 
 
 def found(result: Record) -> kv.Value:
     assert isinstance(result, Found), f"A read of the ring ended with {result}."
     values = list(dict.fromkeys(kv.text_of(plain(each)) for each in result.values))
     if len(values) > 1:
-        siblings = ", ".join(ascii(brief(each)) for each in values)
-        raise Refusal(f"SIBLINGS the key has {len(values)} concurrent values, which SET or DEL replaces: {siblings}")
+        raise Siblings(values)
     return values[0] if values else None
 
 

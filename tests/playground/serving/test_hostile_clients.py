@@ -17,6 +17,7 @@ from kazoo.security import make_acl
 from playground.serving.gateway import framed
 from playground.systems.keeper.zookeeper.protocol import Op
 from playground.systems.store.redis.commands import COMMANDS
+from playground.systems.store.redis.facts import OWN_COMMANDS
 
 KAZOO = hello(timeout_ms=400) + b"".join(map(asking, (
     kazoo.Auth(0, "digest", "a:b"),
@@ -29,9 +30,24 @@ REDIS_PY = b"".join(map(hiredis.pack_command, (
     ("HELLO", 3), ("CLIENT", "SETINFO", "LIB-NAME", "redis-py"), ("SET", "a", 1, "NX"), ("SCAN", 0, "MATCH", "[a]*"),
 )))  # fmt: skip
 
+PATH, ONE, END = framed(b"/zookeeper"), struct.pack(">i", 1), struct.pack(">i?i", -1, True, -1)
+JAVA = hello(timeout_ms=400) + b"".join(framed(struct.pack(">ii", 1, code) + body) for code, body in (
+    (Op.MULTI_READ, struct.pack(">i?i", Op.GET_DATA, False, -1) + PATH + b"\1" + END),
+    (Op.CHECK_WATCHES, PATH + ONE), (Op.REMOVE_WATCHES, PATH + ONE), (Op.GET_EPHEMERALS, PATH),
+    (Op.GET_ALL_CHILDREN_NUMBER, PATH), (Op.WHO_AM_I, b""),
+))  # fmt: skip
+EXPIRY = b"set a 1 px 1 get\r\nexpire a 9 gt\r\ngetex a pxat 1\r\nconfig get [m-s]*\r\n"
+HANDSHAKES = {
+    "kazoo": ("keeper", KAZOO),
+    "java": ("keeper", JAVA),
+    "redis-py": ("raft", REDIS_PY),
+    "expiry": ("raft", EXPIRY),
+}
+
 
 def survives(kind: str, attacks: list[bytes]) -> None:
-    run = warmed_up(cluster_of(kind, nodes=1, **({"max_session_timeout": 10**9} if kind == "keeper" else {})))
+    of_keeper = {"max_session_timeout": 10**9, "system_znodes": True}
+    run = warmed_up(cluster_of(kind, nodes=1, **(of_keeper if kind == "keeper" else {})))
     bystander = Caller(run.session, timeout_ms=10**6) if kind == "keeper" else Dial(run.session, kind)
     for attack in attacks:
         hostile = Dial(run.session, kind)
@@ -53,7 +69,7 @@ def damaged(data: bytes) -> Iterator[bytes]:
             yield data[:place] + bytes([other]) + data[place + 1 :]
 
 
-@pytest.mark.parametrize(("kind", "handshake"), [("keeper", KAZOO), ("raft", REDIS_PY)], ids=["kazoo", "redis-py"])
+@pytest.mark.parametrize(("kind", "handshake"), HANDSHAKES.values(), ids=HANDSHAKES.keys())
 def test_a_handshake_may_be_cut_or_changed_anywhere(kind: str, handshake: bytes) -> None:
     survives(kind, list(damaged(handshake)))
 
@@ -75,10 +91,13 @@ def test_any_frames_of_a_session_are_survived(parts: list[bytes], noise: bytes) 
     survives("keeper", [hello() + b"".join(parts), noise, framed(noise)])
 
 
-words = st.sampled_from([b"a", b"0", b"-1", b"9" * 19, b"NX", b"GET", b"MATCH", b"COUNT", b"[z-a", b"SETNAME"])
-verbs = st.sampled_from([*COMMANDS, b"HELLO", b"CLIENT", b"CONFIG", b"COMMAND"])
+words = st.sampled_from([
+    b"a", b"0", b"-1", b"9" * 19, b"NX", b"GET", b"MATCH", b"COUNT", b"[z-a", b"SETNAME", b"EX", b"PXAT", b"GT",
+    b"KEEPTTL", b"AUTH", b"1",
+])  # fmt: skip
+verbs = st.sampled_from([*COMMANDS, *OWN_COMMANDS])
 commands = st.builds(
-    lambda verb, rest: hiredis.pack_command((verb, *rest)), verbs, st.lists(words | st.binary(), max_size=3)
+    lambda verb, rest: hiredis.pack_command((verb, *rest)), verbs, st.lists(words | st.binary(), max_size=4)
 )
 
 

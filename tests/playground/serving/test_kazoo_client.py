@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
+import pytest
 from helpers.dialing import cluster_of, complaints, replayed_digest
 from kazoo.client import KazooClient
 
@@ -24,7 +26,7 @@ def connected(hosts: str, stack: ExitStack) -> KazooClient:
 
 
 def test_a_lock_survives_the_death_of_the_leader_and_the_run_replays_without_kazoo() -> None:
-    with serving(cluster_of("keeper", max_session_timeout=PATIENCE * 1_000_000)) as served:
+    with serving(cluster_of("keeper", max_session_timeout=PATIENCE * 1_000_000, system_znodes=True)) as served:
         with ThreadPoolExecutor() as threads, ExitStack() as stack:
             one, other = (connected(served.hosts("keeper"), stack) for _ in range(2))
             held, wanted, session = one.Lock("/lock", "one"), other.Lock("/lock", "other"), one.client_id
@@ -37,6 +39,8 @@ def test_a_lock_survives_the_death_of_the_leader_and_the_run_replays_without_kaz
             assert (one.client_id, waiting.done()) == (session, False)
             held.release()
             assert waiting.result(PATIENCE)
+            assert one.retry(one.get_children, "/") == ["lock", "zookeeper"]
+            assert one.retry(one.exists, "/lock").created == pytest.approx(time.time(), abs=3_600)
             assert one.server_version() == (3, 8, 0)
         result = served.finish()
     assert complaints(result) == {}

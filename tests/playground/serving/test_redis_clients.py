@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import shutil
 import subprocess
+import time
 
 import pytest
 import redis
@@ -58,6 +59,26 @@ def test_asynchronous_clients_count_on_while_the_leader_dies() -> None:
         assert sorted(each for counted in asyncio.run(all_count()) for each in counted) == list(range(1, 37))
         assert served.until(lambda session: session.leader("raft")) != leader
         assert complaints(served.finish()) == {}
+
+
+def test_a_lease_of_redis_py_outlives_the_leader_and_ends_with_its_deadline() -> None:
+    with serving(cluster_of("raft")) as served:
+        leader, addresses = served.until(lambda session: session.leader("raft")), served.addresses("raft")
+        del addresses[leader]
+        one, other = (redis.Redis(*each, **PATIENT) for each in addresses.values())
+        with one, other:
+            assert one.set("lease", "one", nx=True, ex=3_600)
+            deadline = one.pexpiretime("lease")
+            assert deadline / 1_000 == pytest.approx(time.time() + 3_600, abs=600)
+            served.do(f"kill {leader}")
+            served.until(lambda session: session.leader("raft") not in (None, leader))
+            assert (other.set("lease", "other", nx=True), other.pexpiretime("lease")) == (None, deadline)
+            assert one.pexpire("lease", 50)
+            assert other.lock("lease", timeout=3_600).acquire(blocking_timeout=120)
+            assert other.info()["role"] == "master"
+        result = served.finish()
+    assert complaints(result) == {}
+    assert replayed_digest(served.run) == result.digest
 
 
 def test_redis_cli_and_redis_benchmark_work() -> None:

@@ -4,35 +4,18 @@ from __future__ import annotations
 
 import hiredis
 import pytest
-from helpers.dialing import Dial, cluster_of, settled, warmed_up
+from helpers.dialing import cluster_of, settled, warmed_up
+from helpers.redis_dialogues import ask, replies, sent
 from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.binary import NULL, as_bytes, as_text
 from algorithms.listing import ListKeys, listed, rank
-from playground.runs.run import Run
 from playground.runs.run import run as run_scenario
 from playground.scenario import read_scenario
+from playground.systems.store.redis.patterns import matches
 from playground.systems.store.redis.resp import RequestReader
 from playground.travel.sharing import as_scenario
-
-
-def sent(run: Run, lines: str, server: str = "n1") -> Dial:
-    dial = Dial(run.session, run.session.spec.services[0].name, server)
-    dial.send(f"{lines}\n".replace("; ", "\r\n").encode())
-    return dial
-
-
-def replies(dial: Dial) -> list:
-    """An error is its first word, as a text."""
-    reader = hiredis.Reader(replyError=lambda text: text.split()[0], notEnoughData=...)
-    reader.feed(dial.read_all())
-    return list(iter(reader.gets, ...))
-
-
-def ask(run: Run, lines: str, server: str = "n1") -> list:
-    return replies(sent(run, lines, server))
-
 
 DIALOGUES = {
     "get a; set a 1; get a; exists a a b; del a a b; get a": [None, b"OK", b"1", 2, 1, None],
@@ -41,12 +24,20 @@ DIALOGUES = {
     "setnx a 1; setnx a 2; getset a 3; set b 1 xx; set a 4 nx get; getdel a": [1, 0, b"1", None, b"3", b"3"],
     r"""set "a b" "\x00\n"; set e ''; mget 'a b' e f""": [b"OK", b"OK", [b"\0\n", b"", None]],
     r"mset a* 1 ab 2 c 3; keys a\*; keys [^a]; dbsize; flushdb; scan 0": [b"OK", [b"a*"], [b"c"], 3, b"OK", [b"0", []]],
-    "get; set a 1 ex 5; lpush a 1; select 1; hello 4; scan x; get a": [*["ERR"] * 4, "NOPROTO", "ERR", None],
+    "get; set a 1 ex 0; lpush a 1; select 1; hello 4; scan x; get a": [*["ERR"] * 4, "NOPROTO", "ERR", None],
     "multi; set a 1; exec; get a; quit; ping": ["ERR", "ERR", "EXECABORT", None, b"OK"],
+    "set a 1; flushdb nonsense; get a; flushall async; get a": [b"OK", "ERR", b"1", b"OK", None],
+    "set a hello; getrange a 1 -2; getrange a -1 -5; getrange b 0 9; touch a b": [b"OK", b"ell", b"", b"", 1],
+    "config get maxmem*y; config get port; info keyspace; command info get": [
+        [b"maxmemory", b"0", b"maxmemory-policy", b"noeviction"], "ERR", "ERR", "ERR",
+    ],
+    "info replication; role": [b"# Replication\r\nrole:master\r\nconnected_slaves:0\r\n", [b"master", 0, []]],
+    "client setname 'a b'; hello 2 auth ann x; hello 2 x; client getname": ["ERR", "WRONGPASS", "ERR", None],
+    "client setname a; multi; reset; client getname": [b"OK", "ERR", b"RESET", None],
     "*1000000000; ping": ["ERR"],
     "*1; $99999999999999; ping": ["ERR"],
     "POST / HTTP/1.1; set a 1": [],
-}
+}  # fmt: skip
 
 
 @pytest.mark.parametrize("lines", DIALOGUES)
@@ -54,6 +45,22 @@ def test_commands_are_answered_as_redis_does(lines: str) -> None:
     run = warmed_up(cluster_of("raft"))
     assert ask(run, lines) == DIALOGUES[lines]
     assert settled(run) == {}
+
+
+PATTERNS = {
+    "[!a]": "a !", "[^a]": "b ! ] \\ -", "[b-a]": "a b", r"[\]]": "]", "[]": "", "[a": "a", "\\": "\\", "[a-]": "a ]",
+    "*a*b": "ab aab", "a?": "ab",
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("pattern", PATTERNS)
+def test_patterns_match_what_they_match_in_redis(pattern: str) -> None:
+    names = ["a", "b", "!", "]", "\\", "-", "ab", "aab", ""]
+    assert [each for each in names if matches(pattern.encode(), each.encode())] == PATTERNS[pattern].split()
+
+
+def test_a_pattern_of_many_stars_does_not_take_exponential_time() -> None:
+    assert not matches(b"*a" * 120 + b"b", b"a" * 10_000)
 
 
 def test_the_console_and_a_real_client_share_their_keys() -> None:

@@ -1,127 +1,86 @@
 """Redis' commands on strings, as plans of what a store can do: read a key, write it, change it if it is as it was.
 
-A command on several keys is one step for each, and is not atomic. Plans wait inside a world, so their functions are
-named ones, which can be pickled.
+A command on several keys is one step for each, and is not atomic.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Sequence
-from enum import Enum, auto
 from functools import partial
-from operator import itemgetter
 from typing import NamedTuple
 
-from algorithms.binary import as_text
-from playground.outside.escaping import brief
+from algorithms.corrections import corrected
+from playground.systems.store.redis import expiry, patterns
+from playground.systems.store.redis.entries import ABSENT, Entry
+from playground.systems.store.redis.expiry import EX, EXAT, PX, PXAT, Expiry, Scale
+from playground.systems.store.redis.plans import (
+    ALL,
+    INTEGER,
+    INTEGERS,
+    Access,
+    Change,
+    Changed,
+    Listing,
+    Plan,
+    Step,
+    integer,
+    on_key,
+)
 from playground.systems.store.redis.resp import LONGEST_VALUE, MOST_WORDS, Refusal, Reply
 
-INTEGER = re.compile(rb"0|-?[1-9][0-9]{0,18}")
-INTEGERS = range(-(1 << 63), 1 << 63)
-ALL = 1 << 32
-"""More keys than any store has."""
-LONGEST_PATTERN = 256
-
-Value = bytes | None
-Changed = tuple[Value, Reply]
-"""The value that a key has after a step, and the step's reply."""
+# ---------------------------------------------------------------- changes of one entry
 
 
-class Access(Enum):
-    """What a step needs of the store."""
-
-    READ = auto()
-    WRITE = auto()
-    """The old value does not matter."""
-    REPLACE = auto()
-    """Only the reply depends on the old value."""
-    UPDATE = auto()
-    """The new value depends on it, so nothing may be written in between."""
+def _value(old: Entry, now: int) -> Changed:
+    return old, old.value
 
 
-class Step(NamedTuple):
-    """What a command does with one key. `change` gets the key's value, and may raise Refusal."""
-
-    key: bytes
-    access: Access
-    change: Callable[[Value], Changed]
-
-    @property
-    def shows_value(self) -> bool:
-        """Whether it only reads, and wants to know more than that the key exists."""
-        return self.change in (_value, _size)
+def _exists(old: Entry, now: int) -> Changed:
+    return old, int(old != ABSENT)
 
 
-class Plan(NamedTuple):
-    """A command. `reply` gets the replies of its steps."""
-
-    steps: Sequence[Step]
-    reply: Callable[[list[Reply]], Reply] = itemgetter(0)
+def _size(old: Entry, now: int) -> Changed:
+    return old, len(old.value or b"")
 
 
-class Listing(NamedTuple):
-    """A command that needs a page of keys first. `plan` gets those that match, and the cursor of the next page."""
-
-    plan: Callable[[list[bytes], int], Plan]
-    pattern: bytes = b"*"
-    """As `fnmatch` reads it."""
-    cursor: int = 0
-    size: int = ALL
+def _type(old: Entry, now: int) -> Changed:
+    return old, "none" if old == ABSENT else "string"
 
 
-def integer(word: bytes) -> int:
-    """The word as Redis reads numbers. Raises Refusal."""
-    if not INTEGER.fullmatch(word) or int(word) not in INTEGERS:
-        raise Refusal("ERR value is not an integer or out of range")
-    return int(word)
+def _part(start: int, end: int, old: Entry, now: int) -> Changed:
+    """Both ends are included, and a negative one counts from the end."""
+    value = old.value or b""
+    first, last = (max(0, each + len(value)) if each < 0 else each for each in (start, end))
+    return old, b"" if end < start < 0 else value[first : last + 1]
 
 
-def quoted(word: bytes) -> str:
-    """A client's word for an error message."""
-    return ascii(brief(as_text(word[:200])))
+def _deleted(old: Entry, now: int) -> Changed:
+    return ABSENT, int(old != ABSENT)
 
 
-# ---------------------------------------------------------------- changes of one value
+def _taken(old: Entry, now: int) -> Changed:
+    return ABSENT, old.value
 
 
-def _value(old: Value) -> Changed:
-    return old, old
+def _assigned(value: bytes, flags: Sequence[bytes], until: Expiry | None, old: Entry, now: int) -> Changed:
+    deadline = until.deadline(now) if until else old.deadline if b"KEEPTTL" in flags else None
+    if (b"XX" if old == ABSENT else b"NX") in flags:
+        return old, old.value if b"GET" in flags else None
+    return Entry(value, deadline), old.value if b"GET" in flags else "OK"
 
 
-def _exists(old: Value) -> Changed:
-    return old, int(old is not None)
-
-
-def _size(old: Value) -> Changed:
-    return old, len(old or b"")
-
-
-def _either(present: Reply, absent: Reply, old: Value) -> Changed:
-    return old, absent if old is None else present
-
-
-def _deleted(old: Value) -> Changed:
-    return None, int(old is not None)
-
-
-def _assigned(new: Value, flags: Sequence[bytes], old: Value) -> Changed:
-    is_skipped = (b"XX" if old is None else b"NX") in flags
-    return old if is_skipped else new, old if b"GET" in flags else None if is_skipped else "OK"
-
-
-def _appended(end: bytes, old: Value) -> Changed:
-    new = (old or b"") + end
+def _appended(end: bytes, old: Entry, now: int) -> Changed:
+    new = (old.value or b"") + end
     if len(new) > LONGEST_VALUE:
         raise Refusal(f"ERR string exceeds maximum allowed size ({LONGEST_VALUE:,} bytes)")
-    return new, len(new)
+    return Entry(new, old.deadline), len(new)
 
 
-def _increased(amount: int, old: Value) -> Changed:
-    new = (0 if old is None else integer(old)) + amount
+def _increased(amount: int, old: Entry, now: int) -> Changed:
+    new = (0 if old.value is None else integer(old.value)) + amount
     if new not in INTEGERS:
         raise Refusal("ERR increment or decrement would overflow")
-    return b"%d" % new, new
+    return Entry(b"%d" % new, old.deadline), new
 
 
 # ---------------------------------------------------------------- replies of several steps
@@ -143,21 +102,32 @@ def _existing(keys: list[bytes], cursor: int | None, replies: list[Reply]) -> Re
 # ---------------------------------------------------------------- commands
 
 
-def _each(keys: Sequence[bytes], change: Callable[[Value], Changed], access: Access = Access.READ) -> list[Step]:
+def _each(keys: Sequence[bytes], change: Change, access: Access = Access.READ) -> list[Step]:
     return [Step(key, access, change) for key in keys]
 
 
-def _update(key: bytes, change: Callable[..., Changed], *arguments: object) -> Plan:
-    return Plan([Step(key, Access.UPDATE, partial(change, *arguments))])
+def _show(change: Change, *keys: bytes) -> list[Step]:
+    return [Step(key, Access.READ, change, shows_value=True) for key in keys]
+
+
+def _get(key: bytes, *options: bytes) -> Plan:
+    return expiry.get_and_expire(key, *options) if options else Plan(_show(_value, key))
+
+
+def _count_existing(*keys: bytes) -> Plan:
+    return Plan(_each(keys, _exists), _count)
 
 
 def _set(key: bytes, value: bytes, *options: bytes) -> Plan:
-    flags = [each.upper() for each in options if each.upper() != b"KEEPTTL"]
-    if any(each in (b"EX", b"PX", b"EXAT", b"PXAT") for each in flags):
-        raise Refusal("ERR keys of the playground's stores do not expire; SET takes NX, XX and GET")
-    if any(each not in (b"NX", b"XX", b"GET") for each in flags) or (b"NX" in flags and b"XX" in flags):
-        raise Refusal("ERR syntax error")
-    return Plan([Step(key, Access.UPDATE if flags else Access.WRITE, partial(_assigned, value, flags))])
+    if any(each.upper() in (*expiry.SCALES, b"KEEPTTL") for each in options):
+        corrected("0.2.0", "SET takes a time to live, or keeps the one that the key has")
+    flags, until = expiry.read_options("set", options, (b"NX", b"XX", b"GET", b"KEEPTTL"))
+    access = Access.UPDATE if any(each != b"KEEPTTL" for each in flags) else Access.REPLACE if flags else Access.WRITE
+    return on_key(key, access, _assigned, value, tuple(dict.fromkeys(flags)), until)
+
+
+def _set_for(command: str, scale: Scale, key: bytes, time: bytes, value: bytes) -> Plan:
+    return on_key(key, Access.WRITE, _assigned, value, (), Expiry(command, scale, time))
 
 
 def _set_all(*words: bytes) -> Plan:
@@ -165,6 +135,13 @@ def _set_all(*words: bytes) -> Plan:
         raise Refusal("ERR wrong number of arguments for 'mset' command")
     pairs = dict(zip(words[::2], words[1::2], strict=True))
     return Plan([step for pair in pairs.items() for step in _set(*pair).steps], _ok)
+
+
+def _decrease(key: bytes, amount: bytes) -> Plan:
+    if -integer(amount) not in INTEGERS:
+        corrected("0.2.0", "DECRBY refuses the smallest integer")
+        raise Refusal("ERR decrement would overflow")
+    return on_key(key, Access.UPDATE, _increased, -integer(amount))
 
 
 def _delete(*keys: bytes) -> Plan:
@@ -175,18 +152,14 @@ def _scan(cursor: bytes, *words: bytes) -> Listing:
     if not INTEGER.fullmatch(cursor) or int(cursor) < 0:
         raise Refusal("ERR invalid cursor")
     options = {name.upper(): value for name, value in zip(words[::2], words[1::2], strict=False)}
-    size, pattern = integer(options.pop(b"COUNT", b"10")), _pattern(options.pop(b"MATCH", b"*"))
+    if len(options) < len(words) // 2:
+        corrected("0.2.0", "SCAN refuses an option that is given twice")
+        raise Refusal("ERR syntax error")
+    size, pattern = integer(options.pop(b"COUNT", b"10")), patterns.checked(options.pop(b"MATCH", b"*"))
     wants_strings = options.pop(b"TYPE", b"string").lower() == b"string"
     if options or len(words) % 2 or size < 1:
         raise Refusal("ERR syntax error")
     return Listing(_page, pattern, int(cursor) if wants_strings else ALL, size)
-
-
-def _pattern(glob: bytes) -> bytes:
-    if len(glob) > LONGEST_PATTERN:
-        raise Refusal(f"ERR a pattern has {LONGEST_PATTERN} bytes at most")
-    spellings = {b"[^": b"[!", b"\\*": b"[*]", b"\\?": b"[?]", b"\\[": b"[[]"}
-    return re.sub(rb"\[\^|\\.", lambda found: spellings.get(found[0], found[0][1:]), glob)
 
 
 def _page(keys: list[bytes], cursor: int | None) -> Plan:
@@ -199,10 +172,17 @@ def _all_keys(keys: list[bytes], cursor: int) -> Plan:
 
 
 def _number_of_keys(keys: list[bytes], cursor: int) -> Plan:
-    return Plan(_each(keys, _exists), _count)
+    return _count_existing(*keys)
 
 
-def _flush(keys: list[bytes], cursor: int) -> Plan:
+def _flush(how: bytes = b"SYNC") -> Listing:
+    if how.upper() not in (b"SYNC", b"ASYNC"):
+        corrected("0.2.0", "FLUSHDB and FLUSHALL refuse an option other than SYNC and ASYNC")
+        raise Refusal("ERR syntax error")
+    return Listing(_delete_listed)
+
+
+def _delete_listed(keys: list[bytes], cursor: int) -> Plan:
     return Plan(_delete(*keys).steps, _ok)
 
 
@@ -214,28 +194,45 @@ class Command(NamedTuple):
     plan: Callable[..., Plan | Listing]
 
 
-COMMANDS = {
-    b"GET": Command(1, 1, lambda key: Plan(_each([key], _value))),
+FIRST_COMMANDS = {
+    b"GET": Command(1, 1, _get),
     b"SET": Command(2, MOST_WORDS, _set),
     b"DEL": Command(1, MOST_WORDS, _delete),
-    b"EXISTS": Command(1, MOST_WORDS, lambda *keys: Plan(_each(keys, _exists), _count)),
-    b"APPEND": Command(2, 2, lambda key, end: _update(key, _appended, end)),
-    b"INCR": Command(1, 1, lambda key: _update(key, _increased, 1)),
-    b"DECR": Command(1, 1, lambda key: _update(key, _increased, -1)),
-    b"INCRBY": Command(2, 2, lambda key, amount: _update(key, _increased, integer(amount))),
-    b"DECRBY": Command(2, 2, lambda key, amount: _update(key, _increased, -integer(amount))),
+    b"EXISTS": Command(1, MOST_WORDS, _count_existing),
+    b"APPEND": Command(2, 2, lambda key, end: on_key(key, Access.UPDATE, _appended, end)),
+    b"INCR": Command(1, 1, lambda key: on_key(key, Access.UPDATE, _increased, 1)),
+    b"DECR": Command(1, 1, lambda key: on_key(key, Access.UPDATE, _increased, -1)),
+    b"INCRBY": Command(2, 2, lambda key, amount: on_key(key, Access.UPDATE, _increased, integer(amount))),
+    b"DECRBY": Command(2, 2, _decrease),
     b"GETSET": Command(2, 2, lambda key, value: _set(key, value, b"GET")),
-    b"GETDEL": Command(1, 1, lambda key: _update(key, _assigned, None, [b"GET"])),
+    b"GETDEL": Command(1, 1, lambda key: on_key(key, Access.UPDATE, _taken)),
     b"SETNX": Command(2, 2, lambda key, value: Plan(_set(key, value, b"NX").steps, _count)),
-    b"MGET": Command(1, MOST_WORDS, lambda *keys: Plan(_each(keys, _value), list)),
+    b"MGET": Command(1, MOST_WORDS, lambda *keys: Plan(_show(_value, *keys), list)),
     b"MSET": Command(2, MOST_WORDS, _set_all),
     b"UNLINK": Command(1, MOST_WORDS, _delete),
-    b"STRLEN": Command(1, 1, lambda key: Plan(_each([key], _size))),
-    b"TYPE": Command(1, 1, lambda key: Plan(_each([key], partial(_either, "string", "none")))),
-    b"TTL": Command(1, 1, lambda key: Plan(_each([key], partial(_either, -1, -2)))),
+    b"STRLEN": Command(1, 1, lambda key: Plan(_show(_size, key))),
+    b"TYPE": Command(1, 1, lambda key: on_key(key, Access.READ, _type)),
+    b"TTL": Command(1, 1, partial(expiry.time_to_live, EX)),
     b"SCAN": Command(1, 7, _scan),
-    b"KEYS": Command(1, 1, lambda glob: Listing(_all_keys, _pattern(glob))),
+    b"KEYS": Command(1, 1, lambda pattern: Listing(_all_keys, patterns.checked(pattern))),
     b"DBSIZE": Command(0, 0, lambda: Listing(_number_of_keys)),
-    b"FLUSHDB": Command(0, 1, lambda *how: Listing(_flush)),
-    b"FLUSHALL": Command(0, 1, lambda *how: Listing(_flush)),
+    b"FLUSHDB": Command(0, 1, _flush),
+    b"FLUSHALL": Command(0, 1, _flush),
+}
+"""Those of release 0.1. A run that it has saved got an error for any other."""
+
+COMMANDS = FIRST_COMMANDS | {
+    b"SETEX": Command(3, 3, partial(_set_for, "setex", EX)),
+    b"PSETEX": Command(3, 3, partial(_set_for, "psetex", PX)),
+    b"GETEX": Command(1, MOST_WORDS, _get),
+    b"EXPIRE": Command(2, MOST_WORDS, partial(expiry.expire, "expire", EX)),
+    b"PEXPIRE": Command(2, MOST_WORDS, partial(expiry.expire, "pexpire", PX)),
+    b"EXPIREAT": Command(2, MOST_WORDS, partial(expiry.expire, "expireat", EXAT)),
+    b"PEXPIREAT": Command(2, MOST_WORDS, partial(expiry.expire, "pexpireat", PXAT)),
+    b"PERSIST": Command(1, 1, expiry.persist),
+    b"PTTL": Command(1, 1, partial(expiry.time_to_live, PX)),
+    b"EXPIRETIME": Command(1, 1, partial(expiry.time_to_live, EXAT)),
+    b"PEXPIRETIME": Command(1, 1, partial(expiry.time_to_live, PXAT)),
+    b"GETRANGE": Command(3, 3, lambda key, start, end: Plan(_show(partial(_part, integer(start), integer(end)), key))),
+    b"TOUCH": Command(1, MOST_WORDS, _count_existing),
 }

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from playground.language.sockets import SocketOpened
 from playground.serving.gateway import Connection, ProtocolError
-from playground.systems.store.redis.commands import COMMANDS, Listing, Plan, quoted
+from playground.systems.store.redis import facts
+from playground.systems.store.redis.commands import COMMANDS, FIRST_COMMANDS
+from playground.systems.store.redis.plans import Listing, Plan, quoted
 from playground.systems.store.redis.resp import Refusal, Reply, RequestReader
 
-VERSION = b"7.0.0"
-"""The version of Redis whose commands these are. Clients choose theirs by it."""
-
-CONFIGURATION = {b"save": b"", b"appendonly": b"yes", b"databases": b"1"}
+LONGEST_NAME = 200
+HELLO_OPTIONS = "HELLO reads all its options, and refuses wrong ones"
+MORE_COMMANDS = "more commands of Redis are served, among them those for expiry"
 NO_TRANSACTIONS = "the playground's stores have no transactions; use a pipeline without MULTI"
-OWN = (b"PING", b"ECHO", b"SELECT", b"CLIENT", b"CONFIG")
-"""The connection's commands that can have wrong arguments."""
 
 
 class RedisConnection(Connection):
@@ -26,15 +26,20 @@ class RedisConnection(Connection):
         self._name: bytes | None = None
         self._is_in_transaction = False
 
-    def interpret(self, verb: bytes, arguments: list[bytes]) -> Reply | Plan | Listing:
-        """The reply to a command in capitals, or what the store has to do for it. Raises Refusal and ProtocolError."""
+    def interpret(self, verb: bytes, arguments: list[bytes], now: int = 0) -> Reply | Plan | Listing:
+        """The reply to a command in capitals, or what the store has to do for it. Raises Refusal and ProtocolError.
+
+        `now` is the Unix time (us).
+        """
         if verb in (b"POST", b"HOST:"):
             raise ProtocolError("this is HTTP")  # Otherwise any web page could write to the store.
-        if self._is_in_transaction or verb == b"MULTI":
+        if verb in (b"RESET", b"ROLE", b"TIME") or (verb in COMMANDS and verb not in FIRST_COMMANDS):
+            corrected("0.2.0", MORE_COMMANDS)
+        if (self._is_in_transaction and verb != b"RESET") or verb == b"MULTI":
             return self._refuse_transaction(verb)
         command = COMMANDS.get(verb)
         if command is None:
-            return self._own(verb, arguments)
+            return self._own(verb, arguments, now)
         if not command.least <= len(arguments) <= command.most:
             raise Refusal(f"ERR wrong number of arguments for {quoted(verb.lower())} command")
         return command.plan(*arguments)
@@ -46,7 +51,7 @@ class RedisConnection(Connection):
             return Refusal(f"ERR {NO_TRANSACTIONS}. Nothing is carried out until EXEC or DISCARD")
         return Refusal(f"EXECABORT {NO_TRANSACTIONS}") if verb == b"EXEC" else "OK"
 
-    def _own(self, verb: bytes, arguments: list[bytes]) -> Reply:
+    def _own(self, verb: bytes, arguments: list[bytes], now: int) -> Reply:
         match verb, *(each.upper() for each in arguments):
             case [b"PING"]:
                 return "PONG"
@@ -57,31 +62,69 @@ class RedisConnection(Connection):
             case [b"QUIT", *_] | [b"SELECT", b"0"] | [b"CLIENT", b"SETINFO", _, _]:
                 return "OK"
             case [b"CLIENT", b"SETNAME", _]:
-                self._name = arguments[1][:200]
+                self._rename(arguments[1])
                 return "OK"
             case [b"CLIENT", b"GETNAME"]:
                 return self._name
             case [b"CLIENT", b"ID"]:
                 return self.number
-            case [b"CONFIG", b"GET", *names]:
-                return {name: value for name, value in CONFIGURATION.items() if name.upper() in names or b"*" in names}
-            case [b"COMMAND", *what]:
-                return {} if what[:1] == [b"DOCS"] else len(COMMANDS) if what == [b"COUNT"] else []
-            case [b"INFO", *_]:
-                facts = b"redis_version:%b\r\nredis_mode:standalone\r\nplayground_node:%b\r\nloading:0\r\n"
-                return b"# Server\r\n" + facts % (VERSION, self.server.encode())
+            case [b"RESET"]:
+                self.protocol, self._name, self._is_in_transaction = 2, None, False
+                return "RESET"
+        return self._about_server(verb, arguments, now)
+
+    def _about_server(self, verb: bytes, arguments: list[bytes], now: int) -> Reply:
+        match verb, *(each.upper() for each in arguments):
+            case [b"CONFIG", b"GET", *_]:
+                return facts.configuration(arguments[1:])
+            case [b"COMMAND", *words]:
+                return facts.commands(words)
+            case [b"INFO", *names]:
+                return facts.info(self.server, names)
+            case [b"ROLE"]:
+                return [b"master", 0, []]
+            case [b"TIME"]:
+                return [b"%d" % each for each in divmod(now, 1_000_000)]
         return Refusal(f"ERR {_why_not(verb, arguments)}")
+
+    def _rename(self, name: bytes) -> None:
+        is_valid = len(name) <= LONGEST_NAME and all(0x21 <= each <= 0x7E for each in name)
+        if not (name and is_valid):
+            corrected("0.2.0", "the name of a Redis client follows Redis' rules")
+        if not is_valid:
+            raise Refusal(
+                f"ERR Client names cannot contain spaces, newlines or special characters, or over {LONGEST_NAME} bytes."
+            )
+        self._name = name or None
 
     def _hello(self, arguments: list[bytes]) -> Reply:
         if arguments and arguments[0] not in (b"2", b"3"):
             return Refusal("NOPROTO unsupported protocol version")
+        self._take_options(arguments[1:])
         self.protocol = int(arguments[0]) if arguments else self.protocol
-        if len(arguments) > 2 and arguments[-2].upper() == b"SETNAME":
-            self._own(b"CLIENT", arguments[-2:])
         return {
-            b"server": b"redis", b"version": VERSION, b"proto": self.protocol, b"id": self.number,
+            b"server": b"redis", b"version": facts.VERSION, b"proto": self.protocol, b"id": self.number,
             b"mode": b"standalone", b"role": b"master", b"modules": [],
         }  # fmt: skip
+
+    def _take_options(self, words: list[bytes]) -> None:
+        """Take those of HELLO. The only user is `default`, who has no password. Raises Refusal."""
+        at = 0
+        while at < len(words):
+            match words[at].upper(), *words[at + 1 : at + 3]:
+                case [b"SETNAME", name, *rest]:
+                    if rest:
+                        corrected("0.2.0", HELLO_OPTIONS)
+                    self._rename(name)
+                    at += 2
+                case [b"AUTH", b"default", _]:
+                    at += 3
+                case [b"AUTH", _, _]:
+                    corrected("0.2.0", HELLO_OPTIONS)
+                    raise Refusal("WRONGPASS invalid username-password pair or user is disabled.")
+                case _:
+                    corrected("0.2.0", HELLO_OPTIONS)
+                    raise Refusal(f"ERR Syntax error in HELLO option {quoted(words[at])}")
 
 
 def _why_not(verb: bytes, arguments: list[bytes]) -> str:
@@ -92,7 +135,8 @@ def _why_not(verb: bytes, arguments: list[bytes]) -> str:
             return "AUTH called without any password configured: the playground has no authentication"
         case ((b"CLIENT" | b"CONFIG"), count) if count:
             return f"unknown subcommand or wrong number of arguments for {quoted(arguments[0])}"
-        case _ if verb in OWN:
+        case _ if verb in facts.OWN_COMMANDS:
             return f"wrong number of arguments for {quoted(verb.lower())} command"
         case _:
+            corrected("0.2.0", MORE_COMMANDS)
             return f"unknown command {quoted(verb)}; the playground's stores have {b' '.join(COMMANDS).decode()}"

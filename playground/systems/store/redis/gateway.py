@@ -5,12 +5,15 @@ operations are in the run's history, so the store's checks judge what real clien
 
 A change that depends on the old value is a read and a compare-and-set. Changes of one key that wait at one port are
 made together, in the order of their arrival. Fifty clients of a counter would otherwise mostly defeat each other.
+
+Keys expire by this node's clock. Whoever finds an expired key deletes it with a compare-and-set before replying, as a
+Redis master sends its replicas a DEL. So a key that one client has seen gone is gone for all, whatever their clocks
+say, and the history needs no notion of time. A store without compare-and-set keeps the key, which is only hidden.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from fnmatch import fnmatchcase
 from functools import partial
 from typing import NamedTuple
 
@@ -42,10 +45,13 @@ from algorithms.machine import (
 from playground.language.sockets import SocketOpened
 from playground.outside.escaping import brief
 from playground.serving.gateway import Adapter, Gateway, ProtocolError, Slot
-from playground.systems.store.redis.commands import Access, Listing, Plan, Step, Value, quoted
 from playground.systems.store.redis.connection import RedisConnection
+from playground.systems.store.redis.entries import ABSENT, Entry, Siblings, entry_of, stored_as
+from playground.systems.store.redis.patterns import matches
+from playground.systems.store.redis.plans import Access, Listing, Plan, Step, quoted
 from playground.systems.store.redis.resp import Refusal, Reply, encoded
 
+MILLISECOND = 1_000
 STEPS_AT_ONCE = 16
 """Of one command."""
 MOST_TRIES = 100
@@ -63,7 +69,7 @@ class Store(NamedTuple):
     """(name, servers, settings)."""
     read: Callable[[str], Record]
     found: Callable[[Record], kv.Value]
-    """The value in the result of a read. It may raise Refusal if there is no single one."""
+    """The value in the result of a read. It raises Siblings if there is no single one."""
     write: Callable[[str, str | None], Record]
     """None deletes the key."""
     swap: Callable[[str, kv.Value, str | None], Record] | None
@@ -159,7 +165,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
 
     def _begin(self, connection: RedisConnection, verb: bytes, arguments: list[bytes]) -> None:
         try:
-            meant = connection.interpret(verb, arguments)
+            meant = connection.interpret(verb, arguments, self._unix_time)
         except Refusal as refusal:
             meant = refusal
         if isinstance(meant, Plan) and meant.steps[0].access is Access.UPDATE and self._store.swap is None:
@@ -187,18 +193,31 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         step, store = task.step, self._store
         place = Place(task.job.connection.server, as_text(step.key))
         if step.access is Access.READ:
-            self._ask(place, store.read(place.key), partial(self._was_read, task))
+            self._ask(place, store.read(place.key), partial(self._was_read, place, task))
         elif step.access is Access.WRITE and store.swap is not None:
-            value, reply = step.change(None)
-            self._ask(place, store.write(place.key, _text(value)), partial(self._was_written, task, reply))
-        elif place in self._changes:
-            self._changes[place].append(task)
+            self._overwrite(place, task)
         else:
-            self._changes[place] = []
-            self._begin_change(place, [task], 1)
+            self._change(place, task)
 
-    def _was_read(self, task: Task, result: Record) -> None:
-        self._end_step(task, _refusal(result) or self._applied([task], result)[1][0])
+    def _overwrite(self, place: Place, task: Task) -> None:
+        entry, (reply,) = self._applied([task], ABSENT)
+        if isinstance(reply, Refusal):
+            task.job.refusal = reply  # `_advance` has begun this step, and will reply.
+            task.job.ended += 1
+        else:
+            self._ask(place, self._store.write(place.key, self._stored(entry)), partial(self._was_written, task, reply))
+
+    def _was_read(self, place: Place, task: Task, result: Record) -> None:
+        if refusal := _refusal(result):
+            self._end_step(task, refusal)
+            return
+        entry, conflict = self._found(result)
+        if self._store.swap is not None and entry.at(self._unix_time // MILLISECOND) != entry:
+            self._change(place, task)
+        elif conflict is not None and task.step.shows_value:
+            self._end_step(task, conflict)
+        else:
+            self._end_step(task, self._applied([task], entry)[1][0])
 
     def _was_written(self, task: Task, reply: Reply, result: Record) -> None:
         self._end_step(task, _refusal(result) or reply)
@@ -217,6 +236,13 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
 
     # ------------------------------------------------------------ reading a key and writing it
 
+    def _change(self, place: Place, task: Task) -> None:
+        if place in self._changes:
+            self._changes[place].append(task)
+        else:
+            self._changes[place] = []
+            self._begin_change(place, [task], 1)
+
     def _begin_change(self, place: Place, tasks: list[Task], tries: int) -> None:
         self._ask(place, self._store.read(place.key), partial(self._write_change, place, tasks, tries))
 
@@ -224,38 +250,39 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         if refusal := _refusal(read):
             self._end_change(place, tasks, [refusal] * len(tasks))
             return
-        store, (new, replies) = self._store, self._applied(tasks, read)
+        store, (old, _) = self._store, self._found(read)
+        new, replies = self._applied(tasks, old)
         then = partial(self._was_changed, place, tasks, tries, replies)
-        if store.swap is None:
-            self._ask(place, store.write(place.key, _text(new)), then)
-        elif new == _bytes(store.found(read)):
+        if all(isinstance(each, Refusal) for each in replies) or (store.swap is not None and new == old):
             self._end_change(place, tasks, replies)
+        elif store.swap is None:
+            self._ask(place, store.write(place.key, self._stored(new)), then)
         else:
-            self._ask(place, store.swap(place.key, store.found(read), _text(new)), then)
+            self._ask(place, store.swap(place.key, store.found(read), self._stored(new)), then)
 
-    def _applied(self, tasks: list[Task], read: Record) -> tuple[Value, list[Reply]]:
-        """The value after these steps, and their replies."""
-        try:
-            value = _bytes(self._store.found(read))
-        except Refusal as conflict:
-            if tasks[0].step.shows_value:
-                return None, [conflict]
-            value = b""
+    def _applied(self, tasks: list[Task], entry: Entry) -> tuple[Entry, list[Reply]]:
+        """The entry after these steps, and their replies."""
+        now = self._unix_time // MILLISECOND
+        entry = entry.at(now)
         replies: list[Reply] = []
         for task in tasks:
             try:
-                value, reply = task.step.change(value)
+                entry, reply = task.step.change(entry, now)
             except Refusal as refusal:
                 reply = refusal
+            entry = entry.at(now)
             replies.append(reply)
-        return value, replies
+        return entry, replies
 
     def _was_changed(self, place: Place, tasks: list[Task], tries: int, replies: list[Reply], result: Record) -> None:
         if result == Ok(False) and tries < MOST_TRIES:
             self._begin_change(place, tasks, tries + 1)
             return
-        refusal = _refusal(Failed(f"other writes came first, {tries} times") if result == Ok(False) else result)
-        self._end_change(place, tasks, [refusal or each for each in replies])
+        result = Failed(f"other writes came first, {tries} times") if result == Ok(False) else result
+        # To a client that only reads, the deletion of an expired key is no change that might have been made.
+        for_reads = Failed(result.reason) if isinstance(result, Unknown) else result
+        refusals = (_refusal(for_reads if each.step.access is Access.READ else result) for each in tasks)
+        self._end_change(place, tasks, [refusal or each for refusal, each in zip(refusals, replies, strict=True)])
 
     def _end_change(self, place: Place, tasks: list[Task], replies: list[Reply]) -> None:
         for task, reply in zip(tasks, replies, strict=True):
@@ -263,6 +290,23 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         if waiting := self._changes.pop(place):
             self._changes[place] = []
             self._begin_change(place, waiting, 1)
+
+    # ------------------------------------------------------------ entries and time
+
+    @property
+    def _unix_time(self) -> int:
+        """Microseconds."""
+        return self.epoch + self.now + self.wall_offset
+
+    def _found(self, read: Record) -> tuple[Entry, Refusal | None]:
+        """The entry in the result of a read, which may have expired, and the error if it has several values."""
+        try:
+            return entry_of(self._store.found(read), self.epoch // MILLISECOND), None
+        except Siblings as siblings:
+            return siblings.merged(self.epoch // MILLISECOND, self._unix_time // MILLISECOND)
+
+    def _stored(self, entry: Entry) -> str | None:
+        return stored_as(entry, self.epoch // MILLISECOND)
 
     # ------------------------------------------------------------ listing keys
 
@@ -283,7 +327,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         known = dict.fromkeys(key for keys in answers.values() for key in keys)
         page = listed(ListKeys(number, listing.cursor, listing.size), known).keys
         cursor = rank(page[-1]) if len(page) >= listing.size else 0
-        matching = [key for key in map(as_bytes, page) if fnmatchcase(key, listing.pattern)]
+        matching = [key for key in map(as_bytes, page) if matches(listing.pattern, key)]
         self._advance(Job(connection, slot, listing.plan(matching, cursor)))
 
     # ------------------------------------------------------------ the store's client
@@ -314,14 +358,6 @@ def _refusal(result: Record) -> Refusal | None:
         case Unknown(reason):
             return Refusal(f"UNCERTAIN it may or may not be done: {reason}")
     return None
-
-
-def _bytes(value: kv.Value) -> Value:
-    return None if value is None else as_bytes(kv.text_of(value))
-
-
-def _text(value: Value) -> str | None:
-    return None if value is None else as_text(value)
 
 
 def redis_adapter(store: Store) -> Adapter:
