@@ -1,4 +1,4 @@
-"""A run as the data that the page plays: states that change, messages that fly, and events.
+"""A run as the data that the page plays: pictures of the tiles, states that change, messages that fly, and events.
 
 The page cannot simulate, so the run is played here and written down. Roles and faults have their exact times. The
 figures of the servers are sampled, and of a very busy run only the messages and events nearest to the important events
@@ -23,11 +23,12 @@ from playground.events.log import merged
 from playground.events.run_log import RunLog, together, violations
 from playground.outside.escaping import brief
 from playground.recording import Recording
-from playground.session import Session
 
 SAMPLES = 600
 """How often at most the figures of a service are noted, apart from changes of a role."""
 MOST_MESSAGES, MOST_EVENTS = 200_000, 12_000
+MOST_TILES, MOST_TILES_OF_A_CLIP = 600, 120
+"""Pictures of a tile, of all services together. A page may have many clips."""
 LONGEST = 400
 """Characters of an event or a status."""
 
@@ -68,7 +69,9 @@ def _gaps(times: Iterable[int]) -> list[int]:
 class _Camera:
     """Plays a recording and notes what happens from `since` on."""
 
-    def __init__(self, recording: Recording, since: int) -> None:
+    def __init__(self, recording: Recording, since: int, most_tiles: int) -> None:
+        from tui.filming.tiles import TileCamera  # The screen's painters are loaded only when a page is made.
+
         self.recording, self.since = recording, since
         self.log = RunLog(recording.spec.services)
         self.messages: dict[int, _Message] = {}
@@ -82,7 +85,8 @@ class _Camera:
         self._changed: dict[str, list[str]] = {}
         """The services that had a turn since their last sample, with the nodes that have just explained a decision."""
         self._is_disturbed = True
-        self.session = Session(recording.spec, recording.seed, (self.log, Watch(self._observe, tap=self._tap)))
+        self.tiles = TileCamera(recording, since, most_tiles, (self.log, Watch(self._observe, tap=self._tap)))
+        self.session = self.tiles.session
         self.log.commands = self.session.interventions
 
     def play(self) -> None:
@@ -94,15 +98,15 @@ class _Camera:
     def _run(self, until: int) -> None:
         world = self.session.world
         if world.now < self.since:
-            self.session.run_until(min(until, self.since))
+            self.tiles.run_until(min(until, self.since))
         while world.now >= self.since:
             following = world.next_at()
             if following is None or following > until:
                 self._look(max(self._due.values(), default=0))
                 break
             self._look(following)
-            self.session.run_until(following)
-        self.session.run_until(until)
+            self.tiles.run_until(following)
+        self.tiles.run_until(until)
 
     def _tap(self, packet: Arrival, what: Send | str) -> None:
         if isinstance(what, Send):
@@ -180,10 +184,12 @@ def _trouble(link: Link) -> str:
     return "disturbed" if any(faults) or link.latency != link.usual else ""
 
 
-def film(recording: Recording, checks: Iterable[CheckResult] = (), since: int = 0) -> dict[str, Any]:
+def film(
+    recording: Recording, checks: Iterable[CheckResult] = (), since: int = 0, most_tiles: int = MOST_TILES
+) -> dict[str, Any]:
     """The run from the instant `since` on as JSON, with an event for each violation that the `checks` found."""
     since, until = min(since, recording.until), recording.until
-    camera = _Camera(recording, since)
+    camera = _Camera(recording, since, most_tiles)
     camera.play()
     events = [each for each in together(merged(camera.log.lines), violations(checks, until)) if each.at >= since]
     messages = [each for each in camera.messages.values() if each.ended is None or each.ended >= since]
@@ -205,6 +211,7 @@ def film(recording: Recording, checks: Iterable[CheckResult] = (), since: int = 
             }
             for service, tracks in camera.machines.items()
         ],
+        "board": camera.tiles.packed(),
         "events": [_event(each) for each in kept_events],
         "omitted": {"messages": len(messages) - len(kept_messages), "events": len(events) - len(kept_events)},
     }

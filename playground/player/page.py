@@ -18,7 +18,7 @@ from playground.checks.verdict import CheckResult
 from playground.errors import BadInput
 from playground.failure import one_door
 from playground.outside.escaping import brief, visible, visible_lines
-from playground.player.film import film
+from playground.player.film import MOST_TILES_OF_A_CLIP, film
 from playground.recording import Recording, Stored
 from playground.runs.run import played_by_itself
 from playground.scenario import Scenario
@@ -95,7 +95,7 @@ def embed(recording: Recording, title: str = "", since: int = 0) -> str:
 
     A page can have any number of them, and needs `assets()` once.
     """
-    return _player(title, [film(recording, since=since)])
+    return _player(title, [film(recording, since=since, most_tiles=MOST_TILES_OF_A_CLIP)])
 
 
 def assets() -> str:

@@ -1,5 +1,5 @@
-// Plays what film.py has written down. All that is shown is a function of the branch, the service, the picked node and
-// the time. Times are microseconds. Texts of a run only ever become text nodes, never markup.
+// Plays what film.py has written down. All that is shown is a function of the branch, the view, the service, the picked
+// node and the time. Times are microseconds. Texts of a run only ever become text nodes or pixels, never markup.
 (() => {
   "use strict";
 
@@ -17,12 +17,24 @@
   const FEW_KINDS = 6; // Of more kinds of messages, the legend has those of the moment.
   const AROUND = 40; // Events before and after the present one.
 
+  const CELL = { width: 10, height: 20 }; // In the units of an outline.
+  const FONT = 'ui-monospace, Menlo, "DejaVu Sans Mono", Consolas, monospace';
+  const DARK = matchMedia("(prefers-color-scheme: dark)");
+
   const SKELETON = `
     <div class="row"><b class="title"></b><b class="verdict"></b></div>
     <div class="row branches" role="group" aria-label="Branches"></div>
-    <div class="row services" role="group" aria-label="Services"></div>
+    <div class="row">
+      <div class="row views" role="group" aria-label="View"></div>
+      <div class="row services" role="group" aria-label="Services"></div>
+    </div>
     <div class="stage">
-      <div>
+      <div class="board">
+        <div class="strips"></div>
+        <div class="tiles"></div>
+        <div class="told"><b>What happened</b><div class="story"></div></div>
+      </div>
+      <div class="chart">
         <svg class="map" viewBox="0 0 440 380" role="img" aria-label="The nodes and their messages">
           <g class="links"/><g class="flights"/><g class="nodes"/>
         </svg>
@@ -45,9 +57,9 @@
       </div>
     </div>
     <div class="dim">▼ fault · ▲ repair · ✗ violation · | other important event.
-      Pick a node to see only its events. <span class="omitted"></span>
-      <div class="keys">Keys: space play · ← → event · p n important event · Home End · - + speed · s service ·
-        b branch</div></div>
+      <span class="hint"></span> <span class="omitted"></span>
+      <div class="keys">Keys: space play · ← → event · p n important event · Home End · - + speed · m tiles or map ·
+        s service · b branch</div></div>
     <details class="checks"><summary>Checks at the end of the run</summary><div class="results"></div></details>
     <details class="again"><summary>Continue this run in a terminal</summary><code class="line"></code></details>`;
 
@@ -112,6 +124,28 @@
       events: branch.events.map(event),
       services: branch.services.map((each) => readService(each, branch.until)),
       places: layOut(branch),
+      board: readBoard(branch.board),
+    };
+  }
+
+  /** A picture is stored as the rows that have changed, and gets all of its rows here. */
+  function readBoard({ tiles, strips, beats, rows, inks, outlines, story }) {
+    const reel = ({ name, size, pictures }) => {
+      let shown = [];
+      const whole = ([at, words, changes]) => {
+        shown = [...shown];
+        for (const [y, number] of changes) shown[y] = rows[number];
+        return { at, value: { words, rows: shown } };
+      };
+      return { name, size, pictures: pictures.map(whole) };
+    };
+    return {
+      inks,
+      tiles: tiles.map(reel),
+      strips: strips.map(reel),
+      beats: beats.map(([at, lasts]) => ({ at, lasts })),
+      outlines: new Map(Object.entries(outlines).map(([char, path]) => [char, new Path2D(`M0 0${path}`)])),
+      story: story.map(([at, who, health, text]) => ({ at, who, health, text })),
     };
   }
 
@@ -143,6 +177,54 @@
     return ["pass", `all ${checks.length} checks hold`];
   }
 
+  // ---------------------------------------------------------------- pictures of cells
+
+  /** Shows the pictures of one tile, or of the strip of machines. */
+  class Screen {
+    constructor(reel, board) {
+      Object.assign(this, { reel, board });
+      this.canvas = html("canvas", { role: "img" });
+      this.element = html("div", { class: "screen" }, this.canvas);
+    }
+
+    /** A cell is a whole number of the device's pixels, so that neighbours meet without a seam. */
+    show(at) {
+      const [{ name, size: [columns, lines], pictures }, { canvas }] = [this.reel, this];
+      const room = Math.min(13, this.element.clientWidth / columns) * devicePixelRatio;
+      const [cell, picture] = [Math.floor(room), valueAt(pictures, at) ?? pictures[0].value];
+      if (!cell || (picture === this.picture && cell === this.cell && DARK.matches === this.isDark)) return;
+      Object.assign(this, { picture, cell, isDark: DARK.matches });
+      Object.assign(canvas, { width: columns * cell, height: 2 * lines * cell });
+      canvas.style.width = `${canvas.width / devicePixelRatio}px`;
+      canvas.textContent = canvas.ariaLabel = name ? `${name}: ${picture.words}` : "The machines";
+      const pen = Object.assign(canvas.getContext("2d", { alpha: false }), { textAlign: "center" });
+      picture.rows.forEach((row, y) => this.drawRow(pen, row, y));
+    }
+
+    /** A row is its text, then pairs of an ink and a count of cells. A NUL is the right half of a wide character. */
+    drawRow(pen, [text, ...runs], y) {
+      const [chars, scale] = [[...text], this.cell / CELL.width];
+      const moveTo = (x) => pen.setTransform(scale, 0, 0, scale, x * this.cell, 2 * y * this.cell);
+      for (let place = 0, x = 0; place < runs.length; place += 2) {
+        const [ink, count] = [this.board.inks[runs[place]], runs[place + 1]];
+        const [[color, ground], [isBold, isStruck]] = [ink.slice(this.isDark ? 2 : 0), ink.slice(4)];
+        moveTo(x);
+        pen.fillStyle = ground;
+        pen.fillRect(0, 0, count * CELL.width, CELL.height);
+        Object.assign(pen, { fillStyle: color, font: `${isBold ? "bold " : ""}16px ${FONT}` });
+        if (isStruck) pen.fillRect(0, 10, count * CELL.width, 1);
+        for (const end = x + count; x < end; x++) {
+          const [char = " ", width] = [chars[x], CELL.width * (chars[x + 1] === "\0" ? 2 : 1)];
+          if (char === " " || char === "\0") continue;
+          moveTo(x);
+          const outline = this.board.outlines.get(char);
+          if (outline) pen.fill(outline);
+          else pen.fillText(char, width / 2, 15, width + 2);
+        }
+      }
+    }
+  }
+
   // ---------------------------------------------------------------- the player
 
   class Player {
@@ -156,7 +238,9 @@
       const pace = (speed) => (speed < 1 ? `${1 / speed} times slower` : `${speed} × real time`);
       this.part("speed").append(...SPEEDS.map((value) => html("option", { value }, pace(value))));
       this.buttons("branches", branches.map((each) => `${each.name}: ${each.about}`), (n) => this.chooseBranch(n));
+      this.buttons("views", ["Tiles", "Map of messages"], (number) => this.chooseView(number));
       this.chooseBranch(0);
+      this.chooseView(0);
       this.listen();
     }
 
@@ -182,8 +266,25 @@
       this.branch = this.chosen("branches", this.branches, number);
       const names = this.branch.services.map((each) => each.name);
       this.buttons("services", names, (each) => this.chooseService(each));
+      const { board } = this.branch;
+      const [tiles, strips] = [board.tiles, board.strips].map((reels) => reels.map((each) => new Screen(each, board)));
+      this.screens = [...tiles, ...strips];
+      this.part("tiles").replaceChildren(...tiles.map((each) => each.element));
+      this.part("strips").replaceChildren(...strips.map((each) => each.element));
+      this.part("board").dataset.tiles = tiles.length;
       this.drawVerdict();
       this.chooseService(Math.max(0, names.indexOf(this.service?.name)));
+    }
+
+    chooseView(number) {
+      this.root.dataset.view = this.chosen("views", ["tiles", "map"], number);
+      const aboutTiles = "The tiles are sampled; the map has every message at its exact time.";
+      this.part("hint").textContent = this.showsMap ? "Pick a node to see only its events." : aboutTiles;
+      this.pick("");
+    }
+
+    get showsMap() {
+      return this.root.dataset.view === "map";
     }
 
     chooseService(number) {
@@ -219,6 +320,9 @@
         if (at) this.seek(Number(at));
         if (detail && target.matches("button")) this.root.focus({ preventScroll: true }); // Space should play next.
       });
+      const repaint = () => this.screens.forEach((each) => each.show(this.now));
+      new ResizeObserver(() => requestAnimationFrame(repaint)).observe(this.root);
+      DARK.addEventListener("change", repaint);
       const timeline = this.part("timeline");
       timeline.onpointerdown = timeline.onpointermove = (event) => {
         if (event.buttons !== 1) return;
@@ -245,6 +349,7 @@
         End: () => this.seek(until),
         "-": () => shift(-1),
         "+": () => shift(1),
+        m: () => this.chooseView(this.showsMap ? 0 : 1),
         s: () => this.chooseService(services.indexOf(this.service) + 1),
         b: () => this.chooseBranch(this.branches.indexOf(this.branch) + 1),
       }[key];
@@ -263,7 +368,7 @@
       let last = performance.now();
       const advance = (time) => {
         // A hidden tab gets no pictures, and must not jump when it returns.
-        const at = this.now + clamp(time - last, 0, 100) * 1000 * this.speed();
+        const at = this.after(clamp(time - last, 0, 100));
         last = time;
         this.frame = at < this.branch.until ? requestAnimationFrame(advance) : 0;
         this.show(at);
@@ -272,13 +377,33 @@
       this.show(this.now < this.branch.until ? this.now : this.branch.since);
     }
 
-    /** Unless a speed is chosen, a message takes half a second near an important event, and time hurries between. */
+    /** The instant after so many real milliseconds. A fast stretch does not run past the start of a slow one. */
+    after(milliseconds) {
+      const { beats } = this.branch.board;
+      const next = this.showsMap || this.part("speed").value ? undefined : beats[countUpTo(beats, this.now)];
+      return Math.min(next?.at ?? Infinity, this.now + milliseconds * 1000 * this.speed());
+    }
+
+    /** Virtual seconds a second. */
     speed() {
+      return Number(this.part("speed").value) || (this.showsMap ? this.speedOfMap() : this.speedOfTiles());
+    }
+
+    /** Each picture stays as long as it would at the screen's automatic pace. */
+    speedOfTiles() {
+      const { beats } = this.branch.board;
+      const place = countUpTo(beats, this.now);
+      const [last, next] = [beats[place - 1], beats[place]];
+      return last && next ? (next.at - last.at) / last.lasts / 1e6 : 1;
+    }
+
+    /** A message takes half a second near an important event, and time hurries between. */
+    speedOfMap() {
       const near = this.marks.length ? this.marks : this.events;
       const place = countUpTo(near, this.now);
       const behind = this.now - (near[place - 1]?.at ?? this.branch.since);
       const ahead = (near[place]?.at ?? Infinity) - this.now;
-      return Number(this.part("speed").value) || Math.max(2 * this.service.usual, Math.min(behind, 3 * ahead)) / 1e6;
+      return Math.max(2 * this.service.usual, Math.min(behind, 3 * ahead)) / 1e6;
     }
 
     // -------------------------------------------------------------- drawing
@@ -293,6 +418,10 @@
       this.redraw("links", this.links, roles.map(([node]) => node), valueAt(links, this.now));
       this.redraw("nodes", this.nodes, roles, valueAt(this.service.leader, this.now));
       this.redraw("status", this.status, states);
+      this.screens.forEach((each) => each.show(this.now));
+      if (this.redraw("story", this.story, countUpTo(this.branch.board.story, this.now))) {
+        this.part("story").scrollTop = this.part("story").scrollHeight;
+      }
       if (this.redraw("events", this.lines, countUpTo(this.events, this.now))) {
         const [list, latest] = [this.part("events"), this.part("latest")];
         list.scrollTop = latest ? latest.offsetTop + latest.offsetHeight - 0.75 * list.clientHeight : 0;
@@ -391,6 +520,18 @@
           html("span", {}, node && `${node}: `, `${text} `, html("span", { class: "dim" }, source)),
         );
       });
+    }
+
+    story(count) {
+      const line = ({ at, who, health, text }) =>
+        html(
+          "div",
+          { class: `sentence ${who ? health : "deed"}`, "data-at": at },
+          html("time", {}, `${(at / 1e6).toFixed(2)} s`),
+          html("span", {}, who && html("b", {}, `${who}: `), text),
+        );
+      const told = this.branch.board.story.slice(Math.max(0, count - AROUND), count);
+      return told.length ? told.map(line) : [html("div", { class: "sentence dim" }, "Nothing has happened yet.")];
     }
 
     percent(at) {

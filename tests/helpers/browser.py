@@ -19,7 +19,10 @@ import pytest
 
 PATIENCE = 240
 """Seconds."""
-FLAGS = "--headless --no-sandbox --disable-gpu --disable-dev-shm-usage --no-proxy-server --disable-extensions"
+FLAGS = (
+    "--headless --no-sandbox --disable-gpu --disable-dev-shm-usage --no-proxy-server --disable-extensions "
+    "--disable-quic --no-first-run --disable-background-networking --disable-component-update --disable-sync"
+)
 
 
 class Browser:

@@ -65,7 +65,7 @@ def test_keys_move_through_time_and_branches_without_the_network(browser: Browse
     assert browser.texts(".title, .branches button") == [title, "main: seed 1", "b1: with kill n3 at 0.400 s"]
     assert browser.texts(".verdict")[0].startswith("✓ all")
     before = browser.picture()
-    browser.press("n", "n", "n")
+    browser.press("m", "n", "n", "n")
     assert browser.texts(".leads .name") == ["n3"]
     assert "n3: wins term 1" in browser.texts(".latest")[0]
     assert browser.texts(".flights path")
@@ -76,6 +76,24 @@ def test_keys_move_through_time_and_branches_without_the_network(browser: Browse
     browser.until(lambda: browser.texts(".play, .clock") == ["Play", "1.0000 s of 1.0000 s"])
     requests = [each["request"]["url"] for each in browser.reported("Network.requestWillBeSent")]
     assert [url for url in requests if not url.startswith(("data:", file.as_uri()))] == []
+    assert browser.reported("Runtime.exceptionThrown") == []
+
+
+def test_the_page_opens_with_the_tiles_and_they_follow_the_time(browser: Browser, tmp_path: Path) -> None:
+    (tmp_path / "run.html").write_text(page({"main": CRASH}, "A crash"), encoding="utf-8")
+    show(browser, tmp_path / "run.html")
+    tile, chart = "document.querySelector('.tiles canvas')", "document.querySelector('.chart')"
+    visible = f"[{tile}, {chart}].map(each => each.checkVisibility())"
+    assert browser.value(visible) == [True, False]
+    browser.press("Home")
+    before = browser.value(f"{tile}.toDataURL()")
+    assert "Killed n3." not in browser.texts(".sentence span")
+    browser.press("End")
+    assert browser.value(f"{tile}.toDataURL()") != before
+    assert [each.split(":")[0] for each in browser.texts(".tiles canvas")] == ["Raft"]
+    assert "Killed n3." in browser.texts(".sentence span")
+    browser.press("m")
+    assert browser.value(visible) == [False, True]
     assert browser.reported("Runtime.exceptionThrown") == []
 
 

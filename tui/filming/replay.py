@@ -1,0 +1,64 @@
+"""A run that a camera moves on. The painters see a live run, but no host runs it and no real clock paces it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from nodes.observation import Observer
+from playground.session import Session
+from playground.spec import Spec
+from tui.capture.log import ScreenLog
+from tui.live.live import LiveRun
+from tui.live.pace import AUTOMATIC
+from tui.live.pacer import Tempo
+from tui.live.pump import Pump
+
+
+class _NoHost(Pump):
+    """Never starts Trio, so a page can be made in a thread that has a host already."""
+
+    def __init__(self) -> None:
+        self.outcome = None
+
+    def run(self, seconds: float = 0.0) -> bool:
+        return True
+
+    def close(self) -> None:
+        pass
+
+
+class Replay(LiveRun):
+    """The same frames give the same pictures on every computer. A live run's strides depend on how fast that is."""
+
+    def __init__(self, spec: Spec, seed: int | str, observers: Iterable[Observer] = ()) -> None:
+        log = ScreenLog(spec.services, spec.clients)
+        super().__init__(Session(spec, seed, (*observers, log)), log, AUTOMATIC)
+
+    def _new_pump(self) -> Pump:
+        return _NoHost()
+
+    def stop_judging(self) -> None:
+        """Save the work of checking invariants, if no picture shows the verdict."""
+        for judge in self.judges:
+            self.session.world.remove_observer(judge.observe)
+
+    def tempo(self, seconds: float) -> Tempo:
+        """What the automatic pace chooses for a frame of this length."""
+        return self._pacer.decide(seconds, self.watched, awaits_step=False)
+
+    @property
+    def stride(self) -> int:
+        """After so much virtual time (us), ask `is_overtaken`."""
+        return self._pacer.stride
+
+    def is_overtaken(self) -> bool:
+        """Whether something has happened that the frame must not run past."""
+        return self._pacer.is_overtaken(self.watched)
+
+    def play(self, seconds: float) -> None:
+        """Run for one frame at the automatic pace."""
+        goal = self.now + round(seconds * self.tempo(seconds).speed * 1e6)
+        while self.now < goal:
+            self.session.run_until(min(goal, self.now + self.stride))
+            if self.is_overtaken():
+                break

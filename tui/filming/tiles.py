@@ -1,0 +1,184 @@
+"""Pictures of the tiles and of the strip of machines, taken while a recording is replayed for a page.
+
+Pictures are as dense as the automatic pace would show them during an episode, and sparse in calm. Each is stored as the
+rows that have changed. player.js draws their cells, and knows no system.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import groupby
+from typing import Any, cast
+
+from rich.style import Style
+from textual.geometry import Size
+
+from nodes.observation import Observer, Watch
+from playground.recording import Recording
+from tui.dashboard import layout
+from tui.dashboard.board import Board, paint_part
+from tui.dashboard.narrative import lines_of
+from tui.dashboard.picture import Picture, Viewpoint
+from tui.drawing.paper import Paper
+from tui.drawing.style import Look
+from tui.drawing.theme import DARK, LIGHT
+from tui.filming.replay import Replay
+from tui.filming.shapes import outline
+
+FRAME = 0.125
+"""Seconds between two pictures of an episode, when the page plays."""
+CALM_FRAME, LONGEST_HOLD = 0.25, 1.0
+
+CALM_PICTURES, SHORTEST_CALM = 60, 50_000
+"""Calm has so many pictures in the time of the whole run, but they are at least this far apart (us)."""
+
+BYTES_PER_TILE = 1_500
+"""What the changed rows of one picture may take on average, before compression."""
+
+AT_ONCE = 0.5
+"""The share of the allowance that the first episode may use. The rest comes with time, so late ones get some too."""
+
+STRIPS = Size(100, 4), Size(56, 4)
+"""The strip of machines, for a wide page and for a phone."""
+
+IN_DARK, IN_LIGHT = Look(DARK), Look(LIGHT)
+
+
+class _Reel:
+    """The pictures of one part: their instants, and for each the rows that differ from the one before."""
+
+    def __init__(self, part: str, size: Size, service: str = "") -> None:
+        self.part, self.size, self.service = part, size, service
+        self.painted_at = -1
+        self.page: Paper | None = None
+        self.pictures: list[tuple[int, str, list[tuple[int, int]]]] = []
+
+
+class TileCamera:
+    """Move `session` on only through `run_until`. About `most` tiles are painted from `since` on, never many more."""
+
+    def __init__(self, recording: Recording, since: int, most: int, observers: Iterable[Observer | Watch]) -> None:
+        # A replay only hands its observers to the session, which takes watches too.
+        self._run = Replay(recording.spec, recording.seed, cast("Iterable[Observer]", observers))
+        self._run.stop_judging()
+        self.session = self._run.session
+        self._since, self._span, self._most = since, max(1, recording.until - since), most
+        services = self._run.watched
+        self._view, self._board = Viewpoint(services), Board()
+        size = Size(48, 21) if len(services) < 3 else Size(40, 21)
+        self._tiles = [_Reel(layout.tile_id(place), size, name) for place, name in enumerate(services)]
+        self._strips = [_Reel(layout.MACHINES, each) for each in STRIPS]
+        self._calm = max(SHORTEST_CALM, self._span // CALM_PICTURES, 4 * self._span * len(services) // most)
+        self._rows: dict[tuple[str | int, ...], int] = {}
+        self._inks: dict[Style, int] = {}
+        self._colors: list[tuple[str | bool, ...]] = []
+        self._beats: list[tuple[int, float]] = []
+        """The instants of the pictures, each with the seconds until the next one."""
+        self._painted = self._bytes = 0
+        self._due, self._glance = since, since
+        self._known: object = None
+
+    def run_until(self, until: int) -> None:
+        """Run to an instant. Its own picture waits for the next call, because commands may still come."""
+        world = self.session.world
+        while world.now < until:
+            if world.now >= self._since:
+                self._look()
+            self.session.run_until(min(until, self._due))
+        self.session.run_until(until)  # Something may be due at the present instant.
+
+    def _look(self) -> None:
+        run, now = self._run, self._run.now
+        news = run.monitor.told, len(self.session.interventions), run.log.marks[-1] if run.log.marks else None
+        is_news, is_due = news != self._known, now >= self._due
+        if not (is_news or is_due or now >= self._glance):
+            return
+        self._glance = now + run.stride
+        spent = max(self._painted, self._bytes / BYTES_PER_TILE) / self._most
+        if spent > AT_ONCE + (1 - AT_ONCE) * (now - self._since) / self._span:
+            self._due = now + self._calm
+        elif is_news or is_due or run.is_overtaken():
+            self._known = news
+            self._take(is_news)
+            self._plan()
+
+    def _plan(self) -> None:
+        """Choose the instant of the next picture."""
+        run, seconds = self._run, FRAME
+        while not (speed := run.tempo(FRAME).speed):
+            seconds += FRAME
+        is_lively = any(each.latest.episode for each in run.monitor.services.values())
+        self._due = run.now + (max(1, round(FRAME * speed * 1e6)) if is_lively else self._calm)
+        self._beats.append((run.now, min(LONGEST_HOLD, max(seconds, FRAME if is_lively else CALM_FRAME))))
+
+    def _take(self, everything: bool) -> None:
+        """Tiles without an episode keep the pace of calm, unless there is news."""
+        run = self._run
+        picture = self._board.take(run, self._view, self._beats[-1][1] if self._beats else None)
+        for reel in (*self._tiles, *self._strips):
+            is_lively = bool(reel.service and run.monitor.services[reel.service].latest.episode)
+            if everything or is_lively or run.now - reel.painted_at >= self._calm:
+                self._paint(reel, picture)
+
+    def _paint(self, reel: _Reel, picture: Picture) -> None:
+        before, page = reel.page, paint_part(reel.part, picture, reel.size, IN_DARK).page
+        reel.page, reel.painted_at = page, self._run.now
+        self._painted += bool(reel.service)
+        changed = [
+            y for y, row in enumerate(page.rows()) if before is None or row != (before.chars[y], before.styles[y])
+        ]
+        if changed:
+            words = self._run.monitor.status(reel.service).sentence if reel.service else ""
+            reel.pictures.append((self._run.now, words, [(y, self._row(reel, page, y)) for y in changed]))
+
+    def _row(self, reel: _Reel, page: Paper, y: int) -> int:
+        """The number of a row, which is its text followed by pairs of an ink and a count of cells."""
+        runs, x = [], 0
+        for _, cells in groupby(page.styles[y], id):
+            if page.styles[y][x] not in self._inks:
+                self._learn_inks(reel, page)
+            count = len(list(cells))
+            runs += [self._inks[page.styles[y][x]], count]
+            x += count
+        row: tuple[str | int, ...] = ("".join(char or "\0" for char in page.chars[y]).rstrip(" "), *runs)
+        if row not in self._rows:
+            self._rows[row] = len(self._rows)
+            self._bytes += len(page.chars[y]) + 3 * len(runs)
+        return self._rows[row]
+
+    def _learn_inks(self, reel: _Reel, page: Paper) -> None:
+        """Paint the same picture in light colours. That is only needed when a new style appears."""
+        light = paint_part(reel.part, self._board.take(self._run, self._view, 0.0), reel.size, IN_LIGHT).page
+        for row, others in zip(page.styles, light.styles, strict=True):
+            for style, other in zip(row, others, strict=True):
+                if style not in self._inks:
+                    self._inks[style] = len(self._inks)
+                    self._colors.append((*colors_of(other), *colors_of(style), bool(style.bold), bool(style.strike)))
+
+    def packed(self) -> dict[str, Any]:
+        """The pictures as JSON, with one of the present instant as the last."""
+        self._take(everything=True)
+        run, chars = self._run, sorted({char for row in self._rows for char in str(row[0])})
+        told = list(lines_of(run, run.watched))[::-1]
+        return {
+            "tiles": [self._packed(each) for each in self._tiles],
+            "strips": [self._packed(each) for each in self._strips],
+            "beats": [*self._beats, (run.now, FRAME)],
+            "rows": list(self._rows),
+            "inks": self._colors,
+            "outlines": {char: outline(char) for char in chars if outline(char)},
+            "story": [(each.at, self._called(each.service), each.health.value, each.text) for each in told],
+        }
+
+    def _packed(self, reel: _Reel) -> dict[str, Any]:
+        return {"name": self._called(reel.service), "size": tuple(reel.size), "pictures": reel.pictures}
+
+    def _called(self, service: str) -> str:
+        return service and self._run.monitor.title(service).removeprefix("the ")
+
+
+def colors_of(style: Style) -> tuple[str, str]:
+    """The colours of a cell's character and of its ground, as `#rrggbb`."""
+    assert style.color, "Every cell has a colour."
+    assert style.bgcolor, "Every cell has a ground."
+    return style.color.get_truecolor().hex, style.bgcolor.get_truecolor().hex
