@@ -6,7 +6,7 @@ VENV := .venv
 BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --constraint constraints.txt --editable
 
-.PHONY: play fast test test-fast test-long kazoo stories digests pictures lint tables docs bench bench-compare clean
+.PHONY: play fast test test-fast test-long kazoo stories digests pictures animation lint tables docs bench bench-compare clean
 
 play: $(VENV)/.installed
 	@$(BIN)/playground
@@ -44,11 +44,15 @@ stories: $(VENV)/.installed
 digests: $(VENV)/.installed
 	@$(BIN)/python -P tests/digests.py
 
-# After a change that is meant to change the screen. The README's picture is one of the snapshots.
+# After a change that is meant to change the screen. Two of the snapshots are the manual's pictures.
 pictures: $(VENV)/.installed-test
 	$(BIN)/python -m pytest --quiet -m "" tests/tui/test_screen_snapshots.py --snapshot-update
-	cp tests/tui/__snapshots__/test_screen_snapshots/*coach-120x36*.svg docs/screen.svg
+	cp tests/tui/__snapshots__/test_screen_snapshots/*dashboard-120x36*.svg docs/screen.svg
 	cp tests/tui/__snapshots__/test_screen_snapshots/*lesson-120x36*.svg docs/lesson.svg
+
+# The README's moving picture of the tour.
+animation: $(VENV)/.installed
+	$(BIN)/python -m tui.filming.animation docs/tour.svg
 
 lint: $(VENV)/.installed-test
 	$(BIN)/ruff check .

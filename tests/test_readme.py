@@ -297,7 +297,7 @@ def links(page: str) -> list[str]:
 
 
 def test_every_link_leads_to_a_file() -> None:
-    assert "docs/screen.svg" in links("README.md")
+    assert "docs/tour.svg" in links("README.md")
     assert [(page, target) for page in ALL for target in links(page) if not (ROOT / target).is_file()] == []
 
 

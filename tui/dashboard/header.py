@@ -53,6 +53,5 @@ def _health(picture: Picture) -> tuple[Health, str]:
         if found := [name for name, each in healths.items() if each is health]:
             names = [picture.called(name) for name in [each for each in found if each in tiles] or found]
             who = listed(names) if len(names) < 3 else f"{len(names)} services"
-            serves = "serves" if len(names) == 1 else "serve"
-            return health, f"{who} {serves} nobody" if health is Health.DOWN else f"{who} degraded"
+            return health, f"{who} {health.value}"
     return Health.OK, "all healthy" if len(healths) > 1 else "healthy"

@@ -67,6 +67,8 @@ def _state(canvas: Canvas, latest: tuple[Served, ...], status: Status, roomy: bo
     colors = canvas.colors
     if status.stalled:
         return f"stuck {lasting(status.stalled)}" if roomy else "stuck", colors.vermilion
+    if status.health is Health.DOWN:
+        return "unserved" if roomy else "none", colors.vermilion
     if any(each.waiting for each in latest[-2:]):
         return "some wait" if roomy else "wait", colors.gold
     if any(each.failed for each in latest):

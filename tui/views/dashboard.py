@@ -11,6 +11,7 @@ from textual.geometry import Region, Size
 from textual.widget import Widget
 
 from playground.events.happening import Happening, Sort
+from playground.recording import Intervention
 from tui.control.controls import Controls
 from tui.control.views import DETAIL, About, View
 from tui.dashboard import layout
@@ -115,7 +116,7 @@ class DashboardView(View):
         self._aim(now)
         self._picture = self._board.film(run, view, now)
         for name, part in self.parts.items():
-            if everything or service_in(name, view) in lively:
+            if everything or name == layout.HEADER or service_in(name, view) in lively:
                 part.repaint()
 
     def show_message(self) -> None:
@@ -137,8 +138,8 @@ class DashboardView(View):
         status = controls.status
         if status.times_said != self._said[0]:
             self._said = status.times_said, now
-        said = status.plain.removesuffix(": ok")
-        is_echo = any(each.text == said for each in run.session.interventions[-ECHOES:])
+        said = "" if status.is_warning else status.plain.removesuffix(": ok")
+        is_echo = any(_repeats(said, each) for each in run.session.interventions[-ECHOES:])
         is_old = now - self._said[1] > MESSAGE_SECONDS and not run.standing
         view.message, view.is_refusal = "" if is_echo or is_old else status.plain, status.is_warning
 
@@ -287,6 +288,11 @@ class DashboardView(View):
         if event.is_double and (service or view.line is not None):
             self.action_zoom()
         self._voice.paint()
+
+
+def _repeats(message: str, command: Intervention) -> bool:
+    """The answer to a short form such as `add consumer` is that of a command which the user has never seen."""
+    return message == command.text or (command.typed.startswith("add ") and message.startswith(command.text))
 
 
 def _footer(keys: tuple[Key, ...]) -> tuple[Key, ...]:

@@ -34,7 +34,9 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     topics = [each for each in broker.topics if scene.everything or not each.internal]
     partitions = [each for topic in topics for each in topic.partitions]
     if not partitions:
-        canvas.centred(canvas.width // 2, canvas.height // 2, "No topic exists yet.")
+        canvas.centred(
+            canvas.width // 2, canvas.height // 2, "No topic exists yet." if broker.known else "No broker is running."
+        )
         return
     group = group_of(broker, scene)
     notes = min(3, max(0, canvas.height - len(partitions) - 1))

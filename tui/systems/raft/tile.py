@@ -29,7 +29,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
 
     def draw_log(row: Canvas, name: str) -> None:
         if name in views and name not in (*views[name].voters, *views[name].learners) and not views[name].last_index:
-            row.fitted(0, 0, "not a member")
+            row.fitted(0, 0, "not a member" if row.width > 11 else "")
         elif name in logs and committed is not None:
             columns = row.width - (len(OPEN) + 1 if row.width > 30 else 0)
             entries = _entries(logs[name], committed, last, columns, authors)
@@ -51,7 +51,7 @@ def _member(canvas: Canvas, scene: Scene, name: str, view: RaftView | None, newe
         return leader(canvas, name, view.current_term == newest)
     if view.role != "follower":
         tally = f"{1 + sum(bool(peer.vote) for peer in view.peers)}/{quorum_of(view)}"
-        return candidate(canvas, name, f"votes {tally}" if view.role == "candidate" else f"pre-vote {tally}")
+        return candidate(canvas, name, f"votes {tally}" if view.role == "candidate" else f"prevote {tally}")
     if name in view.learners:
         return Member(name, "learner")
     timer = timer_of(scene.world.now, node, scene.spec.name, "election")

@@ -44,7 +44,11 @@ def draw_shares(canvas: Canvas, scene: Scene, spread: Spread) -> None:
             cell.text(cell.text(x, 0, "▆" * full, hue), 0, "▁" * (room - full), canvas.colors.line)
             cell.explain("▆▆", hue, "the copies of keys that a node holds")
             x += room + 1
-        cell.fitted(x, 0, words if len(words) <= cell.width - x else words.removesuffix(" keys"), color)
+        cell.fitted(x, 0, words if len(words) <= cell.width - x else _short(words), color)
+
+
+def _short(words: str) -> str:
+    return f"+{words.split()[0]}" if "hint" in words else words.removesuffix(" keys")
 
 
 def _figure(canvas: Canvas, scene: Scene, spread: Spread, name: str) -> tuple[str, str]:
@@ -55,7 +59,7 @@ def _figure(canvas: Canvas, scene: Scene, spread: Spread, name: str) -> tuple[st
     if scene.topology.is_cut_off(name):
         return "cut off", colors.vermilion
     if spread.hints[name]:
-        canvas.explain("hints", colors.gold, "writes that a node keeps for a replica that it cannot reach")
+        canvas.explain("+3", colors.gold, "hints: writes that a node keeps for a replica that it cannot reach")
         return counted(spread.hints[name], "hint"), colors.gold
     if spread.before != spread.after and not spread.is_sample:
         canvas.explain("9→7", colors.text, "the copies on a node before and after the latest join or leave")

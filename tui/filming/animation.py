@@ -1,0 +1,139 @@
+"""The tour as an animated SVG, from a real run: python -m tui.filming.animation docs/tour.svg
+
+Each row of each part is drawn once for every content that it ever has, and an animation switches between those.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from html import escape
+from itertools import groupby
+from pathlib import Path
+
+from rich.color import Color
+from textual.geometry import Size
+
+from playground.side_by_side import showcase
+from tui.dashboard.board import Board, paint_board
+from tui.dashboard.picture import Viewpoint
+from tui.dashboard.sides import leader_minority, partition_command
+from tui.dashboard.tour import Tour
+from tui.drawing.paper import Paper, Row
+from tui.drawing.style import Look
+from tui.drawing.theme import ink, mix
+from tui.filming.replay import Replay
+from tui.filming.shapes import HEIGHT, LEVEL, WIDTH, outline
+from tui.input.actions import add_machine
+from tui.input.keys import KEYS
+
+COLUMNS, ROWS = 120, 35
+SLICE = 40
+"""Columns that change together: the width of a tile."""
+
+FRAME, KEPT, SHOWN = 1 / 30, 12, 0.25
+"""The run goes on in frames of a screen. Every twelfth is kept and shown for a quarter of a second."""
+
+READING = 75
+"""Frames between a step's text and its key."""
+
+START = 500_000
+"""By then the cluster works (us)."""
+
+LOOK = Look()
+
+
+def pictures() -> Iterator[Paper]:
+    """The screens of the tour, up to the step that goes back in time."""
+    run, board, keys = Replay(showcase(), 1), Board(), {key.action: key.shown for key in KEYS}
+    run.session.run_until(START)
+    run.watched = tuple(each.name for each in run.session.spec.services[:3])
+    service = next(name for name in run.watched if "elect" in run.log.panes[name].deeds)
+    tour, view, frames, waited = Tour(service, keys), Viewpoint(run.watched, service=service, keys=keys), 0, 0
+    while tour.action != "jump_back":
+        view.node, view.pace = tour.subject(run) or view.node, run.pace_words()
+        picture = board.take(run, view, FRAME)
+        if frames % KEPT == 0:
+            page = Paper(COLUMNS, ROWS, ink(LOOK.palette.text, mix(LOOK.palette.ground, LOOK.palette.gold, 0.18)))
+            page.paste(paint_board(picture, Size(COLUMNS, ROWS - 1), LOOK), 0, 0)
+            page.text(1, ROWS - 1, f"Tour {tour.progress}: {tour.text(run, view.node)}", page.styles[-1][0])
+            yield page
+        frames, waited = frames + 1, waited + 1 if tour.action else 0
+        if waited > READING:
+            _take_step(run, tour, service, view.node)
+        run.play(FRAME)
+        tour.follow(run)
+
+
+def _take_step(run: Replay, tour: Tour, service: str, node: str) -> None:
+    session, action = run.session, tour.action
+    if action == "partition":
+        tour.acted(action, run)
+        action, commands = (
+            "cut",
+            [partition_command(session, leader_minority(session, run.log.services[service].leader))],
+        )
+    elif action == "grow":
+        commands = list(add_machine(session).commands)
+    else:
+        commands = [{"heal": "heal", "add_consumer": "add consumer"}.get(action, f"{action} {node}")]
+    for command in commands:
+        run.do(command)
+    tour.acted(action, run, node)
+
+
+def _name(color: Color | None) -> str:
+    return color.name if color is not None else LOOK.palette.panel
+
+
+def _drawn(row: Row) -> str:
+    """One row in SVG: backgrounds, then shapes with a path for each colour, then text."""
+    grounds, texts, x = "", "", 0
+    for ground, cells in groupby(_name(style.bgcolor) for style in row[1]):
+        count = len(list(cells))
+        grounds += f'<path fill="{ground}" d="M{x * WIDTH} 0h{count * WIDTH}v{HEIGHT}H{x * WIDTH}"/>'
+        x += count
+    shapes: dict[str, str] = {}
+    x = 0
+    for (style, shape), run in groupby(
+        zip(*row, strict=True), lambda cell: (cell[1], cell[0] * bool(outline(cell[0])))
+    ):
+        text, color = "".join(char for char, _ in run), _name(style.color)
+        if shape:
+            places = [(x, len(text))] if shape in LEVEL else [(x + each, 1) for each in range(len(text))]
+            shapes[color] = shapes.get(color, "") + "".join(f"M{at * WIDTH} 0{outline(shape, n)}" for at, n in places)
+        elif words := text.strip():
+            left, weight = (x + text.index(words)) * WIDTH, ' class="b"' * bool(style.bold)
+            texts += f'<text x="{left}" y="15" fill="{color}" textLength="{len(words) * WIDTH}"{weight}>'
+            texts += f"{escape(words)}</text>"
+        x += len(text)
+    return grounds + "".join(f'<path fill="{color}" d="{path}"/>' for color, path in shapes.items()) + texts
+
+
+def animation(pages: list[Paper]) -> str:
+    """An SVG that shows the pages in turn, for ever. A viewer without animations shows the first."""
+    rows: dict[str, int] = {}
+    uses = []
+    for y, x in ((y, x) for y in range(ROWS) for x in range(0, COLUMNS, SLICE)):
+        cut = slice(x, x + SLICE)
+        shown = [rows.setdefault(_drawn((page.chars[y][cut], page.styles[y][cut])), len(rows)) for page in pages]
+        changes = [(at, row) for at, row in enumerate(shown) if not at or row != shown[at - 1]]
+        values = ";".join(f"#r{row}" for _, row in changes)
+        times = ";".join(f"{at / len(pages):.4f}" for at, _ in changes)
+        uses.append(
+            f'<use x="{x * WIDTH}" y="{y * HEIGHT}" xlink:href="#r{shown[0]}"><animate attributeName="xlink:href" '
+            f'values="{values}" keyTimes="{times}" calcMode="discrete" dur="{len(pages) * SHOWN:g}s" '
+            'repeatCount="indefinite"/></use>'
+        )
+    return "\n".join((
+        '<svg xmlns="http://www.w3.org/2000/svg" xmlns:xlink="http://www.w3.org/1999/xlink" '
+        f'viewBox="0 0 {COLUMNS * WIDTH} {ROWS * HEIGHT}" style="background:{LOOK.palette.panel}">',
+        "<style>text{font:16px 'DejaVu Sans Mono',Menlo,Consolas,monospace;white-space:pre}.b{font-weight:700}"
+        "path{shape-rendering:crispEdges}</style><defs>",
+        *(f'<g id="r{number}">{row}</g>' for row, number in rows.items()),
+        "</defs>", *uses, "</svg>\n",
+    ))  # fmt: skip
+
+
+if __name__ == "__main__":
+    Path(sys.argv[1]).write_text(animation(list(pictures())), encoding="utf-8")
