@@ -205,7 +205,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "checks": checks,
     "storms": storms,
     "limits": lambda: table(("what", "at most", "beyond it"), limits()),
-    **{f"served by {name}": partial(served, name) for name in BUILT_IN},
+    "served by broker": partial(served, "broker"),
     "Redis commands": lambda: protocol("store.redis"),
     "ZooKeeper requests": lambda: protocol("keeper.zookeeper"),
     "stable API": lambda: described(STABLE),

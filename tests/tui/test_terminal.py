@@ -156,17 +156,18 @@ def test_a_signal_ends_the_screen_and_the_run_is_kept(terminal: Terminal, number
 
 
 def test_a_signal_ends_even_what_never_returns(terminal: Terminal) -> None:
-    hung = terminal.home / "hung"
+    now, hung = terminal.home / "now", terminal.home / "hung"
     hanging = (
-        "import itertools, pathlib, tui.dashboard.widgets as widgets\n"
-        "usual, count = widgets.Part.repaint, itertools.count()\n"
+        "import pathlib, tui.dashboard.widgets as widgets\n"
+        "usual = widgets.Part.repaint\n"
         "def paint(*given):\n"
-        f"    while next(count) > 20: pathlib.Path('{hung}').touch()\n"
+        f"    while pathlib.Path('{now}').exists(): pathlib.Path('{hung}').touch()\n"
         "    return usual(*given)\n"
         "widgets.Part.repaint = paint\n"
         "from playground.cli.main import main; main()"
     )
     number = pid(terminal, [sys.executable, "-c", hanging, "play", "--speed", "0.5"])
+    now.touch()
     terminal.wait(lambda _: hung.exists())
     os.kill(number, signal.SIGTERM)
     screen = left(terminal)

@@ -41,6 +41,7 @@ NOTES = {
 def rows() -> Iterator[tuple[str, str, str]]:
     """The commands that are served, with those that share their notes in one row."""
     noted = [name.encode() for names in NOTES for name in names.split()]
-    assert sorted(noted) == sorted((*COMMANDS, *OWN_COMMANDS)), "The notes are not those of the served commands."
+    if sorted(noted) != sorted((*COMMANDS, *OWN_COMMANDS)):
+        raise LookupError("The notes are not those of the served commands.")
     for names, (how, difference) in NOTES.items():
         yield ", ".join(f"`{name}`" for name in names.split()), how or "a reply of the port itself", difference
