@@ -32,7 +32,7 @@ def peer(carried: Record | None) -> zab.PeerSegment:
 
 def test_every_message_of_the_keeper_has_a_kind() -> None:
     parts = {zab.Epochs, zab.Transaction, zab.Snapshot, zab.Vote, zab.PeerSegment, keeper.SetWatch, keeper.Stat}
-    results = {*keeper.Result.__args__}
+    results = {*keeper.Result.__args__, keeper.ReadFailed}
     own = {
         each
         for module in (zab, keeper)
