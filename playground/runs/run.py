@@ -446,6 +446,7 @@ def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] |
             "scenario": result.scenario,
             "seed": result.seed,
             "verdict": result.verdict,
+            "held": result.held,
             "digest": result.digest,
             "turns": result.turns,
             "messages": result.messages,
@@ -457,7 +458,6 @@ def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] |
                 "operations_failed": result.stats.operations_failed,
                 **(counted or {}),
             },
-            "held": result.held,
             **_further(result),
         }
     )

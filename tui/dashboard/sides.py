@@ -63,9 +63,8 @@ def leader_minority(session: Session, leader: str) -> set[str]:
 
 def classic_choices(session: Session, selected: str, leader: str) -> tuple[Choice, ...]:
     """The ready-made partitions. Those about a leader are left out while there is none."""
-    random, *usual = partition_choices(selected)
     servers = [name for name in session.world.names if name not in session.spec.clients]
-    found = [random]
+    found = list(partition_choices(selected))  # These come first, so that arrow keys reach what they always have.
     if leader and len(servers) > 2:
         across = leader_minority(session, leader)
         names = listed([name for name in session.world.names if name in across])
@@ -76,7 +75,7 @@ def classic_choices(session: Session, selected: str, leader: str) -> tuple[Choic
         rest = [name for name in servers if name != bridge]
         left, right = (" ".join(half) for half in (rest[: len(rest) // 2], rest[len(rest) // 2 :]))
         found.append(Choice("b", f"Bridge: only {bridge} reaches both {left} and {right}", f"cut {left} -- {right}"))
-    return (*found, *usual)
+    return tuple(found)
 
 
 def draw_sides(canvas: Canvas, sides: Sides) -> None:
