@@ -70,7 +70,8 @@ class Window:
 def test_bytes_that_no_keyboard_sends_break_no_terminal(seed: int, tmp_path: Path) -> None:
     dice, window = Random(seed), Window(tmp_path)
     before = termios.tcgetattr(window.master)
-    window.read(until=b"what happened")
+    window.read(until=b"machines")
+    assert b"machines" in window.seen
     for _ in range(150):
         os.write(window.master, noise(dice))
         if dice.random() < 0.1:

@@ -115,7 +115,7 @@ def test_after_the_time_for_recovery_a_wrong_read_gets_no_second_chance() -> Non
 @pytest.mark.parametrize(
     ("deed", "verdicts"),
     [
-        ("self.fail(m, 11)", {"availability": "unknown", "liveness": "fail"}),
+        ("self.fail(m, 11)", {"availability": "unknown", "consistency": "unknown", "liveness": "fail"}),
         (
             "[self.cancel_timer('t') for _ in range(10_001)]",
             dict.fromkeys(("protocol", "availability", "liveness"), "unknown"),
