@@ -10,7 +10,6 @@ import ast
 import inspect
 import re
 from collections.abc import Callable, Iterable, Mapping
-from functools import partial
 from importlib import import_module
 from itertools import pairwise
 from pathlib import Path
@@ -180,9 +179,9 @@ def storms() -> str:
     return table(("for", "kinds of faults"), ((who, ", ".join(f"`{kind}`" for kind in kinds)) for who, kinds in rows))
 
 
-def served(system: str) -> str:
-    """The requests that a system's gateway answers. The module of its adapter lists them in `served`."""
-    return table(("for", "served"), import_module(system_of(system).adapter).served())
+def served(package: str) -> str:
+    """The requests that a gateway answers, from the module `adapter` in this package below `playground.systems`."""
+    return table(("for", "served"), import_module(f"playground.systems.{package}.adapter").served())
 
 
 # ---------------------------------------------------------------- protocols
@@ -205,7 +204,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "checks": checks,
     "storms": storms,
     "limits": lambda: table(("what", "at most", "beyond it"), limits()),
-    "served by broker": partial(served, "broker"),
+    "Kafka requests": lambda: served("broker.kafka"),
     "Redis commands": lambda: protocol("store.redis"),
     "ZooKeeper requests": lambda: protocol("keeper.zookeeper"),
     "stable API": lambda: described(STABLE),

@@ -259,6 +259,7 @@ def test_the_json_report_has_exactly_the_stated_fields() -> None:
         "scenario",
         "seed",
         "verdict",
+        "held",
         "digest",
         "turns",
         "messages",
@@ -266,7 +267,6 @@ def test_the_json_report_has_exactly_the_stated_fields() -> None:
         "wall_seconds",
         "checks",
         "stats",
-        "held",
     ]
     assert (report["scenario"], report["seed"], report["verdict"]) == ("t", 1, "pass")
     assert report["virtual_seconds"] == result.virtual_time / SECOND
