@@ -24,7 +24,7 @@ test: lint
 # Monkeys with much time, the README's installs, and twenty times as many hostile inputs, other ones each time.
 test-long: $(VENV)/.installed-test $(VENV)/.installed-install
 	$(BIN)/python -m pytest -m long
-	$(BIN)/python -m pytest --hypothesis-profile=long tests/playground/test_hostile_input.py
+	$(BIN)/python -m pytest --hypothesis-profile=long tests/playground/cli/test_hostile_input.py
 
 # kazoo's own tests, with a served keeper in place of ZooKeeper. Without other plugins: two of the tests count all
 # objects of a class TreeNode, and Hypothesis has one, too.
@@ -62,7 +62,7 @@ lint: $(VENV)/.installed-test
 
 # After a change of the command language's grammar.
 tables: $(VENV)/.installed
-	$(BIN)/python -c 'from playground.language.parser_tables import write_tables; write_tables()'
+	$(BIN)/python -c 'from playground.session.language.parser_tables import write_tables; write_tables()'
 
 # The site, in build/docs.
 docs: $(VENV)/.installed-docs

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from algorithms.machine import Record, Saved
-
-MILLISECOND = 1_000
+from algorithms.units import MS
 
 
 class Life(Record, frozen=True):
@@ -20,7 +19,7 @@ def next_life(saved: Saved, now: int) -> int:
     it alone would use a number twice.
     """
     last = saved.cell("life")
-    return max((last.number if isinstance(last, Life) else 0) + 1, now // MILLISECOND)
+    return max((last.number if isinstance(last, Life) else 0) + 1, now // MS)
 
 
 class Uptime:

@@ -14,7 +14,7 @@ import pytest
 from cluster_playground.clashes import PACKAGES, clash
 
 if TYPE_CHECKING:
-    from playground.testing.trial import JudgedCluster
+    from playground.testing.trial import CheckedCluster
 
 USUAL_SEEDS = 20
 MARKERS = (
@@ -62,7 +62,7 @@ def chaos_seed(request: pytest.FixtureRequest) -> int | None:
 
 
 @pytest.fixture
-def cluster(request: pytest.FixtureRequest, chaos_seed: int | None) -> JudgedCluster:
+def cluster(request: pytest.FixtureRequest, chaos_seed: int | None) -> CheckedCluster:
     """A simulated cluster for an async test, which runs under Trio in virtual time. Its checks judge the test too."""
     if sentence := clash():
         pytest.fail(sentence, pytrace=False)

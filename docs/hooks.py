@@ -7,10 +7,10 @@ import re
 from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.files import File, Files
 
-from playground.lessons.catalogue import Phrases
-from playground.lessons.lesson import ENGLISH, Cover
-from playground.lessons.library import Course
-from playground.lessons.web import web_page
+from playground.teaching.lessons.catalogue import Phrases
+from playground.teaching.lessons.lesson import ENGLISH, Cover
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.web import web_page
 
 LANGUAGES = (ENGLISH, "zh")
 LIST = "<!-- lessons -->"

@@ -13,6 +13,7 @@ from typing import assert_never
 import msgspec
 
 from algorithms.machine import Record
+from algorithms.units import SECOND
 from nodes.agenda import is_of_kind
 from nodes.dice import BatchedDice, Dice
 from nodes.faults import (
@@ -33,8 +34,6 @@ from nodes.faults import (
     Slow,
     Uniform,
 )
-
-SECOND = 1_000_000
 
 NO_TIME = Constant(0)
 

@@ -27,15 +27,15 @@ prepare_imports()
 require_ours(os.path.dirname(os.path.dirname(__file__)))
 
 STABLE = {
-    "open_cluster": "playground.cluster:open_cluster",
-    "run_simulated": "playground.cluster:run",
-    "Cluster": "playground.cluster:Cluster",
-    "Spec": "playground.spec:Spec",
-    "service_of": "playground.spec:service_of",
+    "open_cluster": "playground.session.cluster:open_cluster",
+    "run_simulated": "playground.session.cluster:run",
+    "Cluster": "playground.session.cluster:Cluster",
+    "Spec": "playground.session.spec:Spec",
+    "service_of": "playground.session.spec:service_of",
     "serve_cluster": "playground.serving.background:serving",
     "Served": "playground.serving.background:Served",
     "check_history": "playground.checks.models:check",
-    "BadInput": "playground.errors:BadInput",
+    "BadInput": "playground.io.errors:BadInput",
     "Get": "algorithms.kv:Get",
     "Put": "algorithms.kv:Put",
     "CompareAndSet": "algorithms.kv:CompareAndSet",
@@ -51,13 +51,13 @@ STABLE = {
 """Where each exported name is defined. Later releases only add to what these offer."""
 
 PROVISIONAL = {
-    "load_scenario": "playground.scenario:load",
+    "load_scenario": "playground.runs.scenario:load",
     "run_scenario": "playground.runs.run:run",
-    "Scenario": "playground.scenario:Scenario",
+    "Scenario": "playground.runs.scenario:Scenario",
     "RunResult": "playground.runs.run:RunResult",
     "CheckResult": "playground.checks.verdict:CheckResult",
-    "Session": "playground.session:Session",
-    "System": "playground.systems.system:System",
+    "Session": "playground.session.session:Session",
+    "System": "playground.session.plugin.system:System",
     "Findings": "playground.checks.findings:Findings",
     "World": "nodes.world:World",
 }
@@ -103,18 +103,18 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.checks.findings import Findings
     from playground.checks.models import check as check_history
     from playground.checks.verdict import CheckResult
-    from playground.cluster import Cluster, open_cluster
-    from playground.cluster import run as run_simulated
-    from playground.errors import BadInput
+    from playground.io.errors import BadInput
     from playground.runs.run import RunResult
     from playground.runs.run import run as run_scenario
-    from playground.scenario import Scenario
-    from playground.scenario import load as load_scenario
+    from playground.runs.scenario import Scenario
+    from playground.runs.scenario import load as load_scenario
     from playground.serving.background import Served
     from playground.serving.background import serving as serve_cluster
-    from playground.session import Session
-    from playground.spec import Spec, service_of
-    from playground.systems.system import System
+    from playground.session.cluster import Cluster, open_cluster
+    from playground.session.cluster import run as run_simulated
+    from playground.session.plugin.system import System
+    from playground.session.session import Session
+    from playground.session.spec import Spec, service_of
 
 else:
 

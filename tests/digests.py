@@ -15,7 +15,7 @@ from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 from playground.runs.run import run
-from playground.scenario import built_in, load
+from playground.runs.scenario import built_in, load
 
 TABLE = Path(__file__).with_name("digests.json")
 OTHER_SEEDS = (2001, 2002)

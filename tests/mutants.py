@@ -25,11 +25,11 @@ import pytest
 
 from algorithms.machine import Rule
 from nodes.dice import Dice
-from playground.chaos.hunt import Method, clean, hunt
-from playground.chaos.museum import Exhibit, exhibits
-from playground.chaos.mutation import Mutation, diff, edited, planted
-from playground.explore.command import models_of
-from playground.explore.search import Search
+from playground.search.hunt import Method, clean, hunt
+from playground.search.model_checking.catalogue import models_of
+from playground.search.model_checking.search import Search
+from playground.session.planted_bugs.catalogue import PlantedBug, planted_bugs
+from playground.session.planted_bugs.mutation import Mutation, diff, edited, planted
 
 ROOT = Path(__file__).parents[1]
 SHARED = {"replicated": "raft", "channels": "keeper"}
@@ -137,8 +137,10 @@ def by_tests(bug: Mutation) -> str:
     return {0: "passed", 1: "caught"}.get(code, f"pytest ended with {code}")
 
 
-def _exhibit(bug: Mutation) -> Exhibit:
-    return Exhibit(_system(bug), next(each.storm for each in exhibits().values() if each.system == _system(bug)), bug)
+def _exhibit(bug: Mutation) -> PlantedBug:
+    return PlantedBug(
+        _system(bug), next(each.storm for each in planted_bugs().values() if each.system == _system(bug)), bug
+    )
 
 
 def by_storm(bug: Mutation) -> str:
@@ -188,7 +190,7 @@ def _judge(judge: Callable[[Mutation], str], bug: Mutation, answer: Connection) 
 def main() -> None:
     """Judge what the file of results lacks, and sum up."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("packages", nargs="*", default=[*{each.system for each in exhibits().values()}, *SHARED])
+    parser.add_argument("packages", nargs="*", default=[*{each.system for each in planted_bugs().values()}, *SHARED])
     parser.add_argument("--count", type=int, default=300)
     parser.add_argument("--judges", default=",".join(JUDGES))
     parser.add_argument("--results", type=Path, default=ROOT / "build" / "mutants.jsonl")

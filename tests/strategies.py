@@ -17,11 +17,11 @@ from itertools import cycle
 from random import Random
 from time import process_time
 
-from playground.chaos.museum import Exhibit, chosen, exhibit
-from playground.chaos.mutation import planted
-from playground.errors import BadInput
-from playground.explore.command import models_of
-from playground.explore.space import Move, Space
+from playground.io.errors import BadInput
+from playground.search.model_checking.catalogue import models_of
+from playground.search.model_checking.space import Move, Space
+from playground.session.planted_bugs.catalogue import PlantedBug, chosen, planted_bug
+from playground.session.planted_bugs.mutation import planted
 
 MOST_EVENTS = 200
 
@@ -103,7 +103,7 @@ def violates(space: Space, scheduler: RandomWalk) -> bool:
     return False
 
 
-def hunt(wanted: Exhibit, strategy: type[RandomWalk], depth: int, seconds: float) -> tuple[int, int]:
+def hunt(wanted: PlantedBug, strategy: type[RandomWalk], depth: int, seconds: float) -> tuple[int, int]:
     """The run that caught the bug, or 0; and the weakest bound of any run, as one in so many."""
     spaces = [Space(each) for each in models_of(wanted.system).values() if not each.fails]
     lengths, dice, odds, end = dict.fromkeys(spaces, 1), Random(1), 0, process_time() + seconds
@@ -128,7 +128,7 @@ def main() -> None:
     parser.add_argument("--depth", type=int, default=3)
     asked = parser.parse_args()
     strategies = {"random": RandomWalk, "PCTCP": Pctcp, "taPCT": TaPct}
-    bugs = [each for each in map(exhibit, chosen(asked.bugs)) if not each.mutation.equivalent]
+    bugs = [each for each in map(planted_bug, chosen(asked.bugs)) if not each.mutation.equivalent]
     caught, odds = Counter[str](), Counter[str]()
     print(" " * 40, *(f"{each:>7}" for each in strategies))
     for bug in bugs:

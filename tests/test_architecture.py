@@ -16,9 +16,9 @@ from types import FrameType
 import pytest
 
 from nodes import is_compiled
-from playground.session import Session
-from playground.spec import Spec
-from playground.systems.registry import BUILT_IN
+from playground.session.plugin.registry import BUILT_IN
+from playground.session.session import Session
+from playground.session.spec import Spec
 
 ROOT = Path(__file__).parent.parent
 PAGE = (ROOT / "docs" / "design" / "architecture.md").read_text(encoding="utf-8")

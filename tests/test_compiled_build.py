@@ -14,13 +14,13 @@ import pytest
 from compiled import COMPILED, ROOT, Module
 
 from nodes import is_compiled
-from playground.chaos.museum import exhibits
+from playground.session.planted_bugs.catalogue import planted_bugs
 
 FORKED = """
-from playground.histories.digest import Digest
-from playground.scenario import load
-from playground.session import Session
-from playground.travel.keyframes import Keyframe
+from playground.session.digest import Digest
+from playground.runs.scenario import load
+from playground.session.session import Session
+from playground.debug.travel.keyframes import Keyframe
 
 session = Session(load("keeper-random-chaos").spec, 1)
 session.run_until(1_000_000)
@@ -53,7 +53,7 @@ def test_a_prepared_module_has_its_functions_on_the_lines_that_tracebacks_will_s
 
 
 def test_no_bug_of_the_museum_is_planted_in_a_compiled_module() -> None:
-    modules = {each.mutation.target.partition(":")[0] for each in exhibits().values()}
+    modules = {each.mutation.target.partition(":")[0] for each in planted_bugs().values()}
     assert {f"{name.replace('.', '/')}.py" for name in modules}.intersection(COMPILED) == set()
 
 

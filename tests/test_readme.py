@@ -25,17 +25,17 @@ import pytest
 from algorithms.machine import Record
 from nodes.network import Link
 from nodes.world import World
-from playground.chaos.storm import Chaos, kinds_for
-from playground.cli.reference import BLOCK, TABLES, stale
-from playground.histories.workload import WorkloadSpec
-from playground.language import write_duration
-from playground.lessons.library import names as lessons
+from playground.cli.handlers.docs.tables import BLOCK, TABLES, stale
+from playground.runs.chaos.schedule import Chaos, kinds_for
 from playground.runs.run import run as run_scenario
-from playground.scenario import Expectations, built_in, load, read_scenario
-from playground.session import Session
-from playground.side_by_side import side_by_side
-from playground.systems.registry import system_of
-from playground.systems.system import System
+from playground.runs.scenario import Expectations, built_in, load, read_scenario
+from playground.session.default_cluster import side_by_side
+from playground.session.language import write_duration
+from playground.session.plugin.registry import system_of
+from playground.session.plugin.system import System
+from playground.session.session import Session
+from playground.session.workload import WorkloadSpec
+from playground.teaching.lessons.library import names as lessons
 from tui.input.keys import KEYS
 
 ROOT = Path(__file__).parent.parent
@@ -317,7 +317,7 @@ def test_everything_in_the_overview_of_the_folders_exists() -> None:
         else:
             folder = first
             named.append(first)
-    assert "playground/language/" in named
+    assert "playground/session/language/" in named
     assert [path for path in named if not (ROOT / path).exists()] == []
 
 

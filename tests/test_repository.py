@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from packaging.requirements import Requirement
 
-from playground.systems.registry import BUILT_IN
+from playground.session.plugin.registry import BUILT_IN
 
 ROOT = Path(__file__).parent.parent
 PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
@@ -47,8 +47,8 @@ def copied_tree(tmp_path: Path) -> Path:
 
 
 PLANTS = {
-    "a layer that reaches up": ("nodes/world.py", "import playground.errors"),
-    "a screen in a headless package": ("playground/errors.py", "import textual"),
+    "a layer that reaches up": ("nodes/world.py", "import playground.io.errors"),
+    "a screen in a headless package": ("playground/io/errors.py", "import textual"),
     "dice in an algorithm": ("algorithms/kv.py", "import random"),
     "trio in the world": ("nodes/world.py", "import trio"),
     "a system in what runs all of them": ("playground/runs/run.py", "import playground.systems.ring.questions"),
@@ -84,7 +84,7 @@ def test_the_layers_are_kept() -> None:
 
 SYSTEMS = tuple(path.parent.name for path in sorted((ROOT / "tui" / "systems").glob("*/__init__.py")))
 WORDS = re.compile(r"[A-Z]?[a-z]+|[A-Z]+")
-VOCABULARY = ("tui/drawing/glyphs.py", "playground/placement/", "playground/__init__.py")
+VOCABULARY = ("tui/drawing/glyphs.py", "playground/search/placement/", "playground/__init__.py")
 """Files in which these words have another meaning: shapes that all systems share, and ways to place keys, one of them a
 ring. The API exports the base class of users' nodes."""
 

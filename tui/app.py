@@ -1,7 +1,7 @@
 """The Textual application, and the function that opens it.
 
 However a run ends, the terminal and the thread are given back and the run's recording is kept: after an exception by
-`one_door`, as in every run, after a signal by `Ending`.
+`crash_handler`, as in every run, after a signal by `Ending`.
 """
 
 from __future__ import annotations
@@ -21,15 +21,15 @@ from textual.theme import BUILTIN_THEMES
 from textual.worker import WorkerFailed
 
 from playground.checks.verdict import CheckResult
-from playground.cli.terminal import Outlet, is_served, say
-from playground.errors import BUG, BadInput, nearest
-from playground.failure import how_to_see, one_door
-from playground.outside.collector import with_lazy_collector
-from playground.own_code import hosting, is_hosted
-from playground.recording import Recording
-from playground.scenario import Scenario
-from playground.side_by_side import showcase
-from playground.spec import Spec
+from playground.io.errors import BUG, BadInput, nearest
+from playground.io.garbage import with_lazy_collector
+from playground.io.terminal import Outlet, is_served, say
+from playground.runs.scenario import Scenario
+from playground.session.default_cluster import showcase
+from playground.session.failure import crash_handler, how_to_see
+from playground.session.own_code import hosting, is_hosted
+from playground.session.recording import Recording
+from playground.session.spec import Spec
 from tui.config import USUAL, Config, load, over
 from tui.control.views import DASHBOARD
 from tui.drawing.theme import OWN, themes
@@ -42,10 +42,10 @@ from tui.screens.tools import LessonChosen, Loaded
 from tui.widgets.cells import CellWidget
 
 if TYPE_CHECKING:
-    from playground.lessons.progress import Sitting
     from playground.runs.run import Run
     from playground.serving.ports import Binding
     from playground.serving.server import Server
+    from playground.teaching.lessons.progress import Sitting
 
 STORY_SPEED = 0.02
 """Virtual seconds per real second, at least, for scenarios and lessons: they are slower than single messages."""
@@ -262,7 +262,7 @@ def play(
         spec, seed = given.spec, given.seed
     spec = scenario.spec if scenario is not None else spec or showcase()
     ending = Ending()
-    with one_door(spec, seed) as door, ending.watched():
+    with crash_handler(spec, seed) as door, ending.watched():
         if when_ready:
             main = MainScreen(fresh(spec, seed, pace(spec, config), config.paused, defers_host=True), config)
         else:
@@ -285,7 +285,7 @@ def serve(scenario: Scenario, binding: Binding) -> tuple[Run, Server, int]:
     from tui.screens.serving import ServingScreen
 
     config, ending = _settings(None, None), Ending()
-    with one_door(scenario.spec, scenario.seed) as door, ending.watched():
+    with crash_handler(scenario.spec, scenario.seed) as door, ending.watched():
         live = ServedRun(scenario, binding)
         door.recording = live.session.recording
         with closing(live.ports):
@@ -358,7 +358,7 @@ def _title(recording: Recording | None, saved_run: Sequence[str]) -> str:
     """What must stay in view about a recording; usually nothing."""
     if recording is None:
         return ""
-    from playground.stored.loading import NOT_SAVED
+    from playground.debug.stored.loading import NOT_SAVED
 
     bug = f"planted bug: {recording.plant}" if recording.plant else ""
     return ", ".join(filter(None, (NOT_SAVED if saved_run else "", bug)))

@@ -10,11 +10,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 
-from playground.errors import DEBUG, BadInput, nearest
-from playground.outside.escaping import visible, written
-from playground.outside.folders import user_folder
-from playground.outside.input_file import read_text
-from playground.outside.tables import read_toml
+from playground.io.errors import DEBUG, BadInput, nearest
+from playground.io.escaping import visible, written
+from playground.io.folders import user_folder
+from playground.io.input_file import read_text
+from playground.io.tables import read_toml
 from tui.input.keys import rebound
 
 PREFIX = "PLAYGROUND_"

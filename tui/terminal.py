@@ -19,7 +19,7 @@ from typing import Any
 
 from textual.drivers.linux_driver import LinuxDriver
 
-from playground.cli.terminal import Outlet
+from playground.io.terminal import Outlet
 
 WATCH = 0.5
 """Real seconds between two checks that the terminal is still there."""

@@ -21,10 +21,10 @@ from algorithms.ring.rules import ANTI_ENTROPY
 from algorithms.ring.state import State
 from algorithms.ring.table import Span
 from algorithms.ring.versions import Versions, weight
+from algorithms.units import SECOND
 
 MAX_KEYS = 500
 """The most keys that one message asks for or carries."""
-SECOND = 1_000_000
 
 # ---------------------------------------------------------------- rounds
 

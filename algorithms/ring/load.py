@@ -6,7 +6,8 @@ The most frequent keys are found with a bounded number of counters (Space-Saving
 
 from __future__ import annotations
 
-SECOND = 1_000_000
+from algorithms.units import SECOND
+
 COUNTERS = 64
 SHOWN = 5
 """How many of the most frequent keys a view lists."""

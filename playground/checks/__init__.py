@@ -1,1 +1,5 @@
-"""Judges: what must hold in every run, and whether a history of clients is linearizable."""
+"""Checkers of histories, and what the checkers of all systems share.
+
+`histories` reads and writes histories, `models` says what their operations mean, and the modules here decide whether
+a history is linearizable and show why not. Nothing here needs a running cluster.
+"""

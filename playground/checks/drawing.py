@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from algorithms.machine import Record
+from playground.checks.histories.history import Operation, Value
+from playground.checks.histories.reader import NO_KEY, plain
 from playground.checks.model import NEVER, element, end_of, value_text
 from playground.checks.witness import Witness
-from playground.histories.history import Operation, Value
-from playground.histories.reader import NO_KEY, plain
 
 COLUMNS = 60
 """Width of the bars."""

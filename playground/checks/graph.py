@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 
-from playground.histories.history import Operation
+from playground.checks.histories.history import Operation
 
 Graph = list[dict[int, int]]
 """For each vertex, the kinds of its edge to each successor."""

@@ -13,12 +13,12 @@ from collections.abc import Callable, Iterable
 from typing import Literal
 
 from algorithms.machine import Record
+from playground.checks.histories.history import Key, Operation
 from playground.checks.model import Atom, arguments, atom, expected, observes
 from playground.checks.search import Search, never
 from playground.checks.steps import Problem
 from playground.checks.witness import Witness, refuted, shortest
 from playground.checks.zones import first_illegal, has_unique_writes
-from playground.histories.history import Key, Operation
 
 FIRST_TRY = 10_000
 """Configurations for each key in the first round; each round doubles them."""

@@ -85,7 +85,7 @@ class Poll(NamedTuple):
 Operation = Send | Poll
 
 
-class Known(NamedTuple):
+class LogFacts(NamedTuple):
     """What else is known about the logs."""
 
     all_read: Mapping[Partition, str] = {}
@@ -102,12 +102,12 @@ class Known(NamedTuple):
     """Values whose transaction is still to get its marker, which reaches one partition after the other."""
 
 
-def find(history: Iterable[Operation], logs: Mapping[Partition, Log], known: Known | None = None) -> Findings:
+def find(history: Iterable[Operation], logs: Mapping[Partition, Log], known: LogFacts | None = None) -> Findings:
     """The anomalies of a history. Polls come in the order in which they ended, sends in the order in which they began.
 
     `logs` is the final content of each partition without aborted records.
     """
-    search = _Search(logs, known or Known())
+    search = _Search(logs, known or LogFacts())
     for operation in history:
         if operation.__class__ is Send:
             search.send(operation)
@@ -120,7 +120,7 @@ def find(history: Iterable[Operation], logs: Mapping[Partition, Log], known: Kno
 class _Search:
     """The state of one pass over a history."""
 
-    def __init__(self, logs: Mapping[Partition, Log], known: Known) -> None:
+    def __init__(self, logs: Mapping[Partition, Log], known: LogFacts) -> None:
         self.findings = Findings()
         self.known = known
         self.at: dict[tuple[Partition, int], str] = {}

@@ -20,9 +20,9 @@ from typing import Any
 
 import msgspec
 
-from playground.histories.formats import BadLine, shown
-from playground.histories.history import Compound, Operation
-from playground.histories.reader import as_value, plain
+from playground.checks.histories.formats import BadLine, shown
+from playground.checks.histories.history import Compound, Operation
+from playground.checks.histories.reader import as_value, plain
 
 NEVER = 1 << 62
 """The position of the end of an operation whose end is unknown."""

@@ -15,12 +15,12 @@ from collections.abc import Hashable, Iterable, Iterator
 from typing import Any
 
 from playground.checks.drawing import Proof, these
+from playground.checks.histories.history import Operation
 from playground.checks.linearizability import STEPS, STEPS_PER_OPERATION
 from playground.checks.model import IMPOSSIBLE, end_of
 from playground.checks.ruling import Ruling, Terms
 from playground.checks.search import LOOK_AT_THE_CLOCK, LOOK_BACK
 from playground.checks.witness import PATIENCE, as_of
-from playground.histories.history import Operation
 
 UNDECIDED = "The search reached its limit; --timeout SECONDS sets another."
 

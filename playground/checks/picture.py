@@ -14,10 +14,10 @@ from html import escape
 from string import Template
 
 from playground.checks.drawing import Proof, counted, label, span
+from playground.checks.histories.history import Operation
 from playground.checks.model import NEVER, end_of
 from playground.checks.ruling import Ruling
-from playground.histories.history import Operation
-from playground.outside.escaping import brief, visible
+from playground.io.escaping import brief, visible
 
 MOST = 150
 """The most operations in a picture, apart from those that are marked."""

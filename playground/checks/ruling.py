@@ -8,8 +8,8 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from playground.checks.drawing import Proof, proof_text
+from playground.checks.histories.history import Operation
 from playground.checks.search import LOOK_AT_THE_CLOCK, never
-from playground.histories.history import Operation
 
 T = TypeVar("T")
 

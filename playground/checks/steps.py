@@ -18,9 +18,9 @@ from operator import attrgetter, itemgetter, or_
 
 import msgspec
 
+from playground.checks.histories.history import Operation
 from playground.checks.horizon import ALWAYS, Horizon
 from playground.checks.model import DEAD, IMPOSSIBLE, NEVER, Atom, Needs, State, arguments, expected, text_of
-from playground.histories.history import Operation
 
 GET, PUT, CAS, APPEND, REFUSED_CAS = range(5)
 

@@ -9,12 +9,12 @@ from msgspec.structs import force_setattr
 
 from algorithms.machine import Record
 from playground.checks.drawing import counted, draw, words
+from playground.checks.histories.history import Operation
 from playground.checks.linearizability import judge
 from playground.checks.model import value_text
 from playground.checks.search import never
 from playground.checks.witness import Witness
-from playground.histories.history import Operation
-from playground.outside.escaping import visible, visible_sentence
+from playground.io.escaping import visible, visible_sentence
 
 LINEARIZABLE = "linearizable"
 MOST = 3

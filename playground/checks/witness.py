@@ -20,10 +20,10 @@ from collections.abc import Callable
 import msgspec
 
 from algorithms.machine import Record
+from playground.checks.histories.history import Key, Operation
 from playground.checks.model import Atom, arguments, changes, end_of, expected, observes, text_of, value_text
 from playground.checks.search import Search, never
 from playground.checks.steps import Problem
-from playground.histories.history import Key, Operation
 
 PATIENCE = 20_000
 """The least number of configurations that an attempt to remove operations may take."""

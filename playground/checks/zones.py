@@ -12,8 +12,8 @@ from __future__ import annotations
 from bisect import bisect_left
 from itertools import pairwise
 
+from playground.checks.histories.history import Operation
 from playground.checks.model import NEVER, Atom, atom
-from playground.histories.history import Operation
 
 
 def has_unique_writes(operations: list[Operation], initial: Atom) -> bool:

@@ -8,9 +8,9 @@ from importlib.util import find_spec
 import click
 
 from playground.cli.commands import RUN, a_seed, plantable
-from playground.cli.terminal import say
-from playground.errors import BadInput
-from playground.outside.escaping import visible
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+from playground.io.terminal import say
 
 
 @click.command(epilog=RUN)
@@ -26,10 +26,10 @@ def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None
     The page is one file and needs no network. It has the map, the timeline, the events and the verdict. Further runs
     become branches, between which the page switches at the same moment.
     """
-    from playground.cli.opening import opened
-    from playground.outside.output_file import Output
-    from playground.player.page import page
-    from playground.travel.sharing import LINE
+    from playground.cli.handlers.opening import opened
+    from playground.debug.export.page import page
+    from playground.debug.travel.sharing import LINE
+    from playground.io.output_file import Output
 
     output = Output("--html", html, force, runs)
     names = [os.path.basename(each) for each in runs]
@@ -60,13 +60,13 @@ def web(scenario: str | None, seed: int | None, port: int) -> None:
 
     Each tab gets a cluster of its own, as from `playground play`. Ctrl-C ends the server.
     """
-    from playground.scenario import load
+    from playground.runs.scenario import load
 
     if scenario is not None:
         load(scenario)  # A mistake should show here, and not in the browser.
     if find_spec("textual_serve") is None:
         raise BadInput('"playground web" needs the extra [web]: pip install textual-serve')
-    from playground.player.server import ScreenServer
+    from playground.debug.export.server import ScreenServer
 
     arguments = ["play", *([] if seed is None else [f"--seed={seed}"]), *(["--", scenario] if scenario else [])]
     ScreenServer(arguments, port, lambda address: say(f"The screen is at {address} (Ctrl-C ends it).")).serve()

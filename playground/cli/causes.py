@@ -6,9 +6,10 @@ import os
 
 import click
 
-from playground.cli.commands import MOST_JOBS, PLANT, RUN, a_seed, plantable
+from playground.cli.commands import PLANT, RUN, a_seed, plantable
 from playground.cli.node_options import node_options
-from playground.cli.terminal import say, say_json
+from playground.io.ranges import MOST_JOBS
+from playground.io.terminal import say, say_json
 
 SUFFIXES = {".svg": "svg", ".log": "shiviz", ".json": "perfetto"}
 
@@ -29,9 +30,9 @@ def why(run: str, subject: str, seed: int | None, at: str | None, json: bool) ->
     SUBJECT is a question or condition like "role(n3)", a field like n3.term, a message like "#48", a node (for the last
     thing that it did), or the name of a check that fails. By default it is the first violation.
     """
-    from playground.causes.command import as_json, explain
-    from playground.cli.opening import opened
-    from playground.outside.escaping import visible
+    from playground.cli.handlers.causes import as_json, explain
+    from playground.cli.handlers.opening import opened
+    from playground.io.escaping import visible
 
     found = opened(run, seed, at)
     with found.playing():
@@ -58,10 +59,10 @@ def blame(run: str, seed: int | None, check: str, plant: str | None, futures: in
     Plays other futures from moments before it, and the run without each command. Each takes as long as the run itself,
     so shrink a long run first.
     """
-    from playground.causes.command import blamed
-    from playground.chaos.museum import with_bug
-    from playground.cli.opening import opened
-    from playground.outside.escaping import visible_lines
+    from playground.cli.handlers.causes import blamed
+    from playground.cli.handlers.opening import opened
+    from playground.io.escaping import visible_lines
+    from playground.session.planted_bugs.catalogue import with_bug
 
     with with_bug(plant):
         found = opened(run, seed)
@@ -93,9 +94,9 @@ def trace(
     force: bool,
 ) -> int:
     """Draw a run as a space-time diagram, or export it for ShiViz or Perfetto."""
-    from playground.causes.command import traced
-    from playground.cli.opening import opened
-    from playground.outside.output_file import Output
+    from playground.cli.handlers.causes import traced
+    from playground.cli.handlers.opening import opened
+    from playground.io.output_file import Output
 
     file = Output("--output", output, force, (run,)) if output is not None else None
     form = form or SUFFIXES.get(os.path.splitext(output or "")[1].lower(), "svg")

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from playground.cli.terminal import say, say_json, tell
-from playground.errors import BadInput
-from playground.outside.escaping import visible
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+from playground.io.terminal import say, say_json, tell
 
 if TYPE_CHECKING:
-    from playground.checks.command import Judged
-    from playground.outside.output_file import Output
+    from playground.cli.handlers.check import FileVerdict
+    from playground.io.output_file import Output
 
 MODELS = """\b
 Models:
@@ -69,19 +69,19 @@ def check(files: tuple[str, ...], svg: str | None, html: str | None, force: bool
     """
     from msgspec.structs import replace
 
-    from playground.checks.command import VERDICTS, Options, judge_file, worst
+    from playground.cli.handlers.check import VERDICTS, Options, check_file, worst
 
     options, several = Options(**typed), len(files) > 1
     pictures = {}
     if paths := {name: path for name, path in (("--svg", svg), ("--html", html)) if path is not None}:
-        from playground.outside.output_file import outputs
+        from playground.io.output_file import outputs
 
         pictures = outputs(paths, force, files)
     verdicts: Counter[bool | None] = Counter()
     kept, unread = [], 0
     for path in files:
         try:
-            judged = judge_file(path, replace(options, quiet=False) if pictures else options)
+            judged = check_file(path, replace(options, quiet=False) if pictures else options)
         except BadInput as error:
             if not several:
                 raise
@@ -110,7 +110,7 @@ def check(files: tuple[str, ...], svg: str | None, html: str | None, force: bool
     return 2 if unread else VERDICTS[worst(verdicts)][0]
 
 
-def _draw(files: list[Judged], pictures: dict[str, Output]) -> None:
+def _draw(files: list[FileVerdict], pictures: dict[str, Output]) -> None:
     from playground.checks.picture import rulings_html, rulings_svg
 
     named = [(f"{file.name} {service}".strip(), each) for file in files for service, each in file.rulings.items()]

@@ -4,11 +4,8 @@ from __future__ import annotations
 
 import click
 
-from playground.errors import BadInput, nearest
-from playground.outside.ranges import WHOLE
-
-MOST_JOBS = 64
-"""The most processes of one command."""
+from playground.io.errors import BadInput, nearest
+from playground.io.ranges import WHOLE
 
 a_seed = click.IntRange(int(WHOLE.least), int(WHOLE.most))
 
@@ -25,7 +22,7 @@ PROFILE = (
 
 def _plant(context: click.Context, option: click.Parameter, name: str | None) -> None:
     if name is not None and not context.resilient_parsing:
-        from playground.chaos.museum import with_bug
+        from playground.session.planted_bugs.catalogue import with_bug
 
         context.find_root().with_resource(with_bug(name))
         context.meta["plant"] = name
@@ -59,7 +56,7 @@ class Commands(click.Group):
         return super().resolve_command(context, arguments)
 
 
-an_unfair_storm = click.option("--unfair", is_flag=True, help="Put any number of servers out; judge only safety.")
+unfair_option = click.option("--unfair", is_flag=True, help="Put any number of servers out; judge only safety.")
 
 
 def profile_of(profile: str | None, unfair: bool) -> str | None:

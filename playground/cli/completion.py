@@ -40,13 +40,13 @@ class NameOrFile(click.types.StringParamType):
 
 
 def _scenarios() -> Sequence[str]:
-    from playground.titles import built_in
+    from playground.runs.titles import built_in
 
     return built_in()
 
 
 def _lessons() -> Sequence[str]:
-    from playground.lessons import names
+    from playground.teaching.lessons import names
 
     return names()
 

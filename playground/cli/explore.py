@@ -7,7 +7,7 @@ from typing import Any
 import click
 
 from playground.cli.commands import PLANT
-from playground.cli.terminal import say
+from playground.io.terminal import say
 
 
 @click.command()
@@ -28,8 +28,8 @@ def explore(model: str | None, **options: Any) -> int:
     The machines are those of the playground. The first violation found is one with the fewest steps. Exit code 0 if the
     model does what it is there to show, 1 if not, 3 if a limit was reached.
     """
-    from playground.cli.search import Options, explore_model
-    from playground.explore.command import list_text
+    from playground.cli.handlers.explore import Options, explore_model
+    from playground.search.model_checking.catalogue import list_text
 
     if model is None:
         say(list_text())

@@ -6,8 +6,8 @@ import click
 
 from playground.cli.lab import grade_lab
 from playground.cli.node_options import node_options
-from playground.cli.terminal import confirm, say, say_json
-from playground.errors import BadInput
+from playground.io.errors import BadInput
+from playground.io.terminal import confirm, say, say_json
 
 
 @click.command()
@@ -37,7 +37,7 @@ def grade(
     For a lab, SOLUTION is the folder with the learner's Python file, which runs in a sandbox; or give a program with
     --node. Exit code 1 if a test fails.
     """
-    from playground.labs.lab import is_lab
+    from playground.teaching.labs.lab import is_lab
 
     if course is None and is_lab(name):
         return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope})
@@ -51,9 +51,9 @@ def grade(
 def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool) -> int:
     import msgspec
 
-    from playground.lessons import grading
-    from playground.lessons.consent import ask_about_programs
-    from playground.lessons.library import Course
+    from playground.teaching.lessons import grading
+    from playground.teaching.lessons.consent import ask_about_programs
+    from playground.teaching.lessons.library import Course
 
     ask_about_programs(lesson := Course(course).load(name), confirm)
     result = grading.grade(lesson, solution)

@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 import click
 
 from playground.cli.commands import Commands, a_seed
-from playground.cli.terminal import say, tell
-from playground.errors import BadInput, nearest
-from playground.outside.escaping import brief, visible
-from playground.outside.ranges import CLIENTS, NODES
-from playground.systems.registry import OWN_CODE
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief, visible
+from playground.io.ranges import CLIENTS, NODES
+from playground.io.terminal import say, tell
+from playground.session.plugin.registry import OWN_CODE
 
 if TYPE_CHECKING:
     from nodes.observation import Observation
@@ -78,7 +78,7 @@ class Flags(NamedTuple):
         return ",".join(found)
 
     def _names(self) -> list[str]:
-        from playground.outside.input_file import read_text
+        from playground.io.input_file import read_text
 
         listed = read_text(self.nodes_file).split() if self.nodes_file else []
         names = [*listed, *(self.nodes or "").replace(",", " ").split(), *self.node]
@@ -227,8 +227,8 @@ def test(program: str, arguments: tuple[str, ...], seed: int, test_count: int, l
     The options up to --log-net-recv are Maelstrom's. Files are those of the last test. Exit code 0 if all checks pass,
     1 if one fails, 3 if one is undecided.
     """
-    from playground.cli.runs import Options, run_all
-    from playground.own_code import OPTIONS, NodeOptions
+    from playground.cli.handlers.run import Options, run_all
+    from playground.session.own_code import OPTIONS, NodeOptions
 
     if not program:
         raise BadInput("--bin needs the path of your program")

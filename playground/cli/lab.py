@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import click
 
-from playground.cli.terminal import say, say_json
-from playground.errors import BadInput
-from playground.outside.escaping import as_argument
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument
+from playground.io.terminal import say, say_json
 
 
 @click.command()
@@ -17,7 +17,7 @@ def lab(name: str | None, folder: str | None) -> None:
 
     With a NAME, prints the lab's handout. With a FOLDER too, puts the handout and a skeleton there.
     """
-    from playground.labs.lab import built_in, find
+    from playground.teaching.labs.lab import built_in, find
 
     if name is None:
         say("\n".join(f"{each.name:<15} {each.title}" for each in built_in()))
@@ -30,11 +30,11 @@ def lab(name: str | None, folder: str | None) -> None:
 
 def grade_lab(name: str, submission: str | None, part: str | None, json: bool, files: dict[str, str | None]) -> int:
     """Print the marks, and write the `files`, which are by option. Returns 1 unless every test has passed."""
-    from playground.labs import reports
-    from playground.labs.grading import Mark, grade
-    from playground.labs.lab import find
-    from playground.outside.output_file import outputs
-    from playground.own_code import OPTIONS
+    from playground.io.output_file import outputs
+    from playground.session.own_code import OPTIONS
+    from playground.teaching.labs import reports
+    from playground.teaching.labs.grading import Mark, grade
+    from playground.teaching.labs.lab import find
 
     found, options = find(name), OPTIONS.get()
     if options.changes:

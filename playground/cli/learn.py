@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from playground.cli.terminal import confirm, say, say_json, tell
-from playground.errors import BadInput
-from playground.outside.escaping import as_argument, visible
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument, visible
+from playground.io.terminal import confirm, say, say_json, tell
 
 if TYPE_CHECKING:
-    from playground.lessons.lesson import Lesson
-    from playground.lessons.library import Course
+    from playground.teaching.lessons.lesson import Lesson
+    from playground.teaching.lessons.library import Course
 
 MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
 """Options that exclude each other."""
@@ -46,7 +46,7 @@ def learn(lessons: tuple[str, ...], **options: Any) -> int:
 
     LESSON is a name or a number from the list, or a file.
     """
-    from playground.lessons.library import Course
+    from playground.teaching.lessons.library import Course
 
     mode, course = _mode(options), Course(options["course"], options["lang"])
     if mode == "check":
@@ -80,13 +80,13 @@ def _mode(options: dict[str, Any]) -> str:
 
 
 def _play(course: Course, name: str, options: dict[str, Any]) -> int:
-    from playground.lessons.progress import Progress, Sitting
+    from playground.teaching.lessons.progress import ProgressStore, Sitting
 
     _ask_first(course.original(name))
-    sitting = Sitting(course, name, None if options["watch"] else Progress(), options["restart"])
+    sitting = Sitting(course, name, None if options["watch"] else ProgressStore(), options["restart"])
     if options["plain"]:
-        from playground.lessons.plain import converse
-        from playground.outside.input_file import lines, standard_input
+        from playground.io.input_file import lines, standard_input
+        from playground.teaching.lessons.plain import converse
 
         converse(sitting, (each.decode(errors="replace") for each in lines(standard_input(), "standard input")), say)
         return 0
@@ -100,17 +100,17 @@ def _play(course: Course, name: str, options: dict[str, Any]) -> int:
 
 
 def _ask_first(lesson: Lesson) -> None:
-    from playground.lessons.consent import ask_about_programs
+    from playground.teaching.lessons.consent import ask_about_programs
 
     ask_about_programs(lesson, confirm)
 
 
 def _list(course: Course) -> None:
-    from playground.lessons.progress import Progress
-    from playground.lessons.text import list_text
+    from playground.teaching.lessons.progress import ProgressStore
+    from playground.teaching.lessons.text import list_text
 
     try:
-        standings = Progress().standings()
+        standings = ProgressStore().standings()
     except BadInput as error:
         standings = {}
         tell(f"playground: {error}")
@@ -120,19 +120,19 @@ def _list(course: Course) -> None:
 def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) -> None:
     import json
 
-    from playground.lessons.progress import Progress, as_csv, rows
-    from playground.lessons.text import table_text
+    from playground.teaching.lessons.progress import ProgressStore, as_csv, rows
+    from playground.teaching.lessons.text import table_text
 
-    records = rows(course, Progress(), names)
+    records = rows(course, ProgressStore(), names)
     say_json(json.dumps(records)) if as_json else say(as_csv(records) if csv else table_text(records))
 
 
 def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: bool) -> int:
     import msgspec
 
-    from playground.lessons.catalogue import drift
-    from playground.lessons.check import Flaw, prove
-    from playground.lessons.parser import SEEDS
+    from playground.teaching.lessons.catalogue import drift
+    from playground.teaching.lessons.check import Flaw, prove
+    from playground.teaching.lessons.parser import SEEDS
 
     lessons = {name: course.original(name) for name in names or (cover.name for cover in course.covers)}
     for lesson in lessons.values():
@@ -155,8 +155,8 @@ def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: b
 
 
 def _new(folder: str, name: str) -> None:
-    from playground.lessons.catalogue import HOME
-    from playground.outside.output_file import Output
+    from playground.io.output_file import Output
+    from playground.teaching.lessons.catalogue import HOME
 
     path = os.path.join(folder, f"{name.removesuffix('.md')}.md")
     if os.path.lexists(path):
@@ -167,20 +167,20 @@ def _new(folder: str, name: str) -> None:
 
 
 def _text(course: Course, name: str) -> None:
-    from playground.lessons.text import text_of
+    from playground.teaching.lessons.text import text_of
 
     say(text_of(course.load(name)))
 
 
 def _html(course: Course, name: str) -> None:
-    from playground.lessons.web import web_page
+    from playground.teaching.lessons.web import web_page
 
     _ask_first(lesson := course.load(name))
     sys.stdout.buffer.write(web_page(lesson).encode())  # The page is UTF-8 in every locale.
 
 
 def _catalogue(course: Course, name: str) -> None:
-    from playground.lessons.catalogue import template
+    from playground.teaching.lessons.catalogue import template
 
     say(template(course.original(name), course.catalogue(name)))
 
@@ -188,9 +188,9 @@ def _catalogue(course: Course, name: str) -> None:
 def _record(course: Course, name: str) -> None:
     import msgspec
 
-    from playground.lessons.progress import Progress
+    from playground.teaching.lessons.progress import ProgressStore
 
-    attempt = Progress().attempt(course.key(name))
+    attempt = ProgressStore().attempt(course.key(name))
     if attempt is None:
         raise BadInput(f"you have not begun {visible(name)}, so there is no record of it")
     say_json(msgspec.json.encode(attempt).decode())

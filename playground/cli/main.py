@@ -23,16 +23,7 @@ from playground.cli import sweep
 from playground.cli.browser import export, web
 from playground.cli.causes import blame, trace, why
 from playground.cli.check import check
-from playground.cli.commands import (
-    MOST_JOBS,
-    PROFILE,
-    RUN,
-    Commands,
-    a_seed,
-    an_unfair_storm,
-    plantable,
-    profile_of,
-)
+from playground.cli.commands import PROFILE, RUN, Commands, a_seed, plantable, profile_of, unfair_option
 from playground.cli.completion import VARIABLE, completion, offer_names
 from playground.cli.explore import explore
 from playground.cli.grade import grade
@@ -41,13 +32,14 @@ from playground.cli.lab import lab
 from playground.cli.learn import learn
 from playground.cli.museum import coverage, museum
 from playground.cli.node_options import node_options
+from playground.cli.placement import placement
 from playground.cli.serve import serve
 from playground.cli.shrink import shrink, shrink_museum
-from playground.cli.terminal import is_served, outlets, say, say_json, tell
-from playground.errors import BUG, DEBUG, BadInput, RunFailed
-from playground.outside.collector import without_collector
-from playground.outside.escaping import as_argument, brief, visible
-from playground.placement.cli import placement
+from playground.io.errors import BUG, DEBUG, BadInput, RunFailed
+from playground.io.escaping import as_argument, brief, visible
+from playground.io.garbage import without_collector
+from playground.io.ranges import MOST_JOBS
+from playground.io.terminal import is_served, outlets, say, say_json, tell
 
 STOPPED = 130
 
@@ -87,7 +79,7 @@ def event_options(command: Callable[..., Any]) -> Callable[..., Any]:
 
 def _version(context: click.Context, option: click.Parameter, wanted: bool) -> None:
     if wanted and not context.resilient_parsing:
-        from playground.release import this_release
+        from playground.io.release import this_release
 
         say(f"playground {this_release()} ({'compiled' if is_compiled() else 'pure Python'})")
         context.exit()
@@ -109,7 +101,7 @@ def app(context: click.Context) -> int:
         return 0
     if sys.stdout.isatty():
         return open_screen(coach=True)
-    from playground.cli.runs import Options, run_all
+    from playground.cli.handlers.run import Options, run_all
 
     return run_all(["raft-leader-crash"], Options())
 
@@ -129,7 +121,7 @@ def app(context: click.Context) -> int:
 @event_options
 @click.option("--profile", metavar="NAME", help=PROFILE)
 @plantable
-@an_unfair_storm
+@unfair_option
 @node_options
 def run(
     scenarios: tuple[str, ...],
@@ -156,7 +148,7 @@ def run(
     one is undecided, 130 after Ctrl-C, which reports the run up to that moment.
     """
     with without_collector():
-        from playground.cli.runs import EventOptions, Options, run_all
+        from playground.cli.handlers.run import EventOptions, Options, run_all
 
     if given == "":
         raise BadInput("--input needs the path of a file, not an empty text")
@@ -169,7 +161,7 @@ def run(
 @as_json
 def list_scenarios(json: bool) -> None:
     """List the built-in scenarios."""
-    from playground.titles import scenario_list
+    from playground.runs.titles import scenario_list
 
     (say_json if json else say)(scenario_list(json))
 
@@ -206,8 +198,8 @@ def replay(
     digest and the state of the cluster. If the run is no longer the saved one, it says where and why, shows the saved
     verdict, history and events, and exits with code 3.
     """
-    from playground.cli.replay import Options, replay
-    from playground.cli.runs import EventOptions
+    from playground.cli.handlers.replay import Options, replay
+    from playground.cli.handlers.run import EventOptions
 
     log = EventOptions.typed(events, events_to, only, around)
     text, code = replay(recording, Options(until, log, history, as_typed, force))
@@ -226,7 +218,7 @@ def diff(first: str, second: str | None, settings: tuple[str, ...], seeds: int |
 
     Prints where the histories part and what came of each. Exit code 0 if they are equal, 1 if not.
     """
-    from playground.cli.travel import compare
+    from playground.cli.handlers.travel import compare
 
     return compare(first, second, settings, seeds, jobs)
 
@@ -241,7 +233,7 @@ museum.add_command(shrink_museum)
 @plantable
 def share(run: str, at: str | None) -> int:
     """Print a run as one line, for `playground open`."""
-    from playground.cli.travel import share
+    from playground.cli.handlers.travel import share
 
     return share(run, at)
 
@@ -253,9 +245,9 @@ def share(run: str, at: str | None) -> int:
 @plantable
 def open_run(run: str, why: bool, check: str) -> int:
     """Open the screen at the last moment of a run."""
-    from playground.causes.command import fatal_moment
-    from playground.cli.opening import opened
-    from playground.travel.sharing import recorded
+    from playground.cli.handlers.opening import opened
+    from playground.debug.travel.sharing import recorded
+    from playground.debug.violations import fatal_moment
 
     found = opened(run)
     _needs_terminal("playground why" if why or check else "playground replay")
@@ -312,7 +304,7 @@ def docs(folder: str, write: bool) -> int:
 
     Prints the pages under FOLDER that differ. Exit code 1 if there are any, unless --write updates them.
     """
-    from playground.cli.reference import stale
+    from playground.cli.handlers.docs.tables import stale
 
     found = stale(Path(folder))
     for path, text in found.items():
@@ -337,7 +329,7 @@ def open_screen(
     coach: bool = False,
 ) -> int:
     """Show the screen until the person leaves it. Returns the exit code."""
-    from playground.scenario import load
+    from playground.runs.scenario import load
 
     story = load(scenario) if scenario else None
     _needs_terminal(f"playground run {scenario or 'raft-leader-crash'}")

@@ -6,13 +6,13 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from playground.cli.commands import MOST_JOBS, PROFILE, Commands, a_seed
-from playground.cli.terminal import say, say_json
-from playground.errors import BadInput
-from playground.outside.ranges import WHOLE
+from playground.cli.commands import PROFILE, Commands, a_seed
+from playground.io.errors import BadInput
+from playground.io.ranges import MOST_JOBS, WHOLE
+from playground.io.terminal import say, say_json
 
 if TYPE_CHECKING:
-    from playground.chaos.hunt import Hunted
+    from playground.search.hunt import HuntResult
 
 VARY = "Keep the seeds that reach something new, and vary their draws and faults."
 
@@ -26,7 +26,7 @@ def museum(context: click.Context) -> None:
     Without a command, lists them.
     """
     if context.invoked_subcommand is None:
-        from playground.chaos.museum import catalogue
+        from playground.session.planted_bugs.catalogue import catalogue
 
         say(catalogue())
 
@@ -38,7 +38,7 @@ def show(bug: str) -> None:
 
     Prints what it breaks, its source, the checks that should catch it, and the change as a diff.
     """
-    from playground.chaos.museum import description
+    from playground.session.planted_bugs.catalogue import description
 
     say(description(bug))
 
@@ -64,10 +64,10 @@ def run(bugs: tuple[str, ...], seeds: int, first: int, jobs: int, json: str | No
     or `benchmark`; by default all are planted. The storm is a swarm, unless a scenario or a profile is given. Exit code
     1 if a bug is not caught.
     """
-    from playground.chaos.hunt import Method, ablated, hunt_all, refuse_bad
-    from playground.chaos.matrix import heat_lines, heat_map, row, summary
-    from playground.chaos.museum import chosen
-    from playground.outside.output_file import outputs
+    from playground.io.output_file import outputs
+    from playground.search.hunt import Method, ablated, hunt_all, refuse_bad
+    from playground.search.kill_matrix import heat_lines, heat_map, row, summary
+    from playground.session.planted_bugs.catalogue import chosen
 
     if first + seeds * repeat - 1 not in WHOLE:
         raise BadInput(f"{seeds * repeat} seeds from {first} on exceed the largest seed, {WHOLE.most}")
@@ -112,9 +112,9 @@ def coverage(scenario: str, seeds: int, profile: str | None, jobs: int, vary: bo
     """
     from functools import partial
 
-    from playground.chaos.coverage import Coverage, guided, reached
-    from playground.runs.processes import spread
-    from playground.scenario import load
+    from playground.io.processes import spread
+    from playground.runs.scenario import load
+    from playground.search.coverage import Coverage, guided, reached
 
     total, story, wanted = Coverage(), load(scenario), range(1, seeds + 1)
     plain = partial(reached, story.with_profile(profile))
@@ -124,7 +124,7 @@ def coverage(scenario: str, seeds: int, profile: str | None, jobs: int, vary: bo
     return int(bool(total.failures))
 
 
-def _as_json(found: list[Hunted], first: int, seeds: int) -> str:
+def _as_json(found: list[HuntResult], first: int, seeds: int) -> str:
     import msgspec
 
     bugs = [msgspec.structs.asdict(each) for each in found]

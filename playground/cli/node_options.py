@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from playground.errors import BadInput
+from playground.io.errors import BadInput
 
 
 def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
@@ -27,7 +27,7 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
     def with_options(*arguments: Any, node: str | None, lockstep: bool, varied: tuple[str, ...], **others: Any) -> Any:
         if node is None and not lockstep and not varied:
             return command(*arguments, **others)
-        from playground.own_code import OPTIONS, NodeOptions
+        from playground.session.own_code import OPTIONS, NodeOptions
 
         if node == "" or (lockstep and node is None):
             raise BadInput('name your program with --node, as in --node "python3 my_node.py"')

@@ -7,7 +7,7 @@ from typing import Any
 import click
 
 from playground.cli.commands import a_seed
-from playground.outside.ranges import NODES
+from playground.io.ranges import NODES
 
 
 @click.command()
@@ -33,6 +33,6 @@ def serve(what: tuple[str, ...], **options: Any) -> int:
     for keeper. Name systems, or a scenario, whose steps then happen in real time. Leaving the screen, or Ctrl-C without
     one, ends the run and judges it. Exit code 0 if all checks hold, 1 if one fails.
     """
-    from playground.cli.serving import Options, serve_cluster
+    from playground.cli.handlers.serve import Options, serve_cluster
 
     return serve_cluster(what, Options(**options))

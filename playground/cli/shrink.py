@@ -8,10 +8,11 @@ from functools import partial
 import click
 
 from playground.cli.causes import another_seed
-from playground.cli.commands import MOST_JOBS, PLANT, RUN
+from playground.cli.commands import PLANT, RUN
 from playground.cli.node_options import node_options
-from playground.cli.terminal import say
-from playground.errors import BadInput
+from playground.io.errors import BadInput
+from playground.io.ranges import MOST_JOBS
+from playground.io.terminal import say
 
 a_limit = partial(click.option, "--limit", type=click.IntRange(1, 86_400), default=120, show_default=True)
 
@@ -31,10 +32,10 @@ def shrink(run: str, seed: int | None, check: str, plant: str | None, limit: int
     Leaves out faults, operations, time, nodes, clients and settings for as long as the same check fails, and names the
     random choices that it needs, so that it fails under any seed. Ctrl-C keeps the best so far.
     """
-    from playground.chaos.museum import with_bug
-    from playground.chaos.shrinking.command import shrink_run
-    from playground.cli.opening import opened
-    from playground.outside.output_file import Output
+    from playground.cli.handlers.opening import opened
+    from playground.cli.handlers.shrink import shrink_run
+    from playground.io.output_file import Output
+    from playground.session.planted_bugs.catalogue import with_bug
 
     if ".py::" in run:
         if check or plant or to:
@@ -71,9 +72,9 @@ def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: int, jobs: int) -> N
 
     Shrinks the first swarm that each bug breaks. BUG is a name from the list, or a system; by default all are planted.
     """
-    from playground.chaos.museum import chosen
-    from playground.chaos.shrinking.command import museum_lines, shrunk
-    from playground.runs.processes import spread
+    from playground.cli.handlers.shrink import museum_lines, shrunk
+    from playground.io.processes import spread
+    from playground.session.planted_bugs.catalogue import chosen
 
     names = chosen(bugs)
     for line in museum_lines(names, spread(partial(shrunk, seeds=seeds, seconds=limit), names, jobs)):

@@ -7,10 +7,11 @@ from typing import Any
 
 import click
 
-from playground.cli.commands import MOST_JOBS, PROFILE, Commands, a_seed, an_unfair_storm, profile_of
+from playground.cli.commands import PROFILE, Commands, a_seed, profile_of, unfair_option
 from playground.cli.node_options import node_options
-from playground.cli.terminal import say, say_json
-from playground.errors import BadInput
+from playground.io.errors import BadInput
+from playground.io.ranges import MOST_JOBS
+from playground.io.terminal import say, say_json
 
 a_store = click.option(
     "--store", envvar="PLAYGROUND_STORE", metavar="FILE", help="The SQLite file of results; by default your own."
@@ -24,7 +25,7 @@ a_count = click.IntRange(1, 10**9)
 @click.option("--seeds", metavar="N|A..B", help="A number of seeds, or a range such as 0..9999.")
 @click.option("--from", "first", type=a_seed, metavar="NUMBER", help="The first of N seeds; 1 by default.")
 @click.option("--profile", metavar="NAME", help=PROFILE)
-@an_unfair_storm
+@unfair_option
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="Processes; by default one for each core.")
 @click.option("--dask", metavar="ADDRESS", help="Use a Dask cluster: tcp://host:8786, or local for a new one here.")
 @click.option("--until-failure", is_flag=True, help="Stop at the first failure.")
@@ -46,9 +47,9 @@ def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: 
     Exit code 0 if all seeds pass, 1 if one fails or a `sometimes` never holds, 3 if no seed has ended in time,
     130 after Ctrl-C.
     """
-    from playground.sweeps.command import Options, sweep_all
-    from playground.sweeps.files import Files
-    from playground.sweeps.store import usual_path
+    from playground.cli.handlers.sweep import Options, sweep_all
+    from playground.cli.handlers.sweep_files import Files
+    from playground.search.sweeps.store import usual_path
 
     path = None if no_store else usual_path() if store is None else store
     paths = {f"--{name}": options.pop(name) for name in ("json", "junit", "html", "shrink")}
@@ -65,7 +66,7 @@ def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: 
 @click.pass_context
 def history(context: click.Context, last: int, store: str | None, json: bool) -> None:
     """List past sweeps and their results."""
-    from playground.sweeps.history import existing, facts, sweeps_text
+    from playground.search.sweeps.history import existing, facts, sweeps_text
 
     if context.invoked_subcommand is not None:
         context.default_map = {context.invoked_subcommand: {"store": store, "json": json}}
@@ -85,8 +86,8 @@ def history(context: click.Context, last: int, store: str | None, json: bool) ->
 @as_json
 def show(number: int | None, failed: bool, store: str | None, json: bool) -> None:
     """List the runs of a sweep, by default the last one."""
-    from playground.sweeps.files import print_json
-    from playground.sweeps.history import existing, run_lines
+    from playground.cli.handlers.sweep_files import print_json
+    from playground.search.sweeps.history import existing, run_lines
 
     with existing(store) as stored:
         summary = stored.summary(number or next((each.id for each in stored.latest(1)), 1))
@@ -106,7 +107,7 @@ def flaky(store: str | None, json: bool) -> int:
     Runs are equal if they have the same scenario, seed and version of the playground, on whichever machine and Python.
     Exit code 1 if any digests differ.
     """
-    from playground.sweeps.history import existing, flaky_text
+    from playground.search.sweeps.history import existing, flaky_text
 
     with existing(store) as stored:
         flakes, (repeated, across) = list(stored.flakes()), stored.repeated()

@@ -1,1 +1,5 @@
-"""Runs scenarios, and judges and reports the results."""
+"""Scenarios, and how they are run, checked and reported.
+
+`scenario` reads the file, `script` carries out its steps, `chaos` adds random faults, and `run` ties them to the
+checkers. `status` says in words how each service is doing.
+"""

@@ -14,16 +14,16 @@ from typing import TYPE_CHECKING
 
 from algorithms import kv
 from algorithms.machine import Failed, Record
-from playground.errors import BadInput
-from playground.language.names import no_such
-from playground.language.table import OF_SYSTEMS, question_for
-from playground.language.values import Ask
-from playground.runs.requests import comparable, reason_of
-from playground.systems.registry import forms, system_of
+from playground.io.errors import BadInput
+from playground.session.language.names import no_such
+from playground.session.language.table import OF_SYSTEMS, question_for
+from playground.session.language.values import Ask
+from playground.session.plugin.registry import forms, system_of
+from playground.session.requests import comparable, reason_of
 
 if TYPE_CHECKING:
-    from playground.session import Session
-    from playground.systems.system import System
+    from playground.session.plugin.system import System
+    from playground.session.session import Session
 
 
 class Nodes(Record, frozen=True):

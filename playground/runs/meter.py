@@ -13,18 +13,19 @@ from functools import partial
 from weakref import WeakKeyDictionary
 
 from algorithms.machine import Received
+from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
-from playground.errors import BadInput
-from playground.events.faults import fault_line
-from playground.events.happening import Sort
-from playground.language import faults_of, parse
-from playground.language.names import no_such
-from playground.language.validity import checks_of
+from playground.io.errors import BadInput
 from playground.runs.inquiry import Answer, Inquiry
 from playground.runs.run import Run, played_by_itself
-from playground.runs.statistics import SECOND, latencies, percentile
+from playground.runs.statistics import latencies, percentile
 from playground.runs.traffic import Traffic
-from playground.session import Session
+from playground.session.events.faults import fault_line
+from playground.session.events.happening import Sort
+from playground.session.language import faults_of, parse
+from playground.session.language.names import no_such
+from playground.session.language.validity import checks_of
+from playground.session.session import Session
 
 PERCENTILE = re.compile(r"p(100|\d\d?(\.\d{1,6})?)", re.ASCII)
 

@@ -9,25 +9,25 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, assert_never
 
-from playground.errors import BadInput
-from playground.language.conditions import (
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+from playground.runs.inquiry import Inquiry, Nodes, Value, tell
+from playground.session.language.conditions import (
     Both,
     Call,
-    Compared,
     Condition,
     Constant,
     Either,
-    Negated,
+    Negation,
     Sum,
     Term,
+    ValueComparison,
     Word,
 )
-from playground.language.write import write_term
-from playground.outside.escaping import visible
-from playground.runs.inquiry import Inquiry, Nodes, Value, tell
+from playground.session.language.write import write_term
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 __all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "look_up", "tell"]
 
@@ -42,9 +42,9 @@ def evaluate(condition: Condition, session: Session, bound: Bound | None = None)
             return any(evaluate(part, session, bound) for part in parts)
         case Both(parts):
             return all(evaluate(part, session, bound) for part in parts)
-        case Negated(part):
+        case Negation(part):
             return not evaluate(part, session, bound)
-        case Compared(operator, left, right):
+        case ValueComparison(operator, left, right):
             return _compare(operator, look_up(left, session, bound), look_up(right, session, bound))
         case Word() | Constant() | Call() | Sum():
             return _is_there(look_up(condition, session, bound))
@@ -93,9 +93,9 @@ def calls_in(condition: Condition) -> Iterator[Call]:
         case Either(parts) | Both(parts):
             for part in parts:
                 yield from calls_in(part)
-        case Negated(part):
+        case Negation(part):
             yield from calls_in(part)
-        case Compared(_, left, right) | Sum(left, _, right):
+        case ValueComparison(_, left, right) | Sum(left, _, right):
             yield from calls_in(left)
             yield from calls_in(right)
         case Call():

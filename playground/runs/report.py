@@ -10,12 +10,13 @@ from rich.console import Console
 from rich.padding import Padding
 from rich.text import Text
 
+from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
-from playground.language import write_duration
-from playground.outside.escaping import visible
-from playground.runs.run import LIVENESS, SECOND, RunResult
+from playground.io.escaping import visible
+from playground.runs.run import LIVENESS, RunResult
 from playground.runs.scoreboard import HEADINGS
-from playground.runs.shown import Shown
+from playground.runs.shown import ReportBlock
+from playground.session.language import write_duration
 
 if TYPE_CHECKING:
     from rich.table import Table  # Slow to import, and most reports that go to a file have no table.
@@ -70,7 +71,7 @@ def _speed(virtual: float, wall: float) -> str:
     return f" ({wall / virtual:,.{0 if wall >= 10 * virtual else 1}f} times slower than real time)"
 
 
-def _print_shown(shown: Shown, console: Console) -> None:
+def _print_shown(shown: ReportBlock, console: Console) -> None:
     """A table with its label and time, followed by its lines. Lines without a table need no label."""
     at = f"at {write_duration(shown.at)}"
     if not shown.columns:
@@ -86,7 +87,7 @@ def _print_shown(shown: Shown, console: Console) -> None:
         _print_line(visible(line), console)
 
 
-def _table(shown: Shown, gap: int) -> Table:
+def _table(shown: ReportBlock, gap: int) -> Table:
     """A table with `gap` spaces between columns. On a narrow terminal headings are wrapped and not truncated."""
     from rich.table import Table
 

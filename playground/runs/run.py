@@ -14,32 +14,31 @@ from typing import Any
 import msgspec
 
 from algorithms.machine import Record
+from algorithms.units import SECOND
 from nodes.observation import Observer, Watch
-from playground.chaos.profiles import AT_THE_BUDGET, CORE_TIMEOUTS
-from playground.checks.lemmas import LEMMAS
+from playground.checks.histories.history import HistoryRecorder, NotDone, Operation
+from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult, Finding
-from playground.errors import BadInput, nearest
-from playground.histories.digest import Digest
-from playground.histories.history import HistoryRecorder, Operation
-from playground.language import write_duration
-from playground.language.steps import readers_of_input
-from playground.language.validity import checks_of
-from playground.outside.escaping import as_argument
-from playground.recording import Intervention, Recording
-from playground.runs.scenario_requests import NotDone
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import as_argument
+from playground.runs.chaos.profiles import AT_THE_BUDGET, CORE_TIMEOUTS
+from playground.runs.scenario import Expectations, Scenario
 from playground.runs.scoreboard import Tally, scoreboard
 from playground.runs.script import Line, Script, failed_steps
-from playground.runs.shown import Shown
-from playground.runs.statistics import Led, Statistics, Stats, longest_outage
-from playground.scenario import Expectations, Scenario
-from playground.session import Session
-from playground.spec import Spec
-from playground.status.outages import patience_on
-from playground.systems.registry import system_of
-from playground.systems.system import Judge, Section, System
+from playground.runs.shown import ReportBlock
+from playground.runs.statistics import LeaderTerm, Statistics, Stats, longest_outage
+from playground.runs.status.outages import patience_on
+from playground.session.digest import Digest
+from playground.session.language import write_duration
+from playground.session.language.steps import readers_of_input
+from playground.session.language.validity import checks_of
+from playground.session.plugin.registry import system_of
+from playground.session.plugin.system import Checker, Section, System
+from playground.session.recording import Intervention, Recording
+from playground.session.session import Session
+from playground.session.spec import Spec
 
-SECOND = 1_000_000
 LOOK = 100_000
 """Virtual time between two inspections of the world by the judges, microseconds."""
 GRID = 5_000
@@ -64,7 +63,7 @@ class RunResult(Record, frozen=True):
     virtual_time: int
     checks: tuple[CheckResult, ...]
     stats: Stats
-    leaders: tuple[Led, ...]
+    leaders: tuple[LeaderTerm, ...]
     because: str = ""
     interrupted: bool = False
     typed: str = ""
@@ -73,7 +72,7 @@ class RunResult(Record, frozen=True):
     """The path of the run's input file."""
     sections: tuple[Section, ...] = ()
     """Parts of the report that concern single services."""
-    shown: tuple[Shown, ...] = ()
+    shown: tuple[ReportBlock, ...] = ()
     """The tables and answers that `show` steps requested."""
     files: tuple[str, ...] = ()
     """For each file that was read, whether it came back unchanged."""
@@ -109,7 +108,7 @@ class Judged:
 
     def __init__(self, name: str, kind: System, history: HistoryRecorder) -> None:
         self.name, self.kind, self.history = name, kind, history
-        self.judges: tuple[Judge, ...] = ()
+        self.judges: tuple[Checker, ...] = ()
 
 
 class Run:
@@ -329,7 +328,7 @@ class Run:
     def _may_fail(self) -> tuple[str, ...]:
         """Where a guarantee is shown to fail, so may the steps of its proof."""
         expect, chaos = self.scenario.expect, self.scenario.chaos
-        lemmas = [each for each in checks_of(self.scenario.spec) if each.endswith(LEMMAS) and expect.fails]
+        lemmas = [each for each in checks_of(self.scenario.spec) if each.endswith(INVARIANTS) and expect.fails]
         return (*expect.may_fail, *lemmas, *([LIVENESS] if chaos and chaos.unfair else []))
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
@@ -346,7 +345,7 @@ class Run:
     def _section(self, service: Judged) -> Section | None:
         return service.kind.section(self.session.world, service.name, self.session.ledgers.get(service.name))
 
-    def _compared(self) -> tuple[Shown, ...]:
+    def _compared(self) -> tuple[ReportBlock, ...]:
         patience = patience_on(self.scenario.spec.network.latency)
         return (scoreboard(self._tallies, self.histories, self._now, patience),) if self._tallies else ()
 

@@ -7,10 +7,11 @@ that says `refused` fails if the request succeeds. An unknown outcome fails noth
 from __future__ import annotations
 
 from algorithms.machine import Failed, Record, Unknown
-from playground.runs.requests import Answers
+from playground.checks.histories.history import NotDone
+from playground.session.requests import Answers
 
 
-class Asked(Record, frozen=True):
+class StepRequest(Record, frozen=True, tag="Asked"):
     """A request sent by the step in this `line`; `at` is true time, microseconds."""
 
     line: int
@@ -23,21 +24,7 @@ class Asked(Record, frozen=True):
     """Whether a later expectation has checked the outcome and been met, or a storm had killed the client."""
 
 
-class NotDone(Record, frozen=True):
-    """A command of the scenario that was `refused`, or whose outcome is unknown, with the reason."""
-
-    line: int
-    command: str
-    at: int
-    outcome: str
-    reason: str
-
-    def __str__(self) -> str:
-        what = "refused" if self.outcome == "refused" else "outcome unknown"
-        return f"{self.command} ({what}): {self.reason}"
-
-
-def not_done(asked: Asked, answers: Answers) -> NotDone | None:
+def not_done(asked: StepRequest, answers: Answers) -> NotDone | None:
     """The report of a request that did not succeed; otherwise None."""
     match answers.outcome(asked.request_id):
         case Failed(reason):
@@ -47,7 +34,7 @@ def not_done(asked: Asked, answers: Answers) -> NotDone | None:
     return None
 
 
-def complaint(asked: Asked, answers: Answers) -> str:
+def complaint(asked: StepRequest, answers: Answers) -> str:
     """What is wrong with the outcome; empty if it is acceptable.
 
     A step that says `refused` may also end with an unknown outcome, because with some seeds the refusal is lost on its

@@ -9,20 +9,20 @@ from __future__ import annotations
 import msgspec
 
 from algorithms.machine import Record, Send
+from algorithms.units import MS
 from nodes.observation import Observation, Turn
-from playground.histories.history import Operation
-from playground.language.amounts import write_duration
-from playground.runs.shown import Shown
+from playground.checks.histories.history import Operation
+from playground.io.amounts import write_duration
+from playground.runs.shown import ReportBlock
 from playground.runs.statistics import latencies, longest_outage, percentile
-from playground.status.outages import PATIENCE
-from playground.systems.system import System
+from playground.runs.status.outages import PATIENCE
+from playground.session.plugin.system import System
 
 COLUMNS = (
     "service", "no ok for", "reigns", "messages", "kB moved", "ok", "refused", "unknown", "p50", "p99",
 )  # fmt: skip
 HEADINGS = {"no ok for": "longest outage", "reigns": "leaders"}
 """What people read in place of a column's name, which programs know from the JSON."""
-MILLISECOND = 1_000
 KILO = 1_000
 
 
@@ -60,7 +60,7 @@ class Tally:
 
 def scoreboard(
     tallies: tuple[Tally, ...], histories: dict[str, tuple[Operation, ...]], at: int, patience: int = PATIENCE
-) -> Shown:
+) -> ReportBlock:
     """The table for a report, followed by the guarantee of each service.
 
     `kB moved` counts what servers sent each other, `refused` counts requests that were certainly not done, `unknown`
@@ -68,7 +68,7 @@ def scoreboard(
     """
     rows = tuple(_row(each, histories.get(each.service, ()), patience) for each in tallies)
     lines = tuple(f"{each.service}: {each.kind.guarantee}" for each in tallies)
-    return Shown(at, "the same faults, side by side", COLUMNS, rows, lines)
+    return ReportBlock(at, "the same faults, side by side", COLUMNS, rows, lines)
 
 
 def _row(tally: Tally, operations: tuple[Operation, ...], patience: int) -> tuple[str, ...]:
@@ -91,5 +91,5 @@ def _row(tally: Tally, operations: tuple[Operation, ...], patience: int) -> tupl
 
 def _time(duration: int) -> str:
     """Rounded to a tenth of a millisecond, from 10 ms on to a whole one."""
-    step = MILLISECOND if duration >= 10 * MILLISECOND else MILLISECOND // 10
+    step = MS if duration >= 10 * MS else MS // 10
     return write_duration(duration // step * step)

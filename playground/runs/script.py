@@ -19,17 +19,20 @@ import msgspec
 
 from algorithms.machine import Record
 from nodes.faults import When
+from playground.checks.histories.history import NotDone
 from playground.checks.verdict import MOST, Finding
-from playground.errors import BadInput
-from playground.language import faults_of, parse, write_duration, write_step
-from playground.language.conditions import Condition, asks
-from playground.language.names import IT
-from playground.language.resolve import bind_node
-from playground.language.steps import (
+from playground.io.errors import BadInput
+from playground.runs.predicates import evaluate, explain
+from playground.runs.scenario_requests import StepRequest, complaint, not_done
+from playground.runs.shown import ReportBlock, Showing
+from playground.session.language import faults_of, parse, write_duration, write_step
+from playground.session.language.conditions import Condition, asks
+from playground.session.language.names import IT
+from playground.session.language.resolve import bind_node
+from playground.session.language.steps import (
     After,
     At,
     Changes,
-    Deeds,
     Every,
     Expect,
     ExpectFor,
@@ -38,16 +41,14 @@ from playground.language.steps import (
     Show,
     Sometimes,
     Step,
+    StepActions,
     Wait,
     WaitUntil,
 )
-from playground.language.values import Group, Named, OnNodes, OnPoint, Who
-from playground.runs.predicates import evaluate, explain
-from playground.runs.scenario_requests import Asked, NotDone, complaint, not_done
-from playground.runs.shown import Showing, Shown
+from playground.session.language.values import Group, Named, OnNodes, OnPoint, Who
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 GRID = 1_000
 """The minimum time between two checks of a waiting step (microseconds of virtual time)."""
@@ -112,11 +113,11 @@ class Script:
         self.start = session.world.now
         self.claims: list[Claim] = []
         """One for each `wait until` and `expect`, and one for each step that could not be carried out."""
-        self.asked: list[Asked] = []
+        self.asked: list[StepRequest] = []
         """The client requests of the steps, without those of storms."""
         self.left_out = 0
         """The number of storm commands that were impossible when they were due."""
-        self.shown: list[Shown] = []
+        self.shown: list[ReportBlock] = []
         """The results of `show` steps."""
         self._showing = Showing(session)
         self._names: dict[str, Group] = {} if names is None else names
@@ -250,7 +251,7 @@ class Script:
         except BadInput:
             return ""
 
-    def _tolerant(self, deeds: Deeds, names: Mapping[str, Group]) -> Thread:
+    def _tolerant(self, deeds: StepActions, names: Mapping[str, Group]) -> Thread:
         try:
             yield from self._deeds(deeds, dict(names))
         except BadInput:
@@ -292,7 +293,7 @@ class Script:
             return self._storm(step)
         return self._watch(step) if isinstance(step, Changes) else self._hope(step)
 
-    def _deeds(self, deeds: Deeds, names: dict[str, Group], line: Line | None = None) -> Thread:
+    def _deeds(self, deeds: StepActions, names: dict[str, Group], line: Line | None = None) -> Thread:
         """Carry out the commands in turn. The requests of a `line` are recorded, so that their outcomes can be
         judged."""
         for deed in deeds:
@@ -311,7 +312,7 @@ class Script:
                 self._killed_by_a_storm |= dict.fromkeys(done.nodes, line is None and deed.command.fault == "kill")
             if line is not None and done.request_id is not None:
                 excused = self._killed_by_a_storm.get(Named(done.client or ""), False)
-                self.asked.append(Asked(line.number, done.text, self.now, done.request_id, deed.refused, excused))
+                self.asked.append(StepRequest(line.number, done.text, self.now, done.request_id, deed.refused, excused))
             elif line is not None and deed.refused:
                 self._claim(line, False, "it was not refused")
             if line is not None and isinstance(deed.command, OnPoint) and not deed.command.always:

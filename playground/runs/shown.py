@@ -6,19 +6,19 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
-from playground.errors import BadInput
-from playground.language import write_term
-from playground.language.conditions import Word
-from playground.language.steps import HOLDINGS, Show
+from playground.io.errors import BadInput
 from playground.runs.predicates import Bound, look_up, tell
-from playground.systems.registry import names, system_of
+from playground.session.language import write_term
+from playground.session.language.conditions import Word
+from playground.session.language.steps import HOLDINGS, Show
+from playground.session.plugin.registry import names, system_of
 
 if TYPE_CHECKING:
-    from playground.session import Session
-    from playground.systems.system import Holdings
+    from playground.session.plugin.system import Holdings
+    from playground.session.session import Session
 
 
-class Shown(Record, frozen=True):
+class ReportBlock(Record, frozen=True, tag="Shown"):
     """An optional table followed by lines, as of `at` (microseconds of the scenario)."""
 
     at: int
@@ -36,14 +36,14 @@ class Showing:
         self._before: dict[str, Holdings] = {}
         """The last holdings shown, by service."""
 
-    def show(self, step: Show, at: int, bound: Bound) -> list[Shown]:
+    def show(self, step: Show, at: int, bound: Bound) -> list[ReportBlock]:
         """The result of a `show` step. Raises BadInput if what it asks for does not exist."""
         if step.what == Word(HOLDINGS):
             return self._holdings(step.label, at)
         label = step.label or write_term(step.what)
-        return [Shown(at, label, (), (), (f"{label}: {tell(look_up(step.what, self.session, bound))}",))]
+        return [ReportBlock(at, label, (), (), (f"{label}: {tell(look_up(step.what, self.session, bound))}",))]
 
-    def _holdings(self, label: str, at: int) -> list[Shown]:
+    def _holdings(self, label: str, at: int) -> list[ReportBlock]:
         shown = []
         are_several = sum(system_of(each.kind).holdings is not None for each in self.session.spec.services) > 1
         for service in self.session.spec.services:
@@ -52,7 +52,7 @@ class Showing:
             if found is not None:
                 self._before[name] = found
                 title = f"{name}: {label}" if label and are_several else label or f"holdings of {name}"
-                shown.append(Shown(at, title, found.columns, found.rows, found.lines))
+                shown.append(ReportBlock(at, title, found.columns, found.rows, found.lines))
         if not shown:
             kinds = " or ".join(each for each in names() if system_of(each).holdings is not None)
             raise BadInput(f"there are no holdings to show: no {kinds} has a server that is up")

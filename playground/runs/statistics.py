@@ -7,15 +7,13 @@ from operator import itemgetter
 
 from algorithms.machine import Record, Send
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
-from playground.histories.history import Operation
-from playground.status.outages import PATIENCE, Outages
-from playground.status.reporter import reporter_of
-from playground.systems.system import System
-
-SECOND = 1_000_000
+from playground.checks.histories.history import Operation
+from playground.runs.status.outages import PATIENCE, Outages
+from playground.runs.status.reporter import reporter_of
+from playground.session.plugin.system import System
 
 
-class Led(Record, frozen=True):
+class LeaderTerm(Record, frozen=True, tag="Led"):
     """A leader: its node, its term, and since when it has led (microseconds)."""
 
     at: int
@@ -40,7 +38,7 @@ class Stats(Record, frozen=True):
     longest_gap: int
     """The longest time between two successes of any service, whether or not a client asked meanwhile."""
     longest_outage: int = 0
-    """The longest outage of any service, as `playground.status.outages` defines it."""
+    """The longest outage of any service, as `playground.runs.status.outages` defines it."""
 
     @property
     def operations_failed(self) -> int:
@@ -56,7 +54,7 @@ class Statistics:
 
     def __init__(self, service: str = "", of_leaders: tuple[type[Record], ...] = ()) -> None:
         self.service, self._of_leaders = service, frozenset(of_leaders)
-        self.leaders: list[Led] = []
+        self.leaders: list[LeaderTerm] = []
         self.lost: dict[str, int] = {}
         """The number of lost packets by reason."""
         self._faults = self._crashes = self._boots = 0
@@ -86,7 +84,7 @@ class Statistics:
                 term: int = effect.message.term  # type: ignore[attr-defined]
                 if term > self._newest_term:
                     self._newest_term = term
-                    self.leaders.append(Led(observation.at, term, observation.node))
+                    self.leaders.append(LeaderTerm(observation.at, term, observation.node))
                 return
 
     def stats(self, messages: int, operations: tuple[Operation, ...], outage: int = 0) -> Stats:

@@ -9,8 +9,8 @@ import msgspec
 
 from algorithms.machine import Record, Send
 from nodes.observation import Lost, Observation, Turn
-from playground.spec import ServiceSpec
-from playground.systems.registry import system_of
+from playground.session.plugin.registry import system_of
+from playground.session.spec import ServiceSpec
 
 CAUSES = {
     "the link is cut": "cut",

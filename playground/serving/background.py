@@ -20,11 +20,11 @@ from typing import Any, TypeVar
 from msgspec.structs import replace
 
 from playground.runs.run import Run, RunResult, played_by_itself
-from playground.scenario import Scenario
+from playground.runs.scenario import Scenario
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.server import Server, warm_up
-from playground.session import Done, Session
-from playground.spec import Spec, with_gateways
+from playground.session.session import Done, Session
+from playground.session.spec import Spec, with_gateways
 
 T = TypeVar("T")
 

@@ -7,12 +7,12 @@ from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
-from playground.errors import BadInput, nearest
-from playground.outside.escaping import brief
-from playground.scenario import Expectations, Scenario, built_in, load
-from playground.spec import ServiceSpec, Spec, service_of, with_gateways
-from playground.systems.registry import names, system_of
-from playground.travel.comparison import with_settings
+from playground.debug.travel.comparison import with_settings
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief
+from playground.runs.scenario import Expectations, Scenario, built_in, load
+from playground.session.plugin.registry import names, system_of
+from playground.session.spec import ServiceSpec, Spec, service_of, with_gateways
 
 NODES = 3
 

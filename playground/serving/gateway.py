@@ -10,12 +10,17 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections import deque
-from collections.abc import Callable, Mapping
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Generic, TypeVar
 
-from algorithms.machine import Answer, Asked, Effect, Event, Failed, Machine, Note, Received, Record, Saved, TimerFired
-from nodes.node import Factory
-from playground.language.sockets import SocketClock, SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
+from algorithms.machine import Answer, Asked, Effect, Event, Failed, Note, Received, Record, Saved, TimerFired
+from playground.session.language.sockets import (
+    SocketClock,
+    SocketData,
+    SocketEnded,
+    SocketListens,
+    SocketOpened,
+    SocketReset,
+)
 
 OUTSIDE = -1
 """The request id of the answers that are meant for sockets."""
@@ -40,25 +45,6 @@ class HungUp(Record, frozen=True):
 
 class ProtocolError(Exception):
     """Raised by `Gateway.take` for bytes that make no sense. It ends their connection; the message says why."""
-
-
-class Adapter(NamedTuple):
-    """How real clients reach a system. The module that `System.adapter` names has one as `ADAPTER`."""
-
-    protocol: str
-    """As people call it: `Redis`."""
-    port: int
-    """The protocol's usual port. The first server gets it, and the others those after it."""
-    gateway: Callable[[str, tuple[str, ...], Any], Factory]
-    """(client node, nodes, client settings): makes the gateway at each boot of its node."""
-    example: str
-    """A shell command that tries it, with `{host}` and `{port}` of one server or the `{addresses}` of all."""
-    timed: tuple[str, ...] = ()
-    """The system's checks that can fail because a timeout has run out, which a slow host may cause."""
-    settings: Mapping[str, Any] = {}
-    """Settings of the servers that suit real clients better than the defaults. A scenario has its own."""
-    is_serving: Callable[[Machine], bool] = lambda server: True
-    """Whether the port of a server is open. One that has been shut down may still have a machine."""
 
 
 class Slot:

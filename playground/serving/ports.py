@@ -20,8 +20,10 @@ from typing import Any, NamedTuple
 
 from algorithms.machine import Answer, Machine
 from nodes.observation import Observation, Turn, Watch
-from playground.errors import BadInput
-from playground.language.sockets import (
+from playground.io.errors import BadInput
+from playground.io.memory import peak_memory
+from playground.serving.gateway import OUTSIDE, Connection, Gateway, HungUp, Written
+from playground.session.language.sockets import (
     SocketClock,
     SocketData,
     SocketEnded,
@@ -30,9 +32,7 @@ from playground.language.sockets import (
     SocketOpened,
     SocketReset,
 )
-from playground.outside.memory import peak_memory
-from playground.serving.gateway import OUTSIDE, Connection, Gateway, HungUp, Written
-from playground.session import Session
+from playground.session.session import Session
 
 LOOPBACK = "127.0.0.1"
 LAST_PORT = 65_535

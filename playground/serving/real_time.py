@@ -13,10 +13,9 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult, Finding
-from playground.language.amounts import duration
-
-SECOND = 1_000_000
+from playground.io.amounts import duration
 
 LONGEST_STRIDE = 100_000
 """How far the world runs without a look at the sockets, microseconds."""

@@ -8,15 +8,16 @@ from collections.abc import Callable
 
 from msgspec.structs import replace
 
+from algorithms.units import SECOND
 from playground.checks.search import never
 from playground.runs.run import Run, RunResult
 from playground.serving.ports import Ports
-from playground.serving.real_time import SECOND, RealTime, marked
+from playground.serving.real_time import RealTime, marked
 
 LONGEST_SLEEP = 10_000
 """Microseconds. Steps of a scenario, commands and clients that read slowly wait no longer than this."""
 
-JUDGING = 60 * SECOND
+CHECKING = 60 * SECOND
 """Real time after which a check gives up. Real clients can leave histories that are far harder than a workload's."""
 
 WARM_UP = 2 * SECOND
@@ -76,7 +77,7 @@ class Server:
         deque(run.settle(), maxlen=0)
         systems = [run.session.system(each.service) for each in self.ports.ports.values()]
         timed = [f"{each.name}.{check}" for each in systems for check in each.load_adapter().timed]
-        end = real_now() + JUDGING
+        end = real_now() + CHECKING
         result, lags = run.result(lambda: real_now() > end or interrupted()), self.time.lags
         checks = tuple(marked(each, timed, lags) for each in result.checks)
         warnings = (f"{each}: timeouts and expired sessions then are the host's fault" for each in lags)

@@ -11,15 +11,15 @@ from typing import Any
 import tomli_w
 from msgspec.structs import replace
 
-from playground.errors import BadInput
-from playground.language import read_duration
-from playground.outside.input_file import read_text
-from playground.outside.tables import read_toml
-from playground.own_code import hosting
-from playground.scenario import Scenario, built_in, load, read_scenario
-from playground.titles import source_of
+from playground.io.errors import BadInput
+from playground.io.input_file import read_text
+from playground.io.tables import read_toml
+from playground.runs.scenario import Scenario, built_in, load, read_scenario
+from playground.runs.titles import source_of
+from playground.session.language import read_duration
+from playground.session.own_code import hosting
 
-STORM = {"profile": "swarm", "start": "0s", "duration": "10s", "longest": "2s"}
+CHAOS_SETTINGS = {"profile": "swarm", "start": "0s", "duration": "10s", "longest": "2s"}
 """A test begins at once, and is short."""
 FIXED = ("nodes", "clients", "core")
 """What the seed does not draw: a test names its nodes, and expects calm when the storm is over."""
@@ -42,7 +42,7 @@ def read_markers(
     tables["cluster"] = _merged(base.get("cluster", {}), given)
     if chaos is not None:
         own = (each for each in ("network", "disk", "workload") if each in cluster)
-        usual = STORM | {"fixed": [*FIXED, *own]} | base.get("chaos", {})
+        usual = CHAOS_SETTINGS | {"fixed": [*FIXED, *own]} | base.get("chaos", {})
         tables["chaos"] = usual | {key: each for key, each in chaos.items() if key != "seeds"}
     try:
         if node and not base:

@@ -19,14 +19,14 @@ import pytest
 from _pytest.runner import runtestprotocol  # Not public, but what every plugin that repeats a test relies on.
 
 from algorithms.machine import counted
-from playground.errors import BadInput
-from playground.language import parse_step
-from playground.language.steps import At
-from playground.outside.folders import state_folder
-from playground.outside.input_file import read_text
-from playground.outside.output_file import replace
+from playground.io.errors import BadInput
+from playground.io.folders import state_folder
+from playground.io.input_file import read_text
+from playground.io.output_file import replace
+from playground.session.language import parse_step
+from playground.session.language.steps import At
 from playground.testing.markers import read_markers
-from playground.testing.trial import JudgedCluster, Schedule, Trial
+from playground.testing.trial import CheckedCluster, Schedule, Trial
 
 MOST_LINES = 30
 """Of a schedule in the terminal."""
@@ -44,7 +44,7 @@ FAILED = pytest.StashKey[dict[str, int]]()
 """By test, without its seed: the seed under which it has failed."""
 
 
-def set_up(item: pytest.Function, seed: int | None) -> JudgedCluster:
+def set_up(item: pytest.Function, seed: int | None) -> CheckedCluster:
     """The value of the fixture `cluster`."""
     if (earlier := item.config.stash.get(FAILED, {}).get(_without_seed(item))) is not None:
         pytest.skip(f"{item.originalname} has already failed under seed {earlier}")

@@ -14,15 +14,15 @@ from msgspec.structs import replace
 from nodes.host import SteppingClock, Stuck
 from nodes.host.batches import seeded_batches
 from nodes.observation import Observer, Watch
-from playground.causes.graph import Graph
 from playground.checks.verdict import CheckResult, Finding
-from playground.cluster import Cluster
-from playground.language import parse_step, write_duration
-from playground.recording import Recording
+from playground.debug.causes.graph import Graph
 from playground.runs.run import LIVENESS, LOOK, STEPS, Run, RunResult
+from playground.runs.scenario import Scenario
 from playground.runs.script import Line, Script
-from playground.scenario import Scenario
-from playground.session import Session
+from playground.session.cluster import Cluster
+from playground.session.language import parse_step, write_duration
+from playground.session.recording import Recording
+from playground.session.session import Session
 
 Schedule = tuple[str, ...]
 """Faults as the steps of a scenario: `at 1.5s kill n2`."""
@@ -32,7 +32,7 @@ class ChecksFailed(AssertionError):
     """Raised when a test has come to its end, and a check of its cluster does not hold."""
 
 
-class JudgedCluster(Cluster):
+class CheckedCluster(Cluster):
     """The fixture `cluster`."""
 
     def __init__(self, session: Session) -> None:
@@ -59,12 +59,12 @@ class Trial:
         self.observed = None
         """What a page needs. It cannot come from a replay, because a recording lacks what the test's tasks do."""
         if observed:
-            from playground.reports.page import Observed
+            from playground.debug.reports.page import RunTrace
 
-            self.observed = Observed(Recording(self.scenario.spec, scenario.seed, (), 0), self._begin)
+            self.observed = RunTrace(Recording(self.scenario.spec, scenario.seed, (), 0), self._begin)
         else:
             self._begin(())
-        self.cluster = JudgedCluster(self.running.session)
+        self.cluster = CheckedCluster(self.running.session)
         self.schedule: Schedule = ()
         """The faults that the storm has caused so far."""
         self.failure: tuple[object, ...] = ()
@@ -136,7 +136,7 @@ class Trial:
 
     def page(self, repeat: str) -> bytes:
         """The page of a trial that was observed. `repeat` is the command that repeats it."""
-        from playground.reports.page import chapter, page
+        from playground.debug.reports.page import chapter, page
 
         assert self.observed is not None, "It was observed."
         recording = self.observed.graph.recording = self.running.recording

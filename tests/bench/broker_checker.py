@@ -10,7 +10,7 @@ from time import process_time
 
 from figures import Figure
 
-from playground.checks.log_anomalies import NAMES, Known, Operation, Poll, Send, find
+from playground.checks.log_anomalies import NAMES, LogFacts, Operation, Poll, Send, find
 
 PARTITIONS = 12
 PROCESSES = 10
@@ -40,7 +40,7 @@ def main() -> int:
     for count in (chosen.operations // 4, chosen.operations // 2, chosen.operations):
         operations, logs = history(count)
         began = process_time()
-        found = find(operations, logs, Known(dict.fromkeys(logs, "")))
+        found = find(operations, logs, LogFacts(dict.fromkeys(logs, "")))
         took = process_time() - began
         assert not any(found.count(name) for name in NAMES), "a clean history has an anomaly"
         print(f"{count:11,} operations: {took:6.2f} s, {took / count * 1e6:5.2f} us each; wanted {WANTED:.0f} s in all")

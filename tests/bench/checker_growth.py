@@ -19,8 +19,8 @@ from typing import Any
 
 from figures import Figure
 
-from playground.checks.command import Options, run_check
 from playground.checks.models.catalogue import MODELS
+from playground.cli.handlers.check import Options, run_check
 
 MOST = 15
 CLIENTS, CRASHES = 5, 0.005

@@ -22,10 +22,10 @@ from tempfile import TemporaryDirectory
 
 from figures import Figure
 
-from playground.recording import changed
 from playground.runs.statistics import percentile
-from playground.session import Session
-from playground.spec import Spec
+from playground.session.recording import changed
+from playground.session.session import Session
+from playground.session.spec import Spec
 
 SETTINGS = (
     "nodes=3 network.latency=100us..300us raft.heartbeat_interval=100ms raft.election_timeout_shortest=1s "

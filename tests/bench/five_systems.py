@@ -16,8 +16,8 @@ import msgspec
 from figures import Figure
 
 from nodes.world import World
-from playground.side_by_side import side_by_side, working
-from playground.spec import Spec, build_world
+from playground.session.default_cluster import side_by_side, working
+from playground.session.spec import Spec, build_world
 
 SECOND = 1_000_000
 SETTLED = 3

@@ -8,9 +8,9 @@ from pathlib import Path
 
 from figures import Figure
 
-from playground.labs.grading import grade
-from playground.labs.lab import find
-from playground.labs.reports import summary
+from playground.teaching.labs.grading import grade
+from playground.teaching.labs.lab import find
+from playground.teaching.labs.reports import summary
 
 SOLUTIONS = Path(__file__).parents[1] / "helpers" / "solutions"
 WANTED = 60

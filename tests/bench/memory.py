@@ -22,10 +22,10 @@ from msgspec.structs import astuple, replace
 from algorithms.machine import Record
 from nodes.observation import Watch
 from nodes.world import World
-from playground.session import Session
-from playground.spec import Spec, service_of
+from playground.session.plugin.registry import system_of
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
 from playground.systems.broker.overview import brokers
-from playground.systems.registry import system_of
 
 MEASURED = (*SYSTEMS, "primary_backup", "balancer")
 """The systems with a workload."""

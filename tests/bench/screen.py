@@ -33,7 +33,7 @@ from textual import events
 from textual._compositor import CompositorUpdate
 from textual.screen import Screen
 
-from playground.side_by_side import showcase
+from playground.session.default_cluster import showcase
 from tui.app import STEADY, PlaygroundApp, pace
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import fresh

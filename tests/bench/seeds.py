@@ -17,7 +17,7 @@ from pathlib import Path
 from figures import Figure
 from turns import SECOND, SYSTEMS, TREE, Side, Slice, keep_to_one_core, slices
 
-from playground.scenario import load
+from playground.runs.scenario import load
 
 try:
     from playground.runs.run import Run

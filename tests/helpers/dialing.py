@@ -6,15 +6,15 @@ from msgspec.structs import replace
 
 from algorithms.machine import Answer
 from nodes.observation import Observation, Turn, Watch
-from playground.histories.digest import Digest
-from playground.language.sockets import SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
-from playground.recording import load, save
 from playground.runs.run import Run, RunResult, played_by_itself
 from playground.serving.gateway import HungUp, Written
 from playground.serving.ports import CHUNK, LOOPBACK
 from playground.serving.server import WARM_UP
-from playground.session import Session, replay
-from playground.spec import Spec, service_of, with_gateways
+from playground.session.digest import Digest
+from playground.session.language.sockets import SocketData, SocketEnded, SocketListens, SocketOpened, SocketReset
+from playground.session.recording import load, save
+from playground.session.session import Session, replay
+from playground.session.spec import Spec, service_of, with_gateways
 
 STEP = 2_000
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from playground.lessons import Lesson, LessonPlayer
-from playground.lessons.parser import read_lesson
-from playground.lessons.plain import spoken
-from playground.lessons.sheet import sheet
+from playground.teaching.lessons import Lesson, LessonPlayer
+from playground.teaching.lessons.parser import read_lesson
+from playground.teaching.lessons.plain import spoken
+from playground.teaching.lessons.sheet import sheet
 
 ELECT = "```run\nwait until leader(raft) within 3s\n```\n"
 ASK = """```predict

@@ -6,11 +6,11 @@ from textwrap import dedent, indent
 
 from msgspec.structs import replace
 
-from playground.language import parse_step
-from playground.own_code import hosting
 from playground.runs.run import RunResult
+from playground.runs.scenario import Expectations, Scenario, load
 from playground.runs.script import Line
-from playground.scenario import Expectations, Scenario, load
+from playground.session.language import parse_step
+from playground.session.own_code import hosting
 
 IMPORTS = "from algorithms.maelstrom.examples import *\n"
 

@@ -10,8 +10,8 @@ import pytest
 
 import nodes.dice
 import nodes.environment
-from playground import release
 from playground.cli.main import _main
+from playground.io import release
 
 
 class Ran(NamedTuple):

@@ -6,12 +6,12 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.chaos.storm import Chaos, kinds_for, storm
-from playground.language import parse_step, write, write_step
-from playground.language.steps import At
-from playground.language.values import Ask, Command, Named, OnNodes
+from playground.runs.chaos.schedule import Chaos, kinds_for, storm
 from playground.runs.script import Line
-from playground.spec import Spec, service_of
+from playground.session.language import parse_step, write, write_step
+from playground.session.language.steps import At
+from playground.session.language.values import Ask, Command, Named, OnNodes
+from playground.session.spec import Spec, service_of
 
 SERVERS = ("n1", "n2", "n3", "n4", "n5")
 CLIENTS = ("c1", "c2")

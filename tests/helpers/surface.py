@@ -19,17 +19,17 @@ from xml.etree import ElementTree
 import click
 import msgspec
 
-from playground.chaos.museum import exhibits
-from playground.chaos.profiles import PROFILES
-from playground.chaos.storm import Chaos
 from playground.checks.models.catalogue import ALIASES, MODELS
 from playground.cli.main import _main, app
-from playground.histories.workload import WorkloadSpec
-from playground.language import COMMANDS, QUESTIONS, STEPS
-from playground.lessons import library
-from playground.scenario import Expectations, built_in
-from playground.spec import Spec
-from playground.systems.registry import BUILT_IN, HOSTS, system_of
+from playground.runs.chaos.profiles import PROFILES
+from playground.runs.chaos.schedule import Chaos
+from playground.runs.scenario import Expectations, built_in
+from playground.session.language import COMMANDS, QUESTIONS, STEPS
+from playground.session.planted_bugs.catalogue import planted_bugs
+from playground.session.plugin.registry import BUILT_IN, HOSTS, system_of
+from playground.session.spec import Spec
+from playground.session.workload import WorkloadSpec
+from playground.teaching.lessons import library
 from tui.config import DEFAULTS
 from tui.input.keys import KEYS
 
@@ -111,7 +111,7 @@ PARTS = {
     "keys": lambda: (f"{key.action} {name}" for key in KEYS for name in key.keys.split(",")),
     "scenarios": built_in,
     "lessons": library.names,
-    "planted bugs": exhibits,
+    "planted bugs": planted_bugs,
     "profiles": lambda: PROFILES,
     "models": lambda: (*MODELS, *ALIASES),
     "questions": lambda: (each.name for each in QUESTIONS),

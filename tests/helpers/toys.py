@@ -27,7 +27,7 @@ from nodes.faults import Constant, Latency
 from nodes.observation import Lost, Observation, Turn
 from nodes.world import World
 
-MILLISECOND = Constant(1_000)
+MS = Constant(1_000)
 
 
 class Word(Record, frozen=True):
@@ -104,7 +104,7 @@ class Toy:
 
 def toys(
     seed: int = 1,
-    latency: Latency = MILLISECOND,
+    latency: Latency = MS,
     sync_latency: int = 0,
     service_time: int = 0,
     shuffle: bool = False,

@@ -9,7 +9,7 @@ from kazoo.security import OPEN_ACL_UNSAFE
 
 from helpers.dialing import Dial
 from playground.serving.gateway import framed
-from playground.session import Session
+from playground.session.session import Session
 
 
 def hello(session_id: int = 0, password: bytes = bytes(16), zxid: int = 0, timeout_ms: int = 4_000) -> bytes:

@@ -6,7 +6,7 @@ import pickle
 from functools import partial
 
 import pytest
-from helpers.toys import MILLISECOND, Seen, Toy, Word, heard, losses, tell, toys, watched
+from helpers.toys import MS, Seen, Toy, Word, heard, losses, tell, toys, watched
 
 from algorithms.machine import Failed, Ok, Received, Unknown
 from nodes.faults import (
@@ -200,7 +200,7 @@ def test_a_mute_node_hears_and_a_deaf_one_is_heard() -> None:
 
 
 def test_a_stopped_service_loses_its_timers_and_packets_and_starts_from_its_disk() -> None:
-    world = World(1, MILLISECOND)
+    world = World(1, MS)
     for name in ("n1", "n2"):
         world.add_node(name, {"first": partial(Toy, "n2"), "second": partial(Toy, "n2")}, sync_latency=0)
     world.start()
@@ -246,7 +246,7 @@ def test_a_link_keeps_order_when_it_becomes_faster() -> None:
 
 
 def test_messages_to_oneself_keep_order_when_turns_become_shorter() -> None:
-    world = World(1, MILLISECOND)
+    world = World(1, MS)
     world.add_node("n1", {"toy": partial(Toy, "n1")}, sync_latency=100, service_time=5_000)
     world.start()
     world.run_until(5_000)

@@ -17,13 +17,13 @@ import pytest
 from msgspec.structs import replace
 from textual.geometry import Size
 
-from playground.language import complete, names_of, parse_condition
 from playground.runs.predicates import evaluate
 from playground.runs.run import RunResult, run
-from playground.scenario import read_scenario
-from playground.session import Session
-from playground.status.monitor import Monitor
-from playground.systems import registry as systems
+from playground.runs.scenario import read_scenario
+from playground.runs.status.monitor import Monitor
+from playground.session.language import complete, names_of, parse_condition
+from playground.session.plugin import registry as systems
+from playground.session.session import Session
 from tui.drawing.glyphs import Kind
 from tui.drawing.style import Look
 from tui.frame.builder import take
@@ -36,7 +36,7 @@ HERE = Path(__file__).parent
 PACKAGE, STORY = HERE / "package", HERE / "token-ring.toml"
 REPORTER = HERE / "token_ring_status.py"
 QUIET = "title = 'A token goes round'\nsteps = 'wait 3s'\n[cluster]\nservices = ['token_ring']\nnodes = 3\n"
-MILLISECOND = 1_000
+MS = 1_000
 
 
 def forget_packages() -> None:
@@ -86,7 +86,7 @@ def test_the_command_line_knows_it() -> None:
 
 def test_conditions_selectors_and_completion_know_it() -> None:
     session = Session(read_scenario(QUIET, "quiet", "quiet").spec, 1)
-    session.run_until(831 * MILLISECOND)
+    session.run_until(831 * MS)
     count = parse_condition("count(holder(token_ring)) == 1", names=names_of(session.spec))
     assert evaluate(count, session)
     assert evaluate(parse_condition("passed(token_ring) > 10"), session)
@@ -100,7 +100,7 @@ def test_it_is_drawn_on_the_map() -> None:
     spec = read_scenario(QUIET, "quiet", "quiet").spec
     log = ScreenLog(spec.services)
     session = Session(spec, 1, (log,))
-    session.run_until(831 * MILLISECOND)
+    session.run_until(831 * MS)
     frame = take(session.world, log, Aim("token_ring", "n1", spec.clients, spec.services, spec.nodes))
     assert [node.word for node in frame.servers].count("holder") <= 1
     assert {packet.kind for packet in frame.packets} <= {Kind.SNAPSHOT}
@@ -128,9 +128,9 @@ def test_a_reporter_gives_it_a_health_and_a_story(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setattr(module, "SYSTEM", replace(module.SYSTEM, reporter=REPORTER.stem))
     session = Session(read_scenario(QUIET, "t", "t.toml").spec, 1)
     monitor = Monitor(session.world, session.spec)
-    session.run_until(75 * MILLISECOND)
+    session.run_until(75 * MS)
     assert monitor.status("token_ring").sentence == "The token goes round."
     session.do("pause n2")
     assert monitor.status("token_ring").sentence == "n2 is paused, so the token cannot go round."
-    session.run_until(1_500 * MILLISECOND)
+    session.run_until(1_500 * MS)
     assert [line.text for line in monitor.story] == ["Paused n2.", "n1 and n2 each have a token."]

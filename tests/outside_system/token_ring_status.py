@@ -7,9 +7,9 @@ from typing import ClassVar
 from token_ring import Token
 
 from nodes.observation import Turn
-from playground.status.reporter import Reporter
-from playground.status.values import Health, Status
-from playground.status.words import listed
+from playground.runs.status.reporter import Reporter
+from playground.runs.status.values import Health, Status
+from playground.runs.status.words import listed
 
 
 class TokenReporter(Reporter):

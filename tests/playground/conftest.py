@@ -25,12 +25,12 @@ from algorithms.raft.view import RaftView
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
 from nodes.world import World
-from playground.runs.requests import Answers
 from playground.runs.run import RunResult, run
-from playground.scenario import load
-from playground.session import Session
-from playground.spec import ServiceSpec, Spec, service_of
-from playground.systems.system import Ledger
+from playground.runs.scenario import load
+from playground.session.plugin.system import Ledger
+from playground.session.requests import Answers
+from playground.session.session import Session
+from playground.session.spec import ServiceSpec, Spec, service_of
 
 USUAL = RaftView(
     name="",

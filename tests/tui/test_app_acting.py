@@ -11,8 +11,8 @@ from textual.events import Click, Key
 from textual.pilot import Pilot
 from textual.widgets import OptionList
 
-from playground.recording import load
-from playground.spec import Spec
+from playground.session.recording import load
+from playground.session.spec import Spec
 from playground.systems.replicated.views import in_role
 from tui.app import PlaygroundApp
 from tui.dialogs.menu import Menu

@@ -11,8 +11,8 @@ from helpers.screen.piloting import opened, shown
 from textual.events import Key
 
 from nodes.world import MachineFailed
-from playground.errors import BUG, BadInput
-from playground.spec import Spec
+from playground.io.errors import BUG, BadInput
+from playground.session.spec import Spec
 from tui.app import PlaygroundApp, pace, play
 from tui.config import Config
 

@@ -10,13 +10,13 @@ from typing import NamedTuple
 
 import pytest
 
-from playground.histories.digest import Digest
-from playground.scenario import read_scenario
-from playground.session import Session, play_again
-from playground.side_by_side import showcase
-from playground.spec import Spec
-from playground.status.monitor import Monitor
-from playground.status.values import Health
+from playground.runs.scenario import read_scenario
+from playground.runs.status.monitor import Monitor
+from playground.runs.status.values import Health
+from playground.session.default_cluster import showcase
+from playground.session.digest import Digest
+from playground.session.session import Session, play_again
+from playground.session.spec import Spec
 from tui import app
 from tui.live.pace import AUTOMATIC, CALM, Pace
 from tui.live.runs import fresh, go_to_work, moment, staged

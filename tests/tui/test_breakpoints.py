@@ -7,10 +7,10 @@ from contextlib import closing
 
 import pytest
 
-from playground.errors import BadInput
-from playground.scenario import load
-from playground.session import replay
-from playground.spec import Spec
+from playground.io.errors import BadInput
+from playground.runs.scenario import load
+from playground.session.session import replay
+from playground.session.spec import Spec
 from tui.live.live import LiveRun
 from tui.live.pace import Pace
 from tui.live.runs import fresh, staged

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.spec import Spec
+from playground.session.spec import Spec
 from tui.input.completion import completions, hint, last_word
 
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from playground.errors import BadInput
-from playground.outside.folders import state_folder
+from playground.io.errors import BadInput
+from playground.io.folders import state_folder
 from tui.config import Config, config_file, from_environment, from_file, load, over
 
 

@@ -11,8 +11,8 @@ from algorithms.raft.messages import AppendEntries, RequestVote
 from algorithms.replicated.messages import ClientResponse
 from nodes.faults import Cut, Kill, Restart, Slow
 from nodes.observation import Booted, Crashed, Injected, Lost, Turn
-from playground.events.happening import Reign, Sort
-from playground.spec import Spec, service_of
+from playground.session.events.happening import Leadership, Sort
+from playground.session.spec import Spec, service_of
 from tui.capture.log import MAX_BUCKETS, MAX_LINES, SHOWN, ScreenLog
 
 BEAT = AppendEntries(3, "n1", 0, 0, (), 0, 1)
@@ -118,17 +118,17 @@ def test_a_restart_is_reported_once() -> None:
 
 def test_reigns_begin_with_the_first_word_of_a_new_leader_and_end_with_its_death() -> None:
     log = log_of(turn(10, "n1", Send("n2", BEAT)), turn(60, "n1", Send("n2", BEAT)), Injected(99, Kill("n1")))
-    assert log.reigns_of("raft") == (Reign(10, "n1", 3), Reign(99, "", 3))
+    assert log.reigns_of("raft") == (Leadership(10, "n1", 3), Leadership(99, "", 3))
 
 
 def test_a_leader_that_waits_for_an_election_leads_no_more() -> None:
     log = log_of(turn(10, "n1", Send("n2", BEAT)), turn(60, "n1", SetTimer("election", 1, 2)))
-    assert log.reigns_of("raft") == (Reign(10, "n1", 3), Reign(60, "", 3))
+    assert log.reigns_of("raft") == (Leadership(10, "n1", 3), Leadership(60, "", 3))
 
 
 def test_followers_may_set_their_timers() -> None:
     log = log_of(turn(10, "n1", Send("n2", BEAT)), turn(60, "n2", SetTimer("election", 1, 2)))
-    assert log.reigns_of("raft") == (Reign(10, "n1", 3),)
+    assert log.reigns_of("raft") == (Leadership(10, "n1", 3),)
 
 
 def test_only_what_comes_from_another_node_is_counted() -> None:

@@ -6,7 +6,7 @@ from contextlib import closing
 
 from helpers.screen.piloting import let_pass, opened, press, shown, zoomed_in
 
-from playground.side_by_side import working
+from playground.session.default_cluster import working
 from tui.drawing.glyphs import Kind
 from tui.live.pace import Pace
 from tui.live.runs import fresh

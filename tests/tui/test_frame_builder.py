@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from nodes.observation import Observation
 from nodes.world import World
-from playground.session import Session
-from playground.spec import Spec, service_of
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
 from playground.systems.replicated.views import in_role
 from tui.capture.builder import take
 from tui.capture.log import ScreenLog

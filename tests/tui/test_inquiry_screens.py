@@ -8,10 +8,10 @@ from threading import Event
 import pytest
 from helpers.screen.piloting import main_screen
 
-from playground.causes.command import fatal_moment
-from playground.outside.job import Cancelled
-from playground.scenario import load
-from playground.spec import Spec
+from playground.debug.violations import fatal_moment
+from playground.io.job import Cancelled
+from playground.runs.scenario import load
+from playground.session.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.control.background import Background

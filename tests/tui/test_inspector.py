@@ -6,9 +6,9 @@ from contextlib import closing
 
 from helpers.screen.piloting import opened, press, shown, texts
 
-from playground.session import replay
-from playground.side_by_side import working
-from playground.spec import Spec
+from playground.session.default_cluster import working
+from playground.session.session import replay
+from playground.session.spec import Spec
 from tui.capture.tree import Entry, machine_tree, rows_of
 from tui.live.last_turn import LastTurn, view_before
 from tui.live.pace import Pace

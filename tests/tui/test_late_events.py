@@ -11,7 +11,7 @@ from textual.geometry import Size
 from textual.message import Message
 from textual.widgets import Static
 
-from playground.spec import Spec
+from playground.session.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.live.pace import Pace

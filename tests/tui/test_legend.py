@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.screen.piloting import let_pass, opened, press, shown
 
-from playground.side_by_side import working
+from playground.session.default_cluster import working
 from tui.config import Config
 from tui.control.views import DASHBOARD
 from tui.dialogs.modal import Lines

@@ -13,11 +13,11 @@ import pytest
 from helpers.lesson_texts import AIM, ASK, ELECT, WRITE, source
 from textual.pilot import Pilot
 
-from playground.lessons import Stage, names
-from playground.lessons.grading import grade
-from playground.lessons.library import Course
-from playground.lessons.progress import Progress, Sitting
-from playground.lessons.sheet import sheet
+from playground.teaching.lessons import Stage, names
+from playground.teaching.lessons.grading import grade
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.progress import ProgressStore, Sitting
+from playground.teaching.lessons.sheet import sheet
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
 from tui.live.lesson import LessonRun, Taught
@@ -71,7 +71,7 @@ def _own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def written(body: str, front: str = "", name: str = "mine") -> Sitting:
     Path(f"{name}.md").write_text(source(body, front), encoding="utf-8")
-    return Sitting(Course("."), name, Progress())
+    return Sitting(Course("."), name, ProgressStore())
 
 
 @asynccontextmanager
@@ -195,7 +195,7 @@ async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None
         await reader.type("kill n2")
         assert ("Done:" in reader.sees, reader.screen.run.now) == (True, began + 30_000)
         await reader.press("b")
-        Path("record.json").write_bytes(msgspec.json.encode(Progress().attempt(sitting.key)))
+        Path("record.json").write_bytes(msgspec.json.encode(ProgressStore().attempt(sitting.key)))
         assert "will open on page 2" in reader.screen.farewell()
     graded = grade(sitting.lesson, "record.json")
     assert (graded.verified, graded.points) == (True, 4)

@@ -7,8 +7,8 @@ import asyncio
 import pytest
 from helpers.screen.piloting import opened, press, shown, texts
 
-from playground.lessons import names
-from playground.titles import built_in
+from playground.runs.titles import built_in
+from playground.teaching.lessons import names
 from tui.control.views import DASHBOARD
 from tui.screens.lesson import LessonScreen
 from tui.screens.shelves import search, shelves

@@ -12,10 +12,10 @@ import pytest
 from algorithms.machine import Ok, Save, TimerFired
 from algorithms.ring.machine import RingMachine
 from nodes.observation import Turn
-from playground.errors import BadInput
-from playground.session import Session
-from playground.side_by_side import side_by_side
-from playground.spec import Spec
+from playground.io.errors import BadInput
+from playground.session.default_cluster import side_by_side
+from playground.session.session import Session
+from playground.session.spec import Spec
 from playground.systems.replicated.views import in_role
 from tui.live import live
 from tui.live.live import LiveRun

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from rich.cells import get_character_cell_size
 from textual.geometry import Size
 
-from playground.events.happening import Sort
+from playground.session.events.happening import Sort
 from tui.drawing.glyphs import ASCII, SETS, UNICODE, Glyphs, Kind, Role, in_ascii
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look

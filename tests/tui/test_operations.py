@@ -7,11 +7,11 @@ import pytest
 from algorithms.kv import Get
 from algorithms.machine import Answer, Failed, Invoke, Ok, Record, TimerFired
 from nodes.observation import Turn
-from playground.histories.history import HistoryRecorder
+from playground.checks.histories.history import HistoryRecorder
 from playground.runs.statistics import latencies, percentile
-from playground.session import Session
-from playground.side_by_side import working
-from playground.systems.registry import system_of
+from playground.session.default_cluster import working
+from playground.session.plugin.registry import system_of
+from playground.session.session import Session
 from tui.capture.log import ScreenLog
 from tui.capture.operations import MAX_INTERVALS, Operations
 

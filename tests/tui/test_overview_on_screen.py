@@ -10,8 +10,8 @@ from helpers.screen.piloting import main_screen
 from textual.geometry import Size
 from textual.pilot import Pilot
 
-from playground.side_by_side import working
-from playground.spec import Spec, service_of
+from playground.session.default_cluster import working
+from playground.session.spec import Spec, service_of
 from tui.app import PlaygroundApp
 from tui.capture.builder import take
 from tui.config import Config

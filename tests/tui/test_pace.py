@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from nodes.faults import Constant, Exponential, Uniform
-from playground.language.amounts import duration
+from playground.io.amounts import duration
 from tui.live.pace import CROSSING, LADDER, UNLIMITED, Pace, gentle, typical
 
 

@@ -10,7 +10,7 @@ from helpers.screen.pictures import looks_like
 from msgspec.structs import replace
 from textual.geometry import Size
 
-from playground.events.happening import Happening, Reign, Sort
+from playground.session.events.happening import Happening, Leadership, Sort
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look
@@ -196,7 +196,7 @@ def test_ticks_stand_at_round_times(least: int, step: int) -> None:
 
 
 def test_the_line_shows_who_led() -> None:
-    course = replace(demo_frame().course, marks=(), reigns=(Reign(0, "n5", 3), Reign(6_000_000, "n1", 5)))
+    course = replace(demo_frame().course, marks=(), reigns=(Leadership(0, "n5", 3), Leadership(6_000_000, "n1", 5)))
     line = paint_timeline(demo_frame(course=course), Size(120, 4), Look()).plain().splitlines()[2]
     assert line.index("raft: n5") < line.index("raft: n1")
 

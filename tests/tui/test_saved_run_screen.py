@@ -11,8 +11,8 @@ from helpers.screen.piloting import answer, opened, press, shown
 import tui.app
 from nodes import is_compiled
 from playground.cli import main
-from playground.recording import read
-from playground.travel.sharing import read_line
+from playground.debug.travel.sharing import read_line
+from playground.session.recording import read
 from tui.screens.saved_run import SavedRun
 
 patches_the_simulator = pytest.mark.skipif(is_compiled(), reason="compiled code cannot be patched")

@@ -13,13 +13,13 @@ import msgspec
 import pytest
 from helpers.screen.piloting import main_screen, newcomer, press, serving_screen
 
-from playground.histories.workload import WorkloadSpec
-from playground.lessons.library import Course
-from playground.lessons.progress import Sitting
-from playground.scenario import load
+from playground.runs.scenario import load
 from playground.serving.cluster import served_scenario
 from playground.serving.ports import Binding
-from playground.spec import Spec
+from playground.session.spec import Spec
+from playground.session.workload import WorkloadSpec
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.progress import Sitting
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
 from tui.input.actions import add_machine

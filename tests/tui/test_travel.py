@@ -11,10 +11,10 @@ from random import Random
 import pytest
 from helpers.screen.piloting import main_screen
 
-from playground.histories.digest import Digest
-from playground.scenario import load
-from playground.spec import Spec
-from playground.travel.sharing import played
+from playground.debug.travel.sharing import played
+from playground.runs.scenario import load
+from playground.session.digest import Digest
+from playground.session.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.live import live

@@ -7,8 +7,8 @@ from contextlib import closing
 from helpers.screen.piloting import main_screen, press, texts
 from textual import events
 
-from playground.side_by_side import working
-from playground.spec import Spec
+from playground.session.default_cluster import working
+from playground.session.spec import Spec
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.control.routing import has_action

@@ -14,7 +14,7 @@ from nodes.draws import typical
 from nodes.node import Node
 from nodes.observation import Lost
 from nodes.world import World
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from tui.capture.details import details_of
 from tui.capture.link_words import badge_of
 from tui.capture.log import ScreenLog

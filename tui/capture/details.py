@@ -9,8 +9,8 @@ from collections.abc import Iterator
 
 from nodes.node import Node
 from nodes.world import World
-from playground.events.faults import signed
-from playground.language.amounts import duration
+from playground.io.amounts import duration
+from playground.session.events.faults import signed
 from tui.capture.link_words import trouble
 from tui.frame.frame import Details, NodeFace, Parcel
 from tui.frame.moment import Moment

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from nodes.network import Link
-from playground.events.faults import latency_words
-from playground.language.amounts import duration
+from playground.io.amounts import duration
+from playground.session.events.faults import latency_words
 
 
 def badge_of(there: Link, back: Link) -> str:

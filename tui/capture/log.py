@@ -13,10 +13,10 @@ from itertools import islice
 from algorithms.machine import Received, Record
 from nodes.faults import Kill, PowerLoss, Restart, StopService
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
-from playground.events.happening import Happening, Reign, Sort
-from playground.events.log import EventLog, join
-from playground.events.selection import Selection
-from playground.spec import ServiceSpec
+from playground.session.events.happening import Happening, Leadership, Sort
+from playground.session.events.log import EventLog, join
+from playground.session.events.selection import Selection
+from playground.session.spec import ServiceSpec
 from tui.capture.operations import Operations
 from tui.frame.frame import Happenings
 from tui.systems.registry import pane_of
@@ -105,7 +105,7 @@ class ScreenLog(EventLog):
         """Important events of this service, and all faults of nodes and links."""
         return tuple((at, sort) for at, sort, whose in self.marks if not whose or whose == service)
 
-    def reigns_of(self, service: str) -> tuple[Reign, ...]:
+    def reigns_of(self, service: str) -> tuple[Leadership, ...]:
         """The reigns of this service."""
         return tuple(self.services[service].reigns)
 

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
-from playground.events.happening import Happening
+from playground.session.events.happening import Happening
 from tui.capture.log import ScreenLog
 from tui.drawing.glyphs import Role
 from tui.frame.frame import OLD, Asking, ClientLine, Frame, News, OverviewFrame, ServerLine, Square

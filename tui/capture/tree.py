@@ -15,10 +15,10 @@ from algorithms.machine import Asked, Received, Record, TimerFired
 from nodes.agenda import Arrival
 from nodes.node import Fence, Node
 from nodes.world import World
-from playground.events.faults import latency_words, signed
-from playground.language.amounts import duration
-from playground.language.quoting import write_key
-from playground.outside.escaping import visible
+from playground.io.amounts import duration
+from playground.io.escaping import visible
+from playground.session.events.faults import latency_words, signed
+from playground.session.language.quoting import write_key
 from tui.capture.link_words import trouble
 from tui.capture.log import ScreenLog
 from tui.drawing.paper import clip

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from playground.errors import BadInput
+from playground.io.errors import BadInput
 from tui.control.console import ConsoleControl, verbs
 from tui.control.menus import Menus
 from tui.control.playback import Playback

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from textual.dom import DOMNode
 
-from playground.errors import BadInput, nearest
-from playground.outside.folders import state_folder
+from playground.io.errors import BadInput, nearest
+from playground.io.folders import state_folder
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.views import Views

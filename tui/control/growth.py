@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from textual.actions import SkipAction
 
-from playground.session import Session
+from playground.session.session import Session
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice

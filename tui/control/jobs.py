@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from textual.dom import DOMNode
 
-from playground.outside.job import Job
+from playground.io.job import Job
 from tui.control.playback import Playback
 from tui.control.voice import Voice
 from tui.input.key_commands import CannotNow

@@ -8,14 +8,14 @@ from functools import partial
 
 from textual.message_pump import MessagePump
 
-from playground.errors import BadInput
-from playground.language import read_duration
-from playground.language.keywords import NAME
-from playground.language.names import no_such
-from playground.language.sockets import is_socket_line
-from playground.spec import LONGEST_NAME
-from playground.travel.branches import Branch
-from playground.travel.landmarks import UNITS, landmark
+from playground.debug.travel.branches import Branch
+from playground.debug.travel.landmarks import UNITS, landmark
+from playground.io.errors import BadInput
+from playground.session.language import read_duration
+from playground.session.language.keywords import NAME
+from playground.session.language.names import no_such
+from playground.session.language.sockets import is_socket_line
+from playground.session.spec import LONGEST_NAME
 from tui.control.jobs import Jobs
 from tui.control.menus import Menus
 from tui.control.playback import Playback

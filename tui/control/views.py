@@ -13,7 +13,7 @@ from typing import Any
 from textual.screen import Screen
 from textual.widget import Widget
 
-from playground.events.happening import Happening
+from playground.session.events.happening import Happening
 from tui.frame.frame import Frame
 from tui.input.keys import Key, for_pane
 from tui.widgets.containers import Column

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from heapq import merge
 
-from playground.status.values import Line
+from playground.runs.status.values import Line
 from tui.live.live import LiveRun
 
 RAN = 'Ran "'

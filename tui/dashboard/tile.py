@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.status.values import Health, Served, Status
-from playground.status.words import lasting
+from playground.runs.status.values import Health, RequestCounts, Status
+from playground.runs.status.words import lasting
 from tui.dashboard.about import wrapped
 from tui.dashboard.picture import HEALTH_SIGNS, Picture, draw_box, health_color
 from tui.drawing.canvas import Canvas
@@ -52,7 +52,7 @@ def _clients(canvas: Canvas, picture: Picture, service: str, status: Status) -> 
     canvas.text(x, 0, f" {words} ", color, bold=bool(status.stalled))
 
 
-def _cell(canvas: Canvas, served: Served) -> tuple[str, str, str]:
+def _cell(canvas: Canvas, served: RequestCounts) -> tuple[str, str, str]:
     colors, troubled = canvas.colors, served.slow + served.failed + served.waiting
     if not troubled and served.ok:
         return "▆", colors.mint, "clients got their answers in this tenth of a second"
@@ -63,7 +63,7 @@ def _cell(canvas: Canvas, served: Served) -> tuple[str, str, str]:
     return "▁", colors.vermilion, "clients waited or failed, and no request succeeded"
 
 
-def _state(canvas: Canvas, latest: tuple[Served, ...], status: Status, roomy: bool) -> tuple[str, str]:
+def _state(canvas: Canvas, latest: tuple[RequestCounts, ...], status: Status, roomy: bool) -> tuple[str, str]:
     colors = canvas.colors
     if status.stalled:
         return f"stuck {lasting(status.stalled)}" if roomy else "stuck", colors.vermilion

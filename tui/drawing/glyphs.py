@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from playground.events.happening import Sort
+from playground.session.events.happening import Sort
 
 
 class Role(Enum):

@@ -15,8 +15,8 @@ from rich.text import Text
 from rich.theme import Theme
 from textual.strip import Strip
 
-from playground.lessons.sheet import Passage
-from playground.outside.escaping import visible_lines
+from playground.io.escaping import visible_lines
+from playground.teaching.lessons.sheet import Passage
 from tui.drawing.glyphs import in_ascii
 
 SEAM = "\x1f"

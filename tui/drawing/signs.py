@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from rich.style import Style
 
-from playground.events.happening import Sort
+from playground.session.events.happening import Sort
 from tui.drawing.glyphs import Glyphs, Kind, Role
 from tui.drawing.paper import Row
 

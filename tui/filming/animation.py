@@ -14,7 +14,7 @@ from pathlib import Path
 from rich.color import Color
 from textual.geometry import Size
 
-from playground.side_by_side import showcase
+from playground.session.default_cluster import showcase
 from tui.dashboard.board import Board, paint_board
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.sides import leader_minority, partition_command

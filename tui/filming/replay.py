@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from nodes.observation import Observer
-from playground.session import Session
-from playground.spec import Spec
+from playground.session.session import Session
+from playground.session.spec import Spec
 from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC

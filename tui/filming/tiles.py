@@ -14,7 +14,7 @@ from rich.style import Style
 from textual.geometry import Size
 
 from nodes.observation import Observer, Watch
-from playground.recording import Recording
+from playground.session.recording import Recording
 from tui.dashboard import layout
 from tui.dashboard.board import Board, paint_part
 from tui.dashboard.narrative import lines_of

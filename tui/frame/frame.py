@@ -10,7 +10,7 @@ from typing import TypeVar
 
 from msgspec import Struct, field
 
-from playground.events.happening import Happening, Reign, Sort
+from playground.session.events.happening import Happening, Leadership, Sort
 from tui.drawing.glyphs import Kind, Role
 from tui.drawing.signs import Sign
 
@@ -196,7 +196,7 @@ class Course(Struct, frozen=True):
     width: int = 1_000
     buckets: tuple[int, ...] = ()
     marks: tuple[tuple[int, Sort], ...] = ()
-    reigns: tuple[Reign, ...] = ()
+    reigns: tuple[Leadership, ...] = ()
     end: int = 0
     """The latest instant that this run has reached. It is later than `now` while the user looks at the past."""
 

@@ -9,8 +9,8 @@ from msgspec import Struct, field
 from algorithms.machine import Record
 from nodes.node import Node
 from nodes.world import World
-from playground.events.service_log import ServiceLog
-from playground.spec import ServiceSpec, Spec
+from playground.session.events.service_log import ServiceLog
+from playground.session.spec import ServiceSpec, Spec
 from tui.frame.frame import Bar, Frame, Verdict
 
 NO_VERDICT = Verdict()

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple, TypeVar
 
 from nodes.world import World
-from playground.events.service_log import ServiceLog
-from playground.spec import ServiceSpec
+from playground.session.events.service_log import ServiceLog
+from playground.session.spec import ServiceSpec
 from tui.drawing.glyphs import Kind
 from tui.frame.moment import Moment
 from tui.frame.screen_time import Glide, ScreenTime

@@ -9,16 +9,16 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from nodes.dice import Dice
-from playground.errors import BadInput
-from playground.histories.load import busy_clients, load_of
-from playground.language import Command, parse, resolve, write
-from playground.language.names import next_name
-from playground.language.resolve import bind
-from playground.language.table import ROLES
-from playground.language.values import Group, InRole, SetLoad
-from playground.session import Session
-from playground.systems.changes import Consumer
-from playground.systems.registry import system_of
+from playground.io.errors import BadInput
+from playground.session.language import Command, parse, resolve, write
+from playground.session.language.names import next_name
+from playground.session.language.resolve import bind
+from playground.session.language.table import ROLES
+from playground.session.language.values import Group, InRole, SetLoad
+from playground.session.load import busy_clients, load_of
+from playground.session.plugin.changes import Consumer
+from playground.session.plugin.registry import system_of
+from playground.session.session import Session
 from tui.input.key_commands import CannotNow
 
 LOADS = (0.3, 1.0, 3.0, 6.0)

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from nodes.world import World
-from playground.language import COMMANDS, QUESTIONS, Form, complete
-from playground.spec import Spec
-from playground.systems.registry import system_of
-from playground.titles import built_in
-from playground.travel.branches import Branches
-from playground.travel.landmarks import UNITS
+from playground.debug.travel.branches import Branches
+from playground.debug.travel.landmarks import UNITS
+from playground.runs.titles import built_in
+from playground.session.language import COMMANDS, QUESTIONS, Form, complete
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
 
 Offer = Callable[[str], list[str]]
 """Maps the typed text to whole lines that it can become."""

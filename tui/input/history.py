@@ -12,8 +12,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import BinaryIO
 
-from playground.outside.escaping import visible
-from playground.outside.input_file import TEXT
+from playground.io.escaping import visible
+from playground.io.input_file import TEXT
 
 if sys.platform != "win32":
     from fcntl import LOCK_EX, flock

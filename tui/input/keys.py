@@ -12,7 +12,7 @@ from rich.cells import cell_len
 from textual.binding import Binding
 from textual.keys import Keys, format_key
 
-from playground.errors import BadInput, nearest
+from playground.io.errors import BadInput, nearest
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,11 +8,11 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass
 
-from playground.errors import BadInput
-from playground.language import Condition, names_of, parse_condition, write_condition
-from playground.language.conditions import Call
+from playground.io.errors import BadInput
 from playground.runs.predicates import Nodes, evaluate, explain, look_up, tell
-from playground.session import Session
+from playground.session.language import Condition, names_of, parse_condition, write_condition
+from playground.session.language.conditions import Call
+from playground.session.session import Session
 
 
 @dataclass(slots=True)

@@ -7,13 +7,13 @@ from dataclasses import replace
 from functools import partial
 
 from nodes.observation import Watch
-from playground.language import Command, write
-from playground.lessons import LessonPlayer, Stage
-from playground.lessons.progress import Sitting
-from playground.session import Done, Session, play_again
-from playground.spec import Spec
-from playground.status.monitor import Monitor
-from playground.systems.registry import system_of
+from playground.runs.status.monitor import Monitor
+from playground.session.language import Command, write
+from playground.session.plugin.registry import system_of
+from playground.session.session import Done, Session, play_again
+from playground.session.spec import Spec
+from playground.teaching.lessons import LessonPlayer, Stage
+from playground.teaching.lessons.progress import Sitting
 from tui.capture.log import ScreenLog
 from tui.input.key_commands import CannotNow
 from tui.live.live import LiveRun

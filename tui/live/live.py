@@ -15,15 +15,15 @@ from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
 from nodes.observation import Lost, Observation, Turn, Watch
-from playground.events.happening import Happening
-from playground.language import Command, write
-from playground.session import Done, Session
-from playground.status.monitor import Monitor
-from playground.status.steps import NextStep
-from playground.systems.registry import system_of
-from playground.systems.system import Watcher
-from playground.travel.branches import Branches
-from playground.travel.keyframes import Keyframe
+from playground.debug.travel.branches import Branches
+from playground.debug.travel.keyframes import Keyframe
+from playground.runs.status.monitor import Monitor
+from playground.runs.status.steps import NextStep
+from playground.session.events.happening import Happening
+from playground.session.language import Command, write
+from playground.session.plugin.registry import system_of
+from playground.session.plugin.system import Watcher
+from playground.session.session import Done, Session
 from tui.capture.log import ScreenLog
 from tui.frame.frame import Verdict
 from tui.live.breakpoints import Breakpoints

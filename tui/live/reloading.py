@@ -5,11 +5,11 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
-from playground.errors import BadInput
-from playground.outside.input_file import read_text
-from playground.own_code import hosting, is_hosted
-from playground.session import Session
-from playground.spec import Spec
+from playground.io.errors import BadInput
+from playground.io.input_file import read_text
+from playground.session.own_code import hosting, is_hosted
+from playground.session.session import Session
+from playground.session.spec import Spec
 from tui.live.live import LiveRun
 
 INTERVAL = 0.5

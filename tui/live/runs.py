@@ -8,14 +8,14 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from nodes.observation import Watch
-from playground.language.steps import At, Wait
-from playground.recording import Recording
+from playground.debug.travel.branches import Branch
+from playground.debug.travel.keyframes import Keyframe
+from playground.runs.scenario import Scenario
 from playground.runs.script import Script
-from playground.scenario import Scenario
-from playground.session import Session, play_again
-from playground.spec import Spec
-from playground.travel.branches import Branch
-from playground.travel.keyframes import Keyframe
+from playground.session.language.steps import At, Wait
+from playground.session.recording import Recording
+from playground.session.session import Session, play_again
+from playground.session.spec import Spec
 from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun
 from tui.live.pace import Pace

@@ -10,11 +10,11 @@ from math import inf
 from time import perf_counter
 
 from nodes.host import SteppingClock
-from playground.events.happening import Sort
 from playground.runs.run import Run
-from playground.scenario import Scenario
+from playground.runs.scenario import Scenario
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.server import Server, warm_up
+from playground.session.events.happening import Sort
 from tui.capture.log import ScreenLog
 from tui.live.live import LiveRun
 from tui.live.pace import Pace

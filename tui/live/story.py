@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections import deque
 from typing import Protocol
 
-from playground.language import parse
-from playground.language.sockets import is_socket_line
-from playground.recording import Intervention
+from playground.debug.travel.branches import Branch
 from playground.runs.script import Script
-from playground.session import Session
-from playground.status.steps import NextStep, coming_step, command_words
-from playground.travel.branches import Branch
+from playground.runs.status.steps import NextStep, coming_step, command_words
+from playground.session.language import parse
+from playground.session.language.sockets import is_socket_line
+from playground.session.recording import Intervention
+from playground.session.session import Session
 
 
 class Story(Protocol):

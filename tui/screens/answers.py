@@ -7,18 +7,18 @@ from functools import partial
 
 from textual.screen import Screen
 
-from playground.causes.command import VIOLATION, judged, violation
-from playground.causes.graph import Graph
-from playground.causes.why import of_event, of_violation, why
 from playground.checks.verdict import CheckResult
-from playground.events.happening import Happening
-from playground.outside.escaping import brief
-from playground.recording import Recording
+from playground.debug.causes.graph import Graph
+from playground.debug.causes.why import of_event, of_violation, why
+from playground.debug.stored.loading import NOT_SAVED, playable
+from playground.debug.travel.branches import Branches
+from playground.debug.travel.keyframes import Keyframes
+from playground.debug.travel.sharing import recorded
+from playground.debug.violations import VIOLATION, judged, violation
+from playground.io.escaping import brief
 from playground.runs.run import check_names
-from playground.stored.loading import NOT_SAVED, playable
-from playground.travel.branches import Branches
-from playground.travel.keyframes import Keyframes
-from playground.travel.sharing import recorded
+from playground.session.events.happening import Happening
+from playground.session.recording import Recording
 from tui.control.controls import Controls
 from tui.screens.causes import Causes
 from tui.screens.comparison import Comparison, Pair, Side

@@ -10,10 +10,10 @@ from textwrap import wrap
 from textual import events
 from textual.geometry import Size
 
-from playground.causes.diagram import Diagram
-from playground.causes.graph import Flight, Graph, Point, clocks
-from playground.causes.why import Explanation, Reason, chain
-from playground.outside.escaping import visible
+from playground.debug.causes.diagram import Diagram
+from playground.debug.causes.graph import Flight, Graph, Point, clocks
+from playground.debug.causes.why import Explanation, Reason, chain
+from playground.io.escaping import visible
 from tui.control.controls import Controls
 from tui.drawing.paper import Paper
 from tui.drawing.style import Look

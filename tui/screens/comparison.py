@@ -6,11 +6,11 @@ from typing import NamedTuple
 
 from textual.geometry import Size
 
-from playground.language.amounts import duration
-from playground.recording import Recording
-from playground.session import Session, play_again
-from playground.travel.comparison import divergence, figures, number_text
-from playground.travel.keyframes import Keyframes
+from playground.debug.travel.comparison import divergence, figures, number_text
+from playground.debug.travel.keyframes import Keyframes
+from playground.io.amounts import duration
+from playground.session.recording import Recording
+from playground.session.session import Session, play_again
 from tui.capture.builder import take
 from tui.capture.log import ScreenLog
 from tui.control.controls import Controls

@@ -15,7 +15,7 @@ from rich.text import Text
 from textual.content import Content
 from textual.screen import Screen
 
-from playground.language import Form
+from playground.session.language import Form
 from tui.control.controls import Controls
 from tui.dialogs.finder import Entry, Finder, has_all
 from tui.drawing.glyphs import in_ascii

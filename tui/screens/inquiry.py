@@ -7,7 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from playground.checks.verdict import CheckResult
-from playground.errors import BadInput
+from playground.io.errors import BadInput
 from tui.control.background import Background
 from tui.control.controls import Controls
 

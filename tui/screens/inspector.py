@@ -14,8 +14,8 @@ from textual.containers import Vertical
 from textual.content import Content
 from textual.widgets import Static
 
-from playground.errors import BadInput
-from playground.outside.escaping import visible
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
 from tui.capture.tree import Path, Row, machine_tree, rows_of
 from tui.control.controls import Controls
 from tui.dialogs.modal import Lines, Modal

@@ -14,9 +14,9 @@ from textual.binding import BindingType
 from textual.content import Content
 from textual.widgets import Input
 
-from playground.lessons import LessonPlayer
-from playground.lessons.glossary import terms_in, terms_of
-from playground.lessons.sheet import sheet
+from playground.teaching.lessons import LessonPlayer
+from playground.teaching.lessons.glossary import terms_in, terms_of
+from playground.teaching.lessons.sheet import sheet
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.control.views import DETAIL

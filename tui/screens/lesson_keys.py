@@ -9,13 +9,13 @@ from time import monotonic
 
 from textual import events
 
-from playground.errors import BadInput
-from playground.language.amounts import read_whole
-from playground.lessons import Stage
-from playground.lessons.lesson import Demonstration
-from playground.lessons.player import is_step
-from playground.lessons.progress import Sitting
-from playground.lessons.sheet import GAP, Passage
+from playground.io.amounts import read_whole
+from playground.io.errors import BadInput
+from playground.teaching.lessons import Stage
+from playground.teaching.lessons.lesson import Demonstration
+from playground.teaching.lessons.player import is_step
+from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.sheet import GAP, Passage
 from tui.control.controls import Controls
 from tui.input.keys import LESSON_KEYS
 from tui.live.lesson import LessonRun, Taught

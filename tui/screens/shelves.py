@@ -8,10 +8,10 @@ from collections.abc import Mapping
 from functools import cache
 from typing import Any, NamedTuple
 
-from playground.lessons.blocks import front_matter
-from playground.lessons.library import Course
-from playground.systems.registry import BUILT_IN
-from playground.titles import built_in, source_of
+from playground.runs.titles import built_in, source_of
+from playground.session.plugin.registry import BUILT_IN
+from playground.teaching.lessons.blocks import front_matter
+from playground.teaching.lessons.library import Course
 from tui.systems.registry import HEADINGS, Heading
 
 FIRST = Heading("First lessons", "what a distributed system is")

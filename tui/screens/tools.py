@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING
 from textual.message import Message
 from textual.screen import Screen
 
-from playground.errors import BadInput
-from playground.outside.escaping import as_argument
-from playground.outside.output_file import Output
-from playground.outside.saved_files import keep_picture, keep_recording
-from playground.recording import Recording
-from playground.scenario import Scenario, load
-from playground.stored.origin import Origin
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument
+from playground.io.output_file import Output
+from playground.runs.scenario import Scenario, load
+from playground.session.origin import Origin
+from playground.session.recording import Recording
+from playground.session.saved_files import keep_picture, keep_recording
 from tui.control.console import verbs
 from tui.control.controls import Controls
 from tui.drawing.theme import OWN
@@ -27,7 +27,7 @@ from tui.input.key_commands import CannotNow
 from tui.widgets.cells import CellWidget
 
 if TYPE_CHECKING:
-    from playground.lessons.progress import Sitting
+    from playground.teaching.lessons.progress import Sitting
     from tui.screens.shelves import Item
 
 
@@ -118,7 +118,7 @@ class Tools:
 
     def _load(self, argument: str) -> str:
         """Whatever can fail does so here, while the present run is still there."""
-        from playground.stored.loading import playable
+        from playground.debug.stored.loading import playable
 
         if self.irreplaceable:
             raise BadInput(f'{self.irreplaceable}; "playground open FILE" opens a run in another terminal')
@@ -150,11 +150,11 @@ class Tools:
             self._voice.paint()
 
     def _open(self, item: Item) -> None:
-        from playground.lessons.library import Course
-        from playground.lessons.progress import Progress, Sitting
+        from playground.teaching.lessons.library import Course
+        from playground.teaching.lessons.progress import ProgressStore, Sitting
 
         if item.number:
-            self._screen.app.post_message(LessonChosen(Sitting(Course(), item.name, Progress())))
+            self._screen.app.post_message(LessonChosen(Sitting(Course(), item.name, ProgressStore())))
         else:
             self._replace_run(load(item.name), plays=True)
 
@@ -176,7 +176,7 @@ class Tools:
 
     def _keep(self) -> str:
         """The inputs are saved at once. Digests, verdict and events need a replay, which the user may cancel."""
-        from playground.stored.saving import origin_of
+        from playground.debug.stored.saving import origin_of
 
         run = self._recording
         doing = f"saved: {keep_recording(run)}; adding its digests and events"
@@ -184,13 +184,13 @@ class Tools:
         return self._controls.jobs.work_out(doing, work, lambda origin: f"saved: {keep_recording(run, origin)}")
 
     def _save(self, path: str) -> str:
-        from playground.travel.sharing import as_scenario
+        from playground.debug.travel.sharing import as_scenario
 
         _new_file("save", path).write(as_scenario(self._recording, "A session on the screen").encode())
         return f"saved: playground run {as_argument(path)}"
 
     def _export(self, path: str) -> str:
-        from playground.player.page import page
+        from playground.debug.export.page import page
 
         output, run = _new_file("export", path), self._controls.run
         runs = {each.name: each.recording(run.session.world.seed) for each in run.branches.all}
@@ -214,8 +214,8 @@ class Tools:
         self._voice.say("sent to the terminal's clipboard")
 
     def _share(self, _: str) -> str:
-        from playground.stored.saving import origin_of
-        from playground.travel.sharing import as_line
+        from playground.debug.stored.saving import origin_of
+        from playground.debug.travel.sharing import as_line
 
         run = self._recording
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from algorithms.machine import Record
 from nodes.world import World
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.drawing.signs import Sign

@@ -12,8 +12,8 @@ from functools import cache
 from importlib import import_module
 from typing import TYPE_CHECKING, NamedTuple
 
-from playground.errors import BadInput
-from playground.systems.registry import HOSTS
+from playground.io.errors import BadInput
+from playground.session.plugin.registry import HOSTS
 from tui.systems.pane import SEAM, Pane
 
 if TYPE_CHECKING:

@@ -13,7 +13,7 @@ from msgspec import Struct
 from textual.geometry import Size
 
 from algorithms.machine import Record
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
 from tui.drawing.paper import Paper, clip

@@ -10,8 +10,8 @@ from textual.actions import SkipAction
 from textual.geometry import Region, Size
 from textual.widget import Widget
 
-from playground.events.happening import Happening, Sort
-from playground.recording import Intervention
+from playground.session.events.happening import Happening, Sort
+from playground.session.recording import Intervention
 from tui.control.controls import Controls
 from tui.control.views import DETAIL, About, View
 from tui.dashboard import layout

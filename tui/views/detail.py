@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from textual.actions import SkipAction
 from textual.widget import Widget
 
-from playground.events.happening import Happening
+from playground.session.events.happening import Happening
 from tui.control.controls import Controls
 from tui.control.views import DETAIL, About, View
 from tui.drawing.glyphs import SETS

@@ -12,10 +12,10 @@ from textual.content import Content
 from textual.geometry import Size
 from textual.widget import Widget
 
-from playground.causes.diagram import Diagram
-from playground.language import Ask, parse
-from playground.lessons import LessonPlayer, Stage
-from playground.lessons.sheet import Passage, Sheet, diagram_of, moment_of, sheet
+from playground.debug.causes.diagram import Diagram
+from playground.session.language import Ask, parse
+from playground.teaching.lessons import LessonPlayer, Stage
+from playground.teaching.lessons.sheet import Passage, Sheet, diagram_of, moment_of, sheet
 from tui.control.controls import Controls
 from tui.dashboard.single import SingleTile
 from tui.dashboard.widgets import PartClicked

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from rich.cells import cell_len
 from textual.geometry import Size
 
-from playground.language.amounts import duration
+from playground.io.amounts import duration
 from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper, clip
 from tui.drawing.signs import VALUES, Sign, of_events, of_selection

@@ -12,7 +12,7 @@ from textual import events
 from textual.binding import BindingType
 from textual.geometry import Size
 
-from playground.events.happening import Happening, Sort
+from playground.session.events.happening import Happening, Sort
 from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper, clip
 from tui.drawing.signs import VALUES, Sign, of_events

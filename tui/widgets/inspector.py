@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from textual.geometry import Size
 
-from playground.language.amounts import duration
+from playground.io.amounts import duration
 from tui.drawing.glyphs import Glyphs, Role
 from tui.drawing.paper import Paper, clip
 from tui.drawing.signs import VALUES, Sign, of_kinds, of_roles

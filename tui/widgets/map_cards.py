@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from rich.style import Style
 
-from playground.language.amounts import duration
+from playground.io.amounts import duration
 from tui.drawing.paper import Paper, clip
 from tui.drawing.style import Look
 from tui.drawing.theme import ink, mix

@@ -11,7 +11,7 @@ from math import ceil
 from statistics import fmean
 from typing import NamedTuple
 
-from playground.language.amounts import duration
+from playground.io.amounts import duration
 from tui.drawing.paper import clip
 from tui.drawing.style import Look
 from tui.frame.frame import OUTCOMES, Frame, News, OverviewFrame, Performance, Stretch

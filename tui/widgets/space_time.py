@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 from rich.style import Style
 from textual.geometry import Size
 
-from playground.causes.diagram import Diagram
-from playground.causes.graph import DOWN, PAUSED, Flight, Point
+from playground.debug.causes.diagram import Diagram
+from playground.debug.causes.graph import DOWN, PAUSED, Flight, Point
 from tui.drawing.glyphs import UNICODE
 from tui.drawing.paper import Paper, clip
 from tui.drawing.style import Look

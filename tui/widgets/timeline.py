@@ -12,7 +12,7 @@ from msgspec import Struct
 from textual import events
 from textual.geometry import Size
 
-from playground.language.amounts import duration
+from playground.io.amounts import duration
 from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper
 from tui.drawing.signs import Sign, glyph, of_events

@@ -12,7 +12,7 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
-from playground.lessons.sheet import GAP, Passage, Sheet
+from playground.teaching.lessons.sheet import GAP, Passage, Sheet
 from tui.drawing.passages import Inks, typeset
 
 FEWEST_ROWS = 5

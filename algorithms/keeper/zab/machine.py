@@ -65,8 +65,9 @@ from algorithms.keeper.zab.synchronisation import (
     up_to_date,
 )
 from algorithms.keeper.zxid import Zxid
-from algorithms.lives import MILLISECOND, Life
+from algorithms.lives import Life
 from algorithms.machine import Effect, Record, Save, Saved
+from algorithms.units import MS
 
 
 class Zab:
@@ -131,7 +132,7 @@ class Zab:
         """Boot with what the last life has left on disk."""
         state = self.state
         last = saved.cell(LIFE)
-        life = max((last.number if isinstance(last, Life) else 0) + 1, state.now // MILLISECOND)
+        life = max((last.number if isinstance(last, Life) else 0) + 1, state.now // MS)
         state.effects.append(Save(LIFE, Life(life)))
         state.channels.start(life)
         read(state, saved)

@@ -11,11 +11,11 @@ from fractions import Fraction
 from typing import Any
 
 from playground.checks.drawing import Proof, short
+from playground.checks.histories.formats import BadLine, shown
+from playground.checks.histories.history import Operation
+from playground.checks.histories.reader import plain
 from playground.checks.model import exact, number, written
 from playground.checks.ruling import Guess, Ruling, Terms, ruled
-from playground.histories.formats import BadLine, shown
-from playground.histories.history import Operation
-from playground.histories.reader import plain
 
 
 def _balances(read: Operation) -> dict[str, Any]:
@@ -42,7 +42,7 @@ def _wrong_balances(read: Operation, terms: Terms) -> Iterator[Proof]:
             yield Proof.of("negative-value", f"a read has the balance {balance} in account {short(account)}", read)
 
 
-def judge_bank(operations: list[Operation], terms: Terms) -> Ruling:
+def check_bank(operations: list[Operation], terms: Terms) -> Ruling:
     """The model bank. Unless the total is stated, it is the one that most reads have."""
     reads = [each for each in operations if each.f == "read" and each.outcome == "ok"]
     totals = [_total(each) for each in terms.in_time(reads)]

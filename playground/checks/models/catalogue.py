@@ -10,28 +10,10 @@ import msgspec
 from msgspec.structs import replace
 
 from playground.checks.drawing import WITH_STEPS, counted, short
-from playground.checks.models import kafka
-from playground.checks.models.bank import judge_bank
-from playground.checks.models.counters import judge_counter
-from playground.checks.models.guessing import guess, listed_steps, mark_final_reads, own_name
-from playground.checks.models.locks import FencedLock, Mutex, judge_fenced_lock
-from playground.checks.models.long_fork import judge_long_fork
-from playground.checks.models.queues import judge_fifo_queue, judge_queue
-from playground.checks.models.registers import judge_multi_register, judge_registers, judge_rw_register
-from playground.checks.models.sessions import judge_sessions
-from playground.checks.models.sets import judge_echo, judge_ids, judge_set
-from playground.checks.models.siblings import judge_siblings
-from playground.checks.models.writes import settle_results
-from playground.checks.objects import linearizable
-from playground.checks.ruling import Guess, OutOfTime, Ruling, Terms
-from playground.checks.transactions.analysis import READS
-from playground.checks.transactions.list_append import judge_lists
-from playground.checks.transactions.rw_register import ASSUMPTIONS
-from playground.errors import BadInput, nearest
-from playground.histories.edn import key_text
-from playground.histories.events import BadLine, Remarks, event, shown
-from playground.histories.history import Key, Operation, Value
-from playground.histories.reader import (
+from playground.checks.histories.edn import key_text
+from playground.checks.histories.events import BadLine, Remarks, event, shown
+from playground.checks.histories.history import Key, Operation, Value
+from playground.checks.histories.reader import (
     NO_KEY,
     WRITES,
     as_value,
@@ -39,6 +21,24 @@ from playground.histories.reader import (
     paired,
     take_keys_from_values,
 )
+from playground.checks.models import kafka
+from playground.checks.models.bank import check_bank
+from playground.checks.models.counters import check_counter
+from playground.checks.models.guessing import guess, listed_steps, mark_final_reads, own_name
+from playground.checks.models.locks import FencedLock, Mutex, check_fenced_lock
+from playground.checks.models.long_fork import check_long_fork
+from playground.checks.models.queues import check_fifo_queue, check_queue
+from playground.checks.models.registers import check_multi_register, check_registers, check_rw_register
+from playground.checks.models.sessions import check_sessions
+from playground.checks.models.sets import check_echo, check_ids, check_set
+from playground.checks.models.siblings import check_siblings
+from playground.checks.models.writes import settle_results
+from playground.checks.objects import linearizable
+from playground.checks.ruling import Guess, OutOfTime, Ruling, Terms
+from playground.checks.transactions.analysis import READS
+from playground.checks.transactions.list_append import check_lists
+from playground.checks.transactions.rw_register import ASSUMPTIONS
+from playground.io.errors import BadInput, nearest
 
 LINEARIZABLE = ("Linearizable", "Not linearizable")
 
@@ -55,7 +55,7 @@ class Model(msgspec.Struct, frozen=True):
 
 
 def _registers(*more: str) -> Model:
-    return Model(judge_registers, ("get", "put", *more), LINEARIZABLE, ("initial", "ignore_nil_reads"), by_key=False)
+    return Model(check_registers, ("get", "put", *more), LINEARIZABLE, ("initial", "ignore_nil_reads"), by_key=False)
 
 
 MODELS = {
@@ -63,29 +63,29 @@ MODELS = {
     "register": _registers(),
     "cas-register": _registers("cas"),
     "append": _registers("append"),
-    "multi-register": Model(judge_multi_register, ("txn",), LINEARIZABLE, ("initial", "ignore_nil_reads")),
-    "siblings": Model(judge_siblings, ("get", "put", "delete"), ("Fresh", "Stale")),
-    "session": Model(judge_sessions, ("get", "put"), options=("initial",), by_key=False),
-    "list-append": Model(judge_lists, ("txn",), options=("consistency",)),
-    "rw-register": Model(judge_rw_register, ("txn",), options=("consistency", "assume")),
-    "set": Model(judge_set, ("add", "read")),
-    "set-full": Model(partial(judge_set, full=True, may_repeat=False), ("add", "read"), options=("consistency",)),
-    "broadcast": Model(partial(judge_set, full=True), ("add", "read"), options=("consistency",)),
-    "counter": Model(judge_counter, ("add", "read"), options=("initial",)),
-    "pn-counter": Model(partial(judge_counter, eventual=True), ("add", "read"), options=("initial",)),
-    "unique-ids": Model(judge_ids, ("generate",)),
-    "echo": Model(judge_echo, ("echo",)),
-    "queue": Model(judge_queue, ("enqueue", "dequeue", "drain")),
-    "total-queue": Model(partial(judge_queue, total=True), ("enqueue", "dequeue", "drain")),
-    "fifo-queue": Model(judge_fifo_queue, ("enqueue", "dequeue"), LINEARIZABLE),
+    "multi-register": Model(check_multi_register, ("txn",), LINEARIZABLE, ("initial", "ignore_nil_reads")),
+    "siblings": Model(check_siblings, ("get", "put", "delete"), ("Fresh", "Stale")),
+    "session": Model(check_sessions, ("get", "put"), options=("initial",), by_key=False),
+    "list-append": Model(check_lists, ("txn",), options=("consistency",)),
+    "rw-register": Model(check_rw_register, ("txn",), options=("consistency", "assume")),
+    "set": Model(check_set, ("add", "read")),
+    "set-full": Model(partial(check_set, full=True, may_repeat=False), ("add", "read"), options=("consistency",)),
+    "broadcast": Model(partial(check_set, full=True), ("add", "read"), options=("consistency",)),
+    "counter": Model(check_counter, ("add", "read"), options=("initial",)),
+    "pn-counter": Model(partial(check_counter, eventual=True), ("add", "read"), options=("initial",)),
+    "unique-ids": Model(check_ids, ("generate",)),
+    "echo": Model(check_echo, ("echo",)),
+    "queue": Model(check_queue, ("enqueue", "dequeue", "drain")),
+    "total-queue": Model(partial(check_queue, total=True), ("enqueue", "dequeue", "drain")),
+    "fifo-queue": Model(check_fifo_queue, ("enqueue", "dequeue"), LINEARIZABLE),
     "mutex": Model(partial(linearizable, Mutex()), ("acquire", "release"), LINEARIZABLE),
-    "fencing-lock": Model(judge_fenced_lock, ("acquire", "release", "write"), LINEARIZABLE),
+    "fencing-lock": Model(check_fenced_lock, ("acquire", "release", "write"), LINEARIZABLE),
     "fencing-lease": Model(
         partial(linearizable, FencedLock(expires=True)), ("acquire", "release", "write"), LINEARIZABLE
     ),
-    "bank": Model(judge_bank, ("read", "transfer"), options=("total_amount", "allow_negative_balances")),
-    "long-fork": Model(judge_long_fork, ("txn",)),
-    "kafka": Model(kafka.judge_kafka, kafka.OPERATIONS, options=("assume",), by_key=False),
+    "bank": Model(check_bank, ("read", "transfer"), options=("total_amount", "allow_negative_balances")),
+    "long-fork": Model(check_long_fork, ("txn",)),
+    "kafka": Model(kafka.check_kafka, kafka.OPERATIONS, options=("assume",), by_key=False),
 }
 
 OBSERVERS = frozenset(("get", "read", "cas", "dequeue", "drain", "txn"))

@@ -12,11 +12,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
 from playground.checks.drawing import Proof, short
+from playground.checks.histories.edn import key_text
+from playground.checks.histories.formats import BadLine, shown
+from playground.checks.histories.history import Argument, Operation
+from playground.checks.histories.reader import plain
 from playground.checks.ruling import Terms
-from playground.histories.edn import key_text
-from playground.histories.formats import BadLine, shown
-from playground.histories.history import Argument, Operation
-from playground.histories.reader import plain
 
 COMMIT, LISTING = "commit_offsets", "list_committed_offsets"
 

@@ -12,11 +12,11 @@ from math import inf
 import msgspec
 
 from playground.checks.drawing import Proof, counted
+from playground.checks.histories.history import Operation
+from playground.checks.histories.reader import FINAL, plain
 from playground.checks.model import end_of, exact, number, written
 from playground.checks.ruling import Ruling, Terms, ruled
-from playground.errors import BadInput
-from playground.histories.history import Operation
-from playground.histories.reader import FINAL, plain
+from playground.io.errors import BadInput
 
 SHOWN = 6
 """The most adds of each sort, certain and possible, in a proof."""
@@ -85,7 +85,7 @@ def _wrong_reads(
         yield msgspec.structs.replace(proof, reasons=(reason + excerpt,))
 
 
-def judge_counter(operations: list[Operation], terms: Terms, eventual: bool = False) -> Ruling:
+def check_counter(operations: list[Operation], terms: Terms, eventual: bool = False) -> Ruling:
     """Jepsen's counter: every read is within the bounds of its time. With `eventual`, Maelstrom's pn-counter: the final
     reads have a possible sum. They are those that say so, or else the one that began last."""
     initial = 0 if terms.initial is msgspec.UNSET else terms.initial

@@ -6,10 +6,10 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from playground.checks.histories.history import Compound, Operation
+from playground.checks.histories.reader import FINAL, plain
 from playground.checks.models import logs
 from playground.checks.models.siblings import looks_like_siblings
-from playground.histories.history import Compound, Operation
-from playground.histories.reader import FINAL, plain
 
 SYNONYMS = (
     ("get", "read", "r", "final-read"),

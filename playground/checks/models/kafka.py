@@ -17,16 +17,16 @@ from typing import Any, NamedTuple
 
 from playground.checks.drawing import WITH_STEPS, Proof, counted, short
 from playground.checks.graph import Graph, cycles, link, realtime_order
+from playground.checks.histories.edn import key_text
+from playground.checks.histories.formats import BadLine, shown
+from playground.checks.histories.history import Operation
+from playground.checks.histories.reader import FINAL, OFFSETS, REBALANCED, REWOUND, plain
 from playground.checks.model import Atom, element
 from playground.checks.models.commits import COMMIT, LISTING, wrong_listings
-from playground.checks.models.logs import OWN_SENDS, judge_own_logs
+from playground.checks.models.logs import OWN_SENDS, check_own_logs
 from playground.checks.ruling import Guess, Ruling, Terms, ruled
 from playground.checks.transactions.analysis import altered_steps
 from playground.checks.transactions.cycles import REALTIME, WR
-from playground.histories.edn import key_text
-from playground.histories.formats import BadLine, shown
-from playground.histories.history import Operation
-from playground.histories.reader import FINAL, OFFSETS, REBALANCED, REWOUND, plain
 
 MOVES = ("assign", "subscribe", "crash")
 """Operations that change which keys a consumer reads."""
@@ -282,10 +282,10 @@ def _reads_to_the_end(polls: list[Operation]) -> bool:
     return bool(polls)
 
 
-def judge_kafka(operations: list[Operation], terms: Terms) -> Ruling:
+def check_kafka(operations: list[Operation], terms: Terms) -> Ruling:
     """The model kafka."""
     if any(each.f in OWN_SENDS for each in operations):
-        return judge_own_logs(operations, terms)
+        return check_own_logs(operations, terms)
     logs = _Logs(operations, terms)
     polls = [each for each in operations if _polls(each)]
     lost, unseen = logs.missing()

@@ -10,11 +10,11 @@ from math import inf
 from typing import Any
 
 from playground.checks.drawing import short
+from playground.checks.histories.history import Operation
+from playground.checks.histories.reader import plain
 from playground.checks.model import IMPOSSIBLE, end_of, number
 from playground.checks.objects import Specification, linearizable
 from playground.checks.ruling import Ruling, Terms
-from playground.histories.history import Operation
-from playground.histories.reader import plain
 
 OWN_PROCESS = re.compile(r"\w+/\d+")
 """In the histories of `playground run`, a client has a process for each request that it has under way: `c1/0`."""
@@ -122,7 +122,7 @@ class _ClientLock(FencedLock):
         return super().after((None, *tokens) if f == "acquire" and holder == client else state, call)
 
 
-def judge_fenced_lock(operations: list[Operation], terms: Terms) -> Ruling:
+def check_fenced_lock(operations: list[Operation], terms: Terms) -> Ruling:
     """The model fencing-lock."""
     if not all(OWN_PROCESS.fullmatch(str(each.process)) for each in operations):
         return linearizable(FencedLock(expires=False), operations, terms)

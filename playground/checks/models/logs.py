@@ -11,6 +11,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from playground.checks.drawing import Proof, counted
+from playground.checks.histories.history import Operation
+from playground.checks.histories.reader import plain
 from playground.checks.log_anomalies import (
     DUPLICATE,
     INCONSISTENT_OFFSETS,
@@ -24,8 +26,6 @@ from playground.checks.log_anomalies import (
 from playground.checks.model import element, value_text
 from playground.checks.ruling import Ruling, Terms
 from playground.checks.verdict import Finding
-from playground.histories.history import Operation
-from playground.histories.reader import plain
 
 OWN_SENDS = ("produce", "transact")
 OWN_RECORD = re.compile(r"(\S+?-[0-9]+)@([0-9]{1,18})(?: (.*))?", re.DOTALL)
@@ -86,7 +86,7 @@ class _Clients:
         return next(each.at or 0 for each in self.records if first.setdefault(each.value, each.offset) != each.offset)
 
 
-def judge_own_logs(operations: list[Operation], terms: Terms) -> Ruling:
+def check_own_logs(operations: list[Operation], terms: Terms) -> Ruling:
     """The verdict is unknown if an acknowledged record was never polled."""
     clients = _Clients(operations, terms)
     findings = find(terms.in_time(clients.records), clients.logs())

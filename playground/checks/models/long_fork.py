@@ -11,17 +11,17 @@ from collections.abc import Iterator
 from itertools import pairwise
 
 from playground.checks.drawing import Proof, short
+from playground.checks.histories.formats import BadLine
+from playground.checks.histories.history import Operation
 from playground.checks.model import Atom, element
 from playground.checks.ruling import Ruling, Terms, ruled
 from playground.checks.transactions.analysis import WRITES, altered_steps, steps_of
-from playground.histories.formats import BadLine
-from playground.histories.history import Operation
 
 Read = tuple[Operation, dict[Atom, Atom]]
 """A transaction and the keys in which it found a value."""
 
 
-def judge_long_fork(operations: list[Operation], terms: Terms) -> Ruling:
+def check_long_fork(operations: list[Operation], terms: Terms) -> Ruling:
     """The model long-fork. Raises BadLine if a key is written twice."""
     writers: dict[Atom, Operation] = {}
     groups: dict[frozenset[Atom], list[Read]] = {}

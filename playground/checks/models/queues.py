@@ -7,11 +7,11 @@ from collections.abc import Hashable, Iterator
 from typing import Any
 
 from playground.checks.drawing import Proof, short
+from playground.checks.histories.history import Operation
+from playground.checks.histories.reader import plain
 from playground.checks.model import DEAD, IMPOSSIBLE, NEVER, Atom, atom, elements, end_of
 from playground.checks.objects import Specification, linearizable
 from playground.checks.ruling import Ruling, Terms, ruled
-from playground.histories.history import Operation
-from playground.histories.reader import plain
 
 
 class _Traffic:
@@ -53,7 +53,7 @@ def _lost(enqueues: list[Operation], drains: list[Operation]) -> Iterator[Proof]
         yield Proof.of("lost", f"{short(atom(each.argument))} was enqueued and never came out", *drains[-1:], each)
 
 
-def judge_queue(operations: list[Operation], terms: Terms, total: bool = False) -> Ruling:
+def check_queue(operations: list[Operation], terms: Terms, total: bool = False) -> Ruling:
     """The model queue: each element comes out at most once, and by the last drain, unless an unanswered dequeue took
     it. With `total`, Jepsen's total-queue: each comes out at least once."""
     traffic = _Traffic(operations, terms)
@@ -108,7 +108,7 @@ class _Fifo(Specification):
         return by_value + super().removable(operations)
 
 
-def judge_fifo_queue(operations: list[Operation], terms: Terms) -> Ruling:
+def check_fifo_queue(operations: list[Operation], terms: Terms) -> Ruling:
     """The model fifo-queue. The usual violations need no search (Henzinger, Sezgin and Vafeiadis 2013)."""
     traffic = _Traffic(operations, terms)
     queue = _Fifo(traffic)

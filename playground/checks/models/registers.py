@@ -11,6 +11,10 @@ import msgspec
 from msgspec.structs import replace
 
 from playground.checks.drawing import counted, proof_of, short
+from playground.checks.histories.edn import key_text
+from playground.checks.histories.formats import BadLine, shown
+from playground.checks.histories.history import Operation
+from playground.checks.histories.reader import NO_KEY, as_value, plain
 from playground.checks.linearizability import judge
 from playground.checks.model import IMPOSSIBLE, NEVER, Atom, arguments, changes, element, end_of, expected, observes
 from playground.checks.objects import UNDECIDED, Specification, linearizable, start_of
@@ -18,10 +22,6 @@ from playground.checks.ruling import Guess, Ruling, Terms, ruled
 from playground.checks.transactions.analysis import READS, WRITES, altered_steps, steps_of
 from playground.checks.transactions.levels import STRICT, forbidden, level_named
 from playground.checks.transactions.rw_register import analyse_registers
-from playground.histories.edn import key_text
-from playground.histories.formats import BadLine, shown
-from playground.histories.history import Operation
-from playground.histories.reader import NO_KEY, as_value, plain
 
 BLANKS = (0, "")
 """What registers start with in the tests of Knossos and of Porcupine. Their files do not say so."""
@@ -86,7 +86,7 @@ def _ignores_nil(accesses: Iterable[Access], terms: Terms) -> bool:
     return {writes for _, writes, _, value in accesses if value is None} == {False}
 
 
-def judge_registers(operations: list[Operation], terms: Terms) -> Ruling:
+def check_registers(operations: list[Operation], terms: Terms) -> Ruling:
     """The models kv, register, cas-register and append."""
     for place, each in enumerate(operations):
         if each.f == "cas" and not isinstance(each.argument, tuple):
@@ -199,7 +199,7 @@ class _Registers(Specification):
         return f"{{{', '.join(known)}}}" if 0 < len(known) <= 6 else ""
 
 
-def judge_multi_register(operations: list[Operation], terms: Terms) -> Ruling:
+def check_multi_register(operations: list[Operation], terms: Terms) -> Ruling:
     """The model multi-register. Values may be written any number of times."""
     done = [each for each in operations if each.outcome != "fail"]
     accesses = [(each, writes, key, element(value)) for each in done for writes, key, value in steps_of(each, WRITES)]
@@ -218,14 +218,14 @@ def judge_multi_register(operations: list[Operation], terms: Terms) -> Ruling:
     )
 
 
-def judge_rw_register(operations: list[Operation], terms: Terms) -> Ruling:
+def check_rw_register(operations: list[Operation], terms: Terms) -> Ruling:
     """The model rw-register. A history passes if an order of versions is found that explains it."""
     ruling, reads_are_traced = analyse_registers(operations, terms)
     level = level_named(terms.consistency)
     if not ruling.holds or reads_are_traced or "G-single" not in forbidden(level):
         return ruling
     steps = terms.steps or 100_000 + 20 * len(operations)
-    as_a_whole = judge_multi_register(operations, replace(terms, initial=None, steps=steps))
+    as_a_whole = check_multi_register(operations, replace(terms, initial=None, steps=steps))
     if as_a_whole.holds:
         return ruling
     if as_a_whole.holds is False and level == STRICT:

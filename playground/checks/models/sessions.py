@@ -14,10 +14,10 @@ from itertools import islice, pairwise
 
 from playground.checks.drawing import Proof, short, words
 from playground.checks.graph import Graph, components, cycles, link, path, process_order
+from playground.checks.histories.formats import BadLine
+from playground.checks.histories.history import Operation
 from playground.checks.model import Atom, atom, element
 from playground.checks.ruling import Ruling, Terms, ruled
-from playground.histories.formats import BadLine
-from playground.histories.history import Operation
 
 SESSION, READ_FROM, OVERWRITTEN = 1, 2, 4
 CAUSAL = SESSION | READ_FROM
@@ -26,7 +26,7 @@ Clock = dict[object, tuple[int, int]]
 """By session: the last of its writes that is known, and the operation with which it became known."""
 
 
-def judge_sessions(operations: list[Operation], terms: Terms) -> Ruling:
+def check_sessions(operations: list[Operation], terms: Terms) -> Ruling:
     """The model session."""
     done = [each for each in operations if each.outcome == "ok" or (each.f, each.outcome) == ("put", "info")]
     return ruled(islice(_Sessions(done, terms).violations(), 1))

@@ -6,11 +6,11 @@ from collections import Counter
 from collections.abc import Iterator
 
 from playground.checks.drawing import Proof, counted, short
+from playground.checks.histories.history import Operation
+from playground.checks.histories.reader import FINAL, plain
 from playground.checks.model import Atom, atom, elements, end_of
 from playground.checks.ruling import Ruling, Terms, ruled
-from playground.errors import BadInput
-from playground.histories.history import Operation
-from playground.histories.reader import FINAL, plain
+from playground.io.errors import BadInput
 
 
 def _content(read: Operation) -> list[Atom]:
@@ -69,7 +69,7 @@ class _Set:
                 yield Proof.of(anomaly, sentence, read, self.adds[value], self.known[value])
 
 
-def judge_set(operations: list[Operation], terms: Terms, full: bool = False, may_repeat: bool = True) -> Ruling:
+def check_set(operations: list[Operation], terms: Terms, full: bool = False, may_repeat: bool = True) -> Ruling:
     """The model set, which judges the final reads; with `full`, set-full, which follows each element through all."""
     if terms.consistency not in (None, "eventual", "linearizable"):
         raise BadInput(f'The consistency of a set is eventual or linearizable, not "{terms.consistency}".')
@@ -91,7 +91,7 @@ def judge_set(operations: list[Operation], terms: Terms, full: bool = False, may
     return ruling
 
 
-def judge_ids(operations: list[Operation], terms: Terms) -> Ruling:
+def check_ids(operations: list[Operation], terms: Terms) -> Ruling:
     """The model unique-ids."""
     first: dict[Atom, Operation] = {}
     return ruled(
@@ -101,7 +101,7 @@ def judge_ids(operations: list[Operation], terms: Terms) -> Ruling:
     )
 
 
-def judge_echo(operations: list[Operation], terms: Terms) -> Ruling:
+def check_echo(operations: list[Operation], terms: Terms) -> Ruling:
     """Maelstrom's echo. Its histories have the whole body of each answer, with the text under "echo"."""
 
     def is_echo(operation: Operation) -> bool:

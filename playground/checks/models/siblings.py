@@ -13,10 +13,10 @@ from collections.abc import Iterable
 from itertools import accumulate
 
 from playground.checks.drawing import Proof, words
+from playground.checks.histories.history import Compound, Operation
+from playground.checks.histories.reader import plain
 from playground.checks.model import Atom, atom, elements, end_of, value_text
 from playground.checks.ruling import Ruling, Terms, ruled
-from playground.histories.history import Compound, Operation
-from playground.histories.reader import plain
 
 OPERATIONS = ("get", "put", "delete")
 
@@ -38,7 +38,7 @@ def _is_list(value: object) -> bool:
     return isinstance(value, Compound) and value.text.startswith("[")
 
 
-def judge_siblings(operations: list[Operation], terms: Terms) -> Ruling:
+def check_siblings(operations: list[Operation], terms: Terms) -> Ruling:
     """The model siblings, for one key."""
     gets = (each for each in operations if each.f == "get" and each.outcome == "ok")
     return ruled(filter(None, map(_Key(operations).judge, terms.in_time(gets))))

@@ -10,9 +10,9 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from playground.checks.drawing import counted
-from playground.histories.formats import BadLine, shown
-from playground.histories.history import Argument, Compound, Operation
-from playground.histories.reader import plain
+from playground.checks.histories.formats import BadLine, shown
+from playground.checks.histories.history import Argument, Compound, Operation
+from playground.checks.histories.reader import plain
 
 WRITES = frozenset(("put", "cas", "append", "add", "enqueue"))
 

@@ -12,6 +12,9 @@ from typing import Any
 
 from playground.checks.drawing import WITH_STEPS, Proof, short
 from playground.checks.graph import Graph, components, link, process_order, realtime_order
+from playground.checks.histories.formats import BadLine, shown
+from playground.checks.histories.history import Operation
+from playground.checks.histories.reader import plain
 from playground.checks.model import Atom, element
 from playground.checks.objects import UNDECIDED
 from playground.checks.ruling import Ruling, Terms
@@ -19,9 +22,6 @@ from playground.checks.transactions.bundles import Bundle, Reason, edges_on_cycl
 from playground.checks.transactions.cycles import NAMES, ORDERS, PROCESS, REALTIME, RW, WR, WW, Cycle, anomalous_cycles
 from playground.checks.transactions.levels import PARTLY_CHECKED, boundary, forbidden, level_named
 from playground.checks.transactions.version_order import DeadEnd, VersionOrder
-from playground.histories.formats import BadLine, shown
-from playground.histories.history import Operation
-from playground.histories.reader import plain
 
 READS, WRITES, APPENDS = ("r", "read"), ("w", "write"), ("append",)
 MEANINGS = {

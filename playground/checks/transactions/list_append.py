@@ -11,17 +11,17 @@ from __future__ import annotations
 from collections import Counter
 from itertools import pairwise
 
+from playground.checks.histories.history import Operation
 from playground.checks.model import Atom, elements
 from playground.checks.ruling import Ruling, Terms
 from playground.checks.transactions.analysis import APPENDS, Analysis
 from playground.checks.transactions.cycles import RW, WR, WW
-from playground.histories.history import Operation
 
 Read = tuple[int, list[Atom]]
 """A transaction and the list that it read."""
 
 
-def judge_lists(operations: list[Operation], terms: Terms) -> Ruling:
+def check_lists(operations: list[Operation], terms: Terms) -> Ruling:
     """The model list-append."""
     analysis = Analysis(operations, APPENDS, terms)
     reads: dict[Atom, list[Read]] = {}

@@ -10,12 +10,12 @@ from collections.abc import Iterator
 
 from playground.checks.drawing import Proof, short
 from playground.checks.graph import Graph, cycles, link, process_order, realtime_order
+from playground.checks.histories.history import Operation
 from playground.checks.model import Atom, element
 from playground.checks.ruling import Ruling, Terms
 from playground.checks.transactions.analysis import WRITES, Analysis
 from playground.checks.transactions.bundles import Reason
 from playground.checks.transactions.cycles import WR, WW
-from playground.histories.history import Operation
 
 ASSUMPTIONS = {
     "wfr-keys": "a transaction's write to a key follows the version that it read",

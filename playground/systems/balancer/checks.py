@@ -49,7 +49,7 @@ class Account:
     """By client: the place of its newest pool that was saved here, in the order in which the pools were sent."""
 
 
-class BalancerJudge:
+class BalancerChecker:
     """Judges a run of one service, and watches it live: a `Judge` and a `Watcher`.
 
     It may start in the middle of a run, and then leaves out the requests and jobs that it has not seen arrive.

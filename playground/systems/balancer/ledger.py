@@ -12,7 +12,7 @@ from algorithms.balancer.view import BalancerView
 from algorithms.machine import Record, Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.systems.system import Section
+from playground.session.plugin.system import Section
 
 V = TypeVar("V", bound=Record)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.balancer import rules
-from playground.chaos.mutation import Collection, Mutation
+from playground.session.planted_bugs.mutation import Collection, Mutation
 
 BALANCER = "algorithms.balancer.balancer:Balancer"
 

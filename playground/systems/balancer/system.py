@@ -11,23 +11,23 @@ from algorithms.balancer.view import BalancerView, WorkerView
 from algorithms.machine import Record, counted
 from nodes.node import Factory
 from nodes.world import World
-from playground.errors import BadInput
-from playground.events.happening import Sort
-from playground.events.service_log import ServiceLog
-from playground.histories.workload import WorkloadSpec, strange_to
-from playground.language.names import no_such
-from playground.language.requests import verb_of
-from playground.language.values import Ask, Named, Reach
-from playground.outside.ranges import NODES, SOME, Range
-from playground.systems.balancer.checks import PROMISES, BalancerJudge
+from playground.io.errors import BadInput
+from playground.io.ranges import NODES, SOME, Range
+from playground.session.events.happening import Sort
+from playground.session.events.service_log import ServiceLog
+from playground.session.language.names import no_such
+from playground.session.language.requests import verb_of
+from playground.session.language.values import Ask, Named, Reach
+from playground.session.plugin.system import System
+from playground.session.workload import WorkloadSpec, strange_to
+from playground.systems.balancer.checks import PROMISES, BalancerChecker
 from playground.systems.balancer.ledger import BalancerLedger, section, views
 from playground.systems.replicated.verbs import Members
-from playground.systems.system import System
 
 if TYPE_CHECKING:
-    from playground.outside.tables import Table
-    from playground.session import Session
-    from playground.spec import ServiceSpec
+    from playground.io.tables import Table
+    from playground.session.session import Session
+    from playground.session.spec import ServiceSpec
 
 VERBS = ("get", "members")
 
@@ -172,9 +172,9 @@ SYSTEM = System(
     status=status,
     ledger=BalancerLedger,
     section=section,
-    watcher=BalancerJudge,
+    watcher=BalancerChecker,
     checks=tuple(PROMISES),
-    judges=lambda world, service, clients, history: (BalancerJudge(world, service.name),),
+    judges=lambda world, service, clients, history: (BalancerChecker(world, service.name),),
     settling=Settling,
     mutations="playground.systems.balancer.mutations",
 )

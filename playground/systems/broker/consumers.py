@@ -8,12 +8,12 @@ from algorithms.broker.client import subscription
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Consume
 from nodes.world import World
-from playground.errors import BadInput
+from playground.io.errors import BadInput
+from playground.session.plugin.changes import Consumer
 from playground.systems.broker import overview
-from playground.systems.changes import Consumer
 
 if TYPE_CHECKING:
-    from playground.spec import ServiceSpec
+    from playground.session.spec import ServiceSpec
 
 USUAL_GROUP = "readers"
 """The group of the first consumer, if no setting names one."""

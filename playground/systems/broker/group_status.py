@@ -9,9 +9,9 @@ from algorithms.broker.groups.group import COMPLETING, EMPTY, PREPARING, STABLE,
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import TimerFired, counted
 from nodes.observation import Turn
-from playground.status.reporter import Reporter
-from playground.status.values import Health, Status
-from playground.status.words import lasting, listed, they
+from playground.runs.status.reporter import Reporter
+from playground.runs.status.values import Health, Status
+from playground.runs.status.words import lasting, listed, they
 from playground.systems.broker.overview import client_of
 from playground.systems.broker.picture import Picture
 
@@ -25,7 +25,7 @@ FEW = 5
 """So many unread records are no backlog. An open transaction alone holds back a few."""
 
 
-class Known:
+class GroupAccount:
     """What the story has said of one group."""
 
     def __init__(self, coordinator: str) -> None:
@@ -45,7 +45,7 @@ class GroupReporter:
     def __init__(self, reporter: Reporter) -> None:
         self._world, self._service, self._servers = reporter.world, reporter.service, reporter.servers
         self._reporter, self._clients, self._say = reporter, reporter.clients, reporter.say
-        self._known: dict[str, Known] = {}
+        self._known: dict[str, GroupAccount] = {}
         self._ends: deque[tuple[int, dict[TopicPartition, int]]] = deque(maxlen=2)
         """Where the partitions ended at the last two instants that were `LAG` apart."""
 
@@ -128,9 +128,9 @@ class GroupReporter:
             ends = {each.partition: each.high_watermark for each in replicas if each.leading is not None}
             self._ends.append((self._world.now, ends))
             for group, coordinator in groups:
-                self._tell_lag(group, self._known.setdefault(group.name, Known(coordinator)))
+                self._tell_lag(group, self._known.setdefault(group.name, GroupAccount(coordinator)))
         for group, coordinator in groups:
-            known = self._known.setdefault(group.name, Known(coordinator))
+            known = self._known.setdefault(group.name, GroupAccount(coordinator))
             if known.coordinator != coordinator and group.members:
                 self._say(f"{coordinator} takes over as the coordinator of {group.name}.", (coordinator,))
             known.coordinator = coordinator
@@ -138,7 +138,7 @@ class GroupReporter:
             self._tell_members(group, known, turn)
             self._tell_assignment(seen, group, known)
 
-    def _tell_lag(self, group: Group, known: Known) -> None:
+    def _tell_lag(self, group: Group, known: GroupAccount) -> None:
         if group.state != STABLE or known.absent:
             return
         (unread, is_old), members = self._unread(group), [each.client for each in group.members.values()]
@@ -151,7 +151,7 @@ class GroupReporter:
             self._say(f"The group {group.name} has caught up.", members)
         known.unread = unread
 
-    def _tell_absent(self, seen: Picture, group: Group, known: Known) -> None:
+    def _tell_absent(self, seen: Picture, group: Group, known: GroupAccount) -> None:
         absent = self._absent(group, known.coordinator) if known.coordinator not in seen.gone else []
         if new := [name for name in absent if name not in known.absent]:
             theirs = [key for each in group.members.values() if each.client in new for key in each.assignment]
@@ -160,7 +160,7 @@ class GroupReporter:
             self._say(text, new, Health.DEGRADED)
         known.absent = absent
 
-    def _tell_members(self, group: Group, known: Known, turn: Turn | None) -> None:
+    def _tell_members(self, group: Group, known: GroupAccount, turn: Turn | None) -> None:
         members = sorted(each.client for each in group.members.values())
         joined = [name for name in members if name not in known.members]
         left = [name for name in known.members if name not in members]
@@ -176,7 +176,7 @@ class GroupReporter:
             text = f"{they(joined, 'joins', 'join')} the group {group.name}, which rebalances."
             self._say(text, (*by, *joined), Health.DEGRADED)
 
-    def _tell_assignment(self, seen: Picture, group: Group, known: Known) -> None:
+    def _tell_assignment(self, seen: Picture, group: Group, known: GroupAccount) -> None:
         by = (known.coordinator,)
         owners = sorted(each.client for each in group.members.values() if each.assignment)
         is_eager = group.protocol != COOPERATIVE

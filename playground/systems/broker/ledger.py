@@ -23,12 +23,12 @@ from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.machine import Answer, Asked, Invoke, Record
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
-from playground.histories.packed_list import PackedList
+from playground.io.packed_list import PackedList
 from playground.systems.broker.offline import BrokerOffline
 from playground.systems.broker.overview import cleanup_policies, client_of, leading_replicas, newest_image
 
 
-class Acknowledged(NamedTuple):
+class AcknowledgedRecord(NamedTuple):
     """An acknowledged record; `at` is true time (us). The offset is -1 if the client did not learn it."""
 
     partition: TopicPartition
@@ -51,7 +51,7 @@ class BrokerLedger:
         self._asked: dict[tuple[str, int], Record] = {}
         self._sent: PackedList[tuple[str, str, int]] = PackedList()
         """Topic, value and 1 for each record that was produced; -1 takes back one that was only a retry."""
-        self.acknowledged: PackedList[Acknowledged] = PackedList()
+        self.acknowledged: PackedList[AcknowledgedRecord] = PackedList()
         self._without: dict[str, int] = {}
         """Clients that have lost all partitions of their group, with the time since then (true us)."""
         self._had: dict[str, str] = {}
@@ -118,7 +118,7 @@ class BrokerLedger:
         acks = command.acks or usual
         if acks != "0":
             self.acknowledged.append(
-                Acknowledged(
+                AcknowledgedRecord(
                     place.partition,
                     place.offset,
                     command.key,
@@ -182,7 +182,7 @@ class BrokerLedger:
                 found[each.value] = found.get(each.value, 0) + 1
         return found
 
-    def lost(self, topic: str) -> tuple[Acknowledged, ...] | None:
+    def lost(self, topic: str) -> tuple[AcknowledgedRecord, ...] | None:
         """Acknowledged records that the topic's leaders lack and that were not deleted on purpose."""
         held, lost = self._held(topic), []
         if held is None:
@@ -194,7 +194,7 @@ class BrokerLedger:
                 lost.append(each)
         return tuple(lost)
 
-    def _due(self, topic: str) -> Iterator[Acknowledged]:
+    def _due(self, topic: str) -> Iterator[AcknowledgedRecord]:
         """Acknowledged records that must still exist.
 
         Records of a deleted topic with the same name, records below the start of a log, and in a compacted topic

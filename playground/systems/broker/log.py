@@ -17,8 +17,8 @@ from algorithms.raft import rules as raft
 from algorithms.raft.messages import AppendEntries, Entry
 from algorithms.replicated.messages import Carried
 from nodes.observation import Turn
-from playground.events.happening import Sort
-from playground.events.service_log import ServiceLog
+from playground.session.events.happening import Sort
+from playground.session.events.service_log import ServiceLog
 
 MAX_ENTRIES = 2_000
 """How many partitions, and pairs of client and partition, are remembered."""

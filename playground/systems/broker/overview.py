@@ -19,7 +19,7 @@ from algorithms.broker.topics import INTERNAL, TRANSACTIONS_TOPIC, TopicPartitio
 from algorithms.broker.transactions.transaction import Transaction
 from algorithms.broker.view import BrokerClientView
 from nodes.world import World
-from playground.histories.workload import Workload
+from playground.session.workload import Workload
 
 
 def brokers(world: World, service: str) -> dict[str, State]:

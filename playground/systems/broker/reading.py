@@ -19,7 +19,7 @@ from algorithms.broker.commands import (
     Transacted,
 )
 from algorithms.machine import Failed, Ok, Record, Unknown
-from playground.histories import history
+from playground.checks.histories import history
 
 
 class BrokerReading(history.Reading):

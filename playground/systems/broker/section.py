@@ -5,10 +5,10 @@ from __future__ import annotations
 from algorithms.broker.groups.group import Group
 from algorithms.machine import Record
 from nodes.world import World
-from playground.language.amounts import write_bytes, write_duration
+from playground.io.amounts import write_bytes, write_duration
+from playground.session.plugin.system import Section
 from playground.systems.broker import overview
 from playground.systems.broker.ledger import BrokerLedger
-from playground.systems.system import Section
 
 MOST = 6
 """The maximum number of topics, and of groups, that get a line."""

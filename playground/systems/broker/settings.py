@@ -10,12 +10,12 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL, is_topic_name
 from algorithms.broker.transactions.transaction import LAST_EPOCH
 from algorithms.machine import Record
-from playground.histories.workload import WorkloadSpec, strange_to
-from playground.outside.escaping import brief
-from playground.outside.ranges import COUNT, NODES, SOME, TIME_OR_NONE, Range, Ranges
+from playground.io.escaping import brief
+from playground.io.ranges import COUNT, NODES, SOME, TIME_OR_NONE, Range, Ranges
+from playground.session.workload import WorkloadSpec, strange_to
 
 if TYPE_CHECKING:
-    from playground.outside.tables import Table
+    from playground.io.tables import Table
 
 FACTORS = ("default_replication_factor", "offsets_topic_replication_factor", "transaction_topic_replication_factor")
 PARTITIONS = Range(1, 200)

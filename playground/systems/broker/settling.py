@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.broker.transactions.transaction import ONGOING, Transaction
 from nodes.world import World
-from playground.histories.load import load_of
-from playground.language.values import SetLoad
+from playground.session.language.values import SetLoad
+from playground.session.load import load_of
 from playground.systems.broker import overview
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 LOOK = 100_000
 """The minimum virtual time between two checks (us)."""

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from playground.histories.workload import WorkloadSpec
-from playground.systems.showing import Showing
+from playground.session.plugin.showing import Showing
+from playground.session.workload import WorkloadSpec
 
 TOPIC, GROUP, PARTITIONS = "orders", "billing", 6
 CONSUMERS = 2

@@ -16,12 +16,14 @@ from algorithms.machine import Record
 from algorithms.raft.messages import AppendEntries, Message
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.lemmas import LEMMAS
-from playground.histories.history import HistoryRecorder
-from playground.histories.workload import WorkloadSpec
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.invariants import INVARIANTS
+from playground.session.plugin.system import Checker, System
+from playground.session.workload import WorkloadSpec
 from playground.systems.broker import checks
-from playground.systems.broker.checks.lemmas import BrokerLemmas
+from playground.systems.broker.checks.invariants import BrokerInvariants
 from playground.systems.broker.consumers import consumers
+from playground.systems.broker.faults import storm
 from playground.systems.broker.ledger import BrokerLedger
 from playground.systems.broker.log import BrokerLog, carried
 from playground.systems.broker.overview import brokers, groups, newest_image
@@ -30,16 +32,14 @@ from playground.systems.broker.section import section_of
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, check, check_workload
 from playground.systems.broker.settling import BrokerSettling, repair_time
 from playground.systems.broker.showing import SHOWING
-from playground.systems.broker.storm import storm
 from playground.systems.broker.validation import PLACES, VERBS, place, refusal, request, resolve
 from playground.systems.broker.verbs import write_partition
 from playground.systems.broker.watcher import BrokerWatcher
 from playground.systems.broker.welcome import welcome
 from playground.systems.broker.workload import BrokerOperations
-from playground.systems.system import Judge, System
 
 if TYPE_CHECKING:
-    from playground.spec import ServiceSpec
+    from playground.session.spec import ServiceSpec
 
 
 def server(name: str, nodes: tuple[str, ...], settings: BrokerSettings) -> Factory:
@@ -79,9 +79,11 @@ def names(world: World, service: str, what: str) -> Iterable[str]:
             return ()
 
 
-def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
+def judges(
+    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+) -> tuple[Checker, ...]:
     assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
-    return (*checks.judges(world, service.name, service.settings, clients), BrokerLemmas(world, service.name))
+    return (*checks.judges(world, service.name, service.settings, clients), BrokerInvariants(world, service.name))
 
 
 MESSAGES = (*Request.__subclasses__(), *Response.__subclasses__(), MetadataQuorum, *get_args(Message))
@@ -136,7 +138,7 @@ SYSTEM = System(
     ledger=BrokerLedger,
     section=section_of,
     watcher=BrokerWatcher,
-    checks=(*checks.NAMES, LEMMAS),
+    checks=(*checks.NAMES, INVARIANTS),
     judges=judges,
     storm=storm,
     settling=BrokerSettling,

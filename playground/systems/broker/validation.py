@@ -15,16 +15,16 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record
 from nodes.dice import Dice
 from nodes.world import World
-from playground.errors import BadInput
-from playground.language.requests import verb_of
-from playground.language.values import Ask, Named, Placed, Reach, Who
+from playground.io.errors import BadInput
+from playground.session.language.requests import verb_of
+from playground.session.language.values import Ask, Named, PlaceSelector, Reach, Who
 from playground.systems.broker import consumers, overview
 from playground.systems.broker.verbs import AddConsumer, LeaveGroup, Reassign, RemoveConsumer, read_partition
 from playground.systems.servers.verbs import ShutDown
 
 if TYPE_CHECKING:
-    from playground.session import Session
-    from playground.spec import ServiceSpec
+    from playground.session.session import Session
+    from playground.session.spec import ServiceSpec
 
 VERBS = (
     "topic create",
@@ -155,7 +155,7 @@ def partition_named(name: str) -> TopicPartition:
     return found
 
 
-def place(placed: Placed, service: str, world: World, dice: Dice, taken: Sequence[str]) -> str:
+def place(placed: PlaceSelector, service: str, world: World, dice: Dice, taken: Sequence[str]) -> str:
     """The broker that the selector names now. Raises BadInput if there is none."""
     key = placed.key
     match placed.place:

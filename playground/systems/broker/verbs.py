@@ -11,14 +11,14 @@ from algorithms import kv
 from algorithms.broker import commands
 from algorithms.broker.topics import TopicConfig, TopicPartition
 from algorithms.machine import Record
-from playground.language.amounts import whole_in, write_duration, write_size
-from playground.language.quoting import quote, write_key, write_place
-from playground.language.requests import Request
-from playground.language.values import Ask, Group
-from playground.language.words import GrammarError, Words
-from playground.language.write import write_group
-from playground.outside.escaping import brief
-from playground.outside.ranges import COUNT, NODES, SIZE, TIME_OR_NONE, Range, range_of
+from playground.io.amounts import whole_in, write_duration, write_size
+from playground.io.escaping import brief
+from playground.io.ranges import COUNT, NODES, SIZE, TIME_OR_NONE, Range, range_of
+from playground.session.language.quoting import quote, write_key, write_place
+from playground.session.language.requests import Request
+from playground.session.language.values import Ask, Group
+from playground.session.language.words import GrammarError, Words
+from playground.session.language.write import write_group
 from playground.systems.broker.settings import PARTITIONS, RANGES
 
 CONFIG = {

@@ -13,11 +13,11 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import counted
 from nodes.world import World
-from playground.language.values import Ask, Named
-from playground.language.write import write
+from playground.session.language.values import Ask, Named
+from playground.session.language.write import write
+from playground.session.plugin.changes import Welcome
 from playground.systems.broker import overview
 from playground.systems.broker.verbs import Reassign
-from playground.systems.changes import Welcome
 
 WAIT = 5_000_000
 """How long a reassignment waits for the new broker to register (us)."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from algorithms.broker.commands import PollAlone, ProduceRecord, ProduceRecords, Transact
 from algorithms.machine import Record
-from playground.histories.workload import Operations, WorkloadSpec
+from playground.session.workload import Operations, WorkloadSpec
 
 
 class BrokerOperations(Operations):

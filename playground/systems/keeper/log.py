@@ -9,8 +9,8 @@ from algorithms.keeper import rules
 from algorithms.keeper.zab import messages as zab
 from algorithms.machine import Record
 from nodes.observation import Turn
-from playground.events.happening import Sort
-from playground.events.service_log import ServiceLog
+from playground.session.events.happening import Sort
+from playground.session.events.service_log import ServiceLog
 
 
 def carried(message: Record) -> Record | None:

@@ -14,7 +14,7 @@ from algorithms.keeper.tree.paths import child_of
 from algorithms.keeper.tree.znode import Znode
 from algorithms.keeper.view import KeeperClientView
 from nodes.world import World
-from playground.histories.workload import Workload
+from playground.session.workload import Workload
 
 ROLES = {"leader": "leading", "follower": "following"}
 """The role names that all systems share, with those of Zab."""

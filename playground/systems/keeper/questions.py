@@ -13,8 +13,8 @@ from algorithms.keeper.state import State
 from algorithms.keeper.tree.paths import why_not
 from algorithms.keeper.tree.znode import Znode
 from algorithms.keeper.view import KeeperClientView
-from playground.errors import BadInput
-from playground.language.amounts import whole_in
+from playground.io.amounts import whole_in
+from playground.io.errors import BadInput
 from playground.runs.inquiry import Answer, Inquiry, Nodes, Value
 from playground.systems.keeper import overview
 from playground.systems.keeper.ledger import KeeperLedger

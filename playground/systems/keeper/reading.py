@@ -6,7 +6,7 @@ from algorithms.keeper import commands
 from algorithms.keeper.client.replies import outcome_of
 from algorithms.keeper.messages import DataIs, Reply, StatIs
 from algorithms.machine import Ok, Record
-from playground.histories import history
+from playground.checks.histories import history
 from playground.systems.keeper.log import carried
 from playground.systems.keeper.verbs import REQUESTS
 

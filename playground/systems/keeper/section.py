@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from algorithms.machine import Record
 from nodes.world import World
-from playground.language.amounts import write_duration
+from playground.io.amounts import write_duration
+from playground.session.plugin.system import Section
 from playground.systems.keeper import overview
 from playground.systems.keeper.ledger import KeeperLedger, notifications
-from playground.systems.system import Section
 
 
 class KeeperFacts(Record, frozen=True):

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.settings import KeeperSettings
 from algorithms.machine import Record
-from playground.errors import nearest
-from playground.histories.workload import WorkloadSpec, strange_to
-from playground.outside.ranges import SOME, Range, Ranges
+from playground.io.errors import nearest
+from playground.io.ranges import SOME, Range, Ranges
+from playground.session.workload import WorkloadSpec, strange_to
 
 if TYPE_CHECKING:
-    from playground.outside.tables import Table
+    from playground.io.tables import Table
 
 SHARES = ("create", "set", "get", "delete", "children", "exists", "sync", "multi", "lock", "elect", "queue", "join")
 """The operations that a workload can have."""

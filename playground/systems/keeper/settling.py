@@ -9,7 +9,7 @@ from algorithms.machine import Ok
 from playground.systems.keeper import overview
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 RETRY = 500_000
 """Virtual time after which the test write is tried again (us)."""

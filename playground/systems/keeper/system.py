@@ -18,11 +18,14 @@ from algorithms.keeper.zab.messages import NewLeader, PeerSegment
 from algorithms.machine import Record
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.lemmas import LEMMAS
-from playground.histories.history import HistoryRecorder
-from playground.histories.workload import WorkloadSpec
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.invariants import INVARIANTS
+from playground.session.plugin.showing import Showing
+from playground.session.plugin.system import Checker, System
+from playground.session.workload import WorkloadSpec
 from playground.systems.keeper import checks, overview
-from playground.systems.keeper.checks.lemmas import KeeperLemmas
+from playground.systems.keeper.checks.invariants import KeeperInvariants
+from playground.systems.keeper.faults import storm
 from playground.systems.keeper.forms import FORMS
 from playground.systems.keeper.ledger import KeeperLedger
 from playground.systems.keeper.log import KeeperLog, carried
@@ -30,15 +33,12 @@ from playground.systems.keeper.reading import KeeperReading
 from playground.systems.keeper.section import section_of
 from playground.systems.keeper.settings import RANGES, check, check_workload
 from playground.systems.keeper.settling import KeeperSettling
-from playground.systems.keeper.storm import storm
 from playground.systems.keeper.validation import PLACES, place, refusal, request, resolve
 from playground.systems.keeper.watcher import KeeperWatcher
 from playground.systems.keeper.workload import KeeperOperations
-from playground.systems.showing import Showing
-from playground.systems.system import Judge, System
 
 if TYPE_CHECKING:
-    from playground.spec import ServiceSpec
+    from playground.session.spec import ServiceSpec
 
 
 def server(name: str, nodes: tuple[str, ...], settings: KeeperSettings) -> Factory:
@@ -73,8 +73,10 @@ def ledger(world: World, service: str, clients: tuple[str, ...]) -> KeeperLedger
     return KeeperLedger(world, service)
 
 
-def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
-    return (*checks.judges(world, service.name, clients), KeeperLemmas(world, service.name))
+def judges(
+    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+) -> tuple[Checker, ...]:
+    return (*checks.judges(world, service.name, clients), KeeperInvariants(world, service.name))
 
 
 MESSAGES = (
@@ -143,7 +145,7 @@ SYSTEM = System(
     ledger=ledger,
     section=section_of,
     watcher=KeeperWatcher,
-    checks=(*checks.NAMES, LEMMAS),
+    checks=(*checks.NAMES, INVARIANTS),
     judges=judges,
     storm=storm,
     settling=KeeperSettling,

@@ -13,17 +13,17 @@ from algorithms.keeper.tree.paths import why_not
 from algorithms.machine import Record
 from nodes.dice import Dice
 from nodes.world import World
-from playground.errors import BadInput
-from playground.language.names import no_such
-from playground.language.requests import verb_of
-from playground.language.values import Ask, Placed, Reach
+from playground.io.errors import BadInput
+from playground.session.language.names import no_such
+from playground.session.language.requests import verb_of
+from playground.session.language.values import Ask, PlaceSelector, Reach
 from playground.systems.keeper import overview
 from playground.systems.keeper.verbs import REQUESTS
 from playground.systems.servers.verbs import ShutDown, terminate
 
 if TYPE_CHECKING:
-    from playground.session import Session
-    from playground.spec import ServiceSpec
+    from playground.session.session import Session
+    from playground.session.spec import ServiceSpec
 
 PLACES = ("lock-holder", "znode-owner", "server-of")
 
@@ -69,7 +69,7 @@ def request(ask: Ask, session: Session) -> Record:
 # ---------------------------------------------------------------- places
 
 
-def place(placed: Placed, service: str, world: World, dice: Dice, taken: Sequence[str]) -> str:
+def place(placed: PlaceSelector, service: str, world: World, dice: Dice, taken: Sequence[str]) -> str:
     """The node that the selector names now. Raises BadInput if there is none."""
     if placed.place == "server-of":
         return _server_of(world, service, placed.key)

@@ -15,10 +15,10 @@ from algorithms.keeper import commands
 from algorithms.keeper.commands import LONGEST_TTL, OPEN_ACL, Acl, Mode, WatchMode
 from algorithms.keeper.tree.paths import why_not
 from algorithms.machine import Record
-from playground.language.amounts import write_duration
-from playground.language.quoting import quote, write_key
-from playground.language.requests import Request
-from playground.language.words import GrammarError, Words
+from playground.io.amounts import write_duration
+from playground.session.language.quoting import quote, write_key
+from playground.session.language.requests import Request
+from playground.session.language.words import GrammarError, Words
 
 Flags = dict[str, tuple[Token, Any]]
 PERMS = "cdrwa"

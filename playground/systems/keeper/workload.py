@@ -9,7 +9,7 @@ from __future__ import annotations
 from algorithms.keeper import commands
 from algorithms.keeper.commands import Mode
 from algorithms.machine import Ok, Record
-from playground.histories.workload import Operations, WorkloadSpec
+from playground.session.workload import Operations, WorkloadSpec
 
 LOCK = "/lock"
 """The path of the lock that a workload takes."""

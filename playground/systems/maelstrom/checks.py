@@ -13,9 +13,9 @@ from algorithms.maelstrom.protocol import encode
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
+from playground.checks.histories.history import Operation
 from playground.checks.verdict import CheckResult, Finding
-from playground.histories.history import Operation
-from playground.outside.escaping import brief
+from playground.io.escaping import brief
 from playground.systems.maelstrom.consistency import CONSISTENCY, consistency
 from playground.systems.maelstrom.ledger import Ledger, overload, repeated_requests, rounded
 from playground.systems.maelstrom.local_services import Status

@@ -13,9 +13,9 @@ from algorithms.client import Client
 from algorithms.machine import Answer, CancelTimer, Failed, Invoke, Note, Ok, Record, Saved, Send, SetTimer, Unknown
 from algorithms.maelstrom.protocol import DEFINITE, MALFORMED, WORKLOADS, Body, ErrorCode, Message, encode
 from nodes.dice import Dice
-from playground.errors import BadInput, nearest
-from playground.histories.history import Compound
-from playground.outside.escaping import brief
+from playground.checks.histories.history import Compound
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief
 from playground.systems.maelstrom.delivery import Delivery
 from playground.systems.maelstrom.server import PROTOCOL, Offence
 from playground.systems.maelstrom.settings import Setup

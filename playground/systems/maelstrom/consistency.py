@@ -14,12 +14,12 @@ from algorithms.machine import counted
 from algorithms.maelstrom.protocol import CONVERGENT
 from playground.checks.drawing import Proof
 from playground.checks.findings import Findings
+from playground.checks.histories.history import Operation
+from playground.checks.histories.lines import write_lines
 from playground.checks.models import check
 from playground.checks.search import never
 from playground.checks.verdict import MOST, CheckResult, Finding, linearizability_result
-from playground.errors import BadInput
-from playground.histories.history import Operation
-from playground.histories.lines import write_lines
+from playground.io.errors import BadInput
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.workloads import json_of
 

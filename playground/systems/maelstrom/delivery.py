@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 
 from algorithms.maelstrom.protocol import Message, Numbered
-from playground.outside.escaping import brief
+from playground.io.escaping import brief
 from playground.systems.maelstrom.settings import MaelstromSettings
 
 

@@ -1,4 +1,4 @@
-"""Puts a person's code into a cluster or a scenario. This module is the `Hosting` of `playground/own_code.py`."""
+"""Puts a person's code into a cluster or a scenario. This module is the `Hosting` of `session/own_code.py`."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from msgspec.structs import replace
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import WORKLOADS
-from playground.errors import BadInput, nearest
-from playground.outside.escaping import visible, written
-from playground.outside.input_file import read_text
-from playground.outside.unpacking import room_for
-from playground.spec import Spec
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import visible, written
+from playground.io.input_file import read_text
+from playground.io.unpacking import room_for
+from playground.session.spec import Spec
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Guest
 from playground.systems.maelstrom.guests.neighbours import forget_neighbours
 from playground.systems.maelstrom.guests.program import Command, Program

@@ -9,16 +9,16 @@ from algorithms.maelstrom.protocol import encode
 from nodes.faults import Pause
 from nodes.observation import Injected, Observation, Turn
 from nodes.world import World
-from playground.histories.history import HistoryRecorder, Operation
-from playground.language import write_duration
-from playground.outside.escaping import visible
+from playground.checks.histories.history import HistoryRecorder, Operation
+from playground.io.escaping import visible
 from playground.runs.statistics import latencies, percentile
+from playground.session.language import write_duration
+from playground.session.plugin.system import Section
 from playground.systems.maelstrom.client import ClientLives, WindDown
 from playground.systems.maelstrom.local_services import contents
 from playground.systems.maelstrom.server import FLOODED, Lives, Server
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.workloads import MaelstromReading, json_of
-from playground.systems.system import Section
 
 SETS = ("broadcast", "g-set")
 TOO_SLOW = 2

@@ -2,8 +2,9 @@
 
 from resource import RLIMIT_AS, RLIMIT_CPU
 
-from playground.outside.limits import Limit, size
-from playground.systems.maelstrom.guests import confinement, program, python_class, sandbox, transcript
+from playground.io import sandbox as confinement
+from playground.io.limits import Limit, size
+from playground.systems.maelstrom.guests import program, python_class, sandbox, transcript
 
 ENDS = "The node ends, and the check `no-crash` fails."
 

@@ -8,23 +8,23 @@ from math import nan
 
 from msgspec.structs import replace
 
-from playground.chaos.nemesis import PARTITIONS, Nemesis
-from playground.chaos.storm import UNIFORM, Chaos, kinds_for
-from playground.errors import BadInput, nearest
-from playground.language import read_duration, write_duration
-from playground.language.amounts import read_latency
-from playground.language.steps import Deed, Deeds, Now, Wait
-from playground.language.values import Named, OnLinks
-from playground.outside.escaping import brief
-from playground.outside.ranges import CLIENTS, MS, NODES, TIME, Range
-from playground.recording import changed
+from algorithms.units import MS, SECOND
+from playground.io.amounts import read_latency
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief
+from playground.io.ranges import CLIENTS, NODES, TIME, Range
+from playground.runs.chaos.nemesis import PARTITIONS, Nemesis
+from playground.runs.chaos.schedule import UNIFORM, Chaos, kinds_for
+from playground.runs.scenario import Scenario
 from playground.runs.script import Line
-from playground.scenario import Scenario
-from playground.spec import Spec
+from playground.session.language import read_duration, write_duration
+from playground.session.language.steps import Now, StepAction, StepActions, Wait
+from playground.session.language.values import Named, OnLinks
+from playground.session.recording import changed
+from playground.session.spec import Spec
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, MaelstromSettings
 from playground.systems.maelstrom.specs import hosted, with_settings
 
-SECOND = 1_000 * MS
 FAULTS = {"partition": PARTITIONS, "none": ()}
 """Words for several kinds of faults."""
 NEMESIS_INTERVAL = 10 * SECOND
@@ -144,9 +144,9 @@ def _with_server_latency(scenario: Scenario, text: str) -> Scenario:
     """As in Maelstrom, the links of clients stay fast, and messages overtake each other if latencies differ."""
     latency, spec = read_latency(text), scenario.spec
     ends = tuple(Named(each) for each in (*spec.nodes, *spec.clients) if each in (*spec.nodes, SERVICES_NODE))
-    deeds: Deeds = (
-        Deed(OnLinks("delay", ends, ends, False, (latency,))),
-        Deed(OnLinks("reorder", ends, ends, False, (1.0, 1))),
+    deeds: StepActions = (
+        StepAction(OnLinks("delay", ends, ends, False, (latency,))),
+        StepAction(OnLinks("reorder", ends, ends, False, (1.0, 1))),
     )
     chaos = scenario.chaos
     if chaos is not None and chaos.nemesis is not None:

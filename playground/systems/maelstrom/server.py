@@ -39,9 +39,9 @@ from algorithms.maelstrom.protocol import (
     Message,
     encode,
 )
-from playground.errors import BadInput, nearest
-from playground.outside.escaping import brief, visible, visible_lines
-from playground.outside.ranges import MS
+from algorithms.units import MS, SECOND
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief, visible, visible_lines
 from playground.systems.maelstrom.delivery import Delivery
 from playground.systems.maelstrom.guests.guest import ADMITTED, MOST_LOG_LINES, Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import ClassGuest
@@ -52,7 +52,6 @@ from playground.systems.maelstrom.settings import Setup
 NO_CRASH, PROTOCOL = "no-crash", "protocol"
 POLL, HANDSHAKE = "(poll)", "(handshake)"
 """The server's own timers."""
-SECOND = 1_000 * MS
 POLL_PER_SERVER = 200
 """Microseconds. The programs of a large cluster are asked less often, or asking would take all the real time."""
 LONGEST_POLL = 20 * MS

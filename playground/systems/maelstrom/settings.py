@@ -9,9 +9,9 @@ import msgspec
 from algorithms.machine import Microseconds, Record
 from algorithms.maelstrom.protocol import MALFORMED
 from playground.checks.transactions.levels import level_named
-from playground.errors import BadInput
-from playground.outside.ranges import PERCENT, TIME_OR_NONE, Range, Ranges
-from playground.outside.tables import Table
+from playground.io.errors import BadInput
+from playground.io.ranges import PERCENT, TIME_OR_NONE, Range, Ranges
+from playground.io.tables import Table
 
 NAME = "maelstrom"
 SERVICES_NODE = "services"

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from algorithms.machine import Failed, Record, Unknown
 from algorithms.maelstrom.protocol import CONVERGENT, encode
-from playground.language.values import Ask, Said
+from playground.session.language.values import Ask, PluginRequest
 from playground.systems.maelstrom.consistency import consistency
 from playground.systems.maelstrom.ledger import Ledger, lives, servers
 from playground.systems.maelstrom.settings import SERVICES_NODE
@@ -21,8 +21,8 @@ from playground.systems.maelstrom.workloads import json_of, positions_after
 
 if TYPE_CHECKING:
     from nodes.world import World
-    from playground.session import Session
-    from playground.spec import Spec
+    from playground.session.session import Session
+    from playground.session.spec import Spec
 
 ROUND = 250_000
 """Between two rounds of requests, microseconds."""
@@ -85,7 +85,7 @@ class Settling:
     def _settle(self) -> Iterator[str]:
         world, workload, clients = self._session.world, self._ledger.settings.workload, self._session.spec.clients
         for client in clients:
-            self._session.do(Ask(Said("wind-down", ()), client, self._service), "the settle phase")
+            self._session.do(Ask(PluginRequest("wind-down", ()), client, self._service), "the settle phase")
         began, settings = world.now, self._ledger.settings
         timeout = lives(world, self._service)[0].setup.client.timeout
         for missing in self._wait(timeout if settings.availability else GRACE, "requests were still in progress"):
@@ -114,7 +114,9 @@ class Settling:
     def _ask(self, verb: str, nodes: Iterable[str], words: Words, missing: str) -> Generator[str, None, list[Record]]:
         """Ask these servers at once. Returns the outcomes that are successes."""
         session, outcomes = self._session, []
-        requests = (Ask(Said(verb, (node, *words)), self._own_clients.get(node), self._service) for node in nodes)
+        requests = (
+            Ask(PluginRequest(verb, (node, *words)), self._own_clients.get(node), self._service) for node in nodes
+        )
         asked = [session.do(each, "the settle phase") for each in requests]
         for each in asked:
             while (outcome := session.outcome(each.request_id or 0)) is None:

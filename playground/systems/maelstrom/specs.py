@@ -7,8 +7,8 @@ from typing import Any, TypeVar
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.errors import BadInput
-from playground.spec import ServiceSpec, Spec
+from playground.io.errors import BadInput
+from playground.session.spec import ServiceSpec, Spec
 from playground.systems.maelstrom.settings import NAME, MaelstromSettings
 
 Settings = TypeVar("Settings", bound=Record)

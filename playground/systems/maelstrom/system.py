@@ -14,14 +14,15 @@ from algorithms.maelstrom.protocol import CONVERGENT, LOCAL_SERVICES, OPERATOR
 from nodes.node import Factory
 from nodes.observation import Turn
 from nodes.world import World
-from playground.errors import BadInput
-from playground.events.happening import Sort
-from playground.events.service_log import ServiceLog
-from playground.histories.history import Compound, HistoryRecorder
-from playground.language.names import no_such
-from playground.language.values import Ask, Said
-from playground.outside.escaping import as_argument
-from playground.own_code import OPTIONS, with_node
+from playground.checks.histories.history import Compound, HistoryRecorder
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument
+from playground.session.events.happening import Sort
+from playground.session.events.service_log import ServiceLog
+from playground.session.language.names import no_such
+from playground.session.language.values import Ask, PluginRequest
+from playground.session.own_code import OPTIONS, with_node
+from playground.session.plugin.system import Checker, System
 from playground.systems.maelstrom.checks import PROMISES, Answers, Conduct
 from playground.systems.maelstrom.client import Call, ClientLives, FinalRead, WindDown
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED
@@ -33,10 +34,9 @@ from playground.systems.maelstrom.settings import NAME, RANGES, MaelstromClientS
 from playground.systems.maelstrom.settling import Settling, repair_time
 from playground.systems.maelstrom.workloads import Draws, MaelstromReading
 from playground.systems.replicated.system import check_workload
-from playground.systems.system import Judge, System
 
 if TYPE_CHECKING:
-    from playground.spec import ServiceSpec, Spec
+    from playground.session.spec import ServiceSpec, Spec
 
 
 def _unsituated(kind: type, name: str, nodes: tuple[str, ...], settings: Record) -> Factory:
@@ -77,7 +77,7 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
     """A request may go to `leader`. Raises BadInput if it does not fit the workload."""
     (first, *_), wish = lives(world, service.name), ask.wish
     workload = first.setup.settings.workload
-    if not isinstance(wish, Said):
+    if not isinstance(wish, PluginRequest):
         if workload != "lin-kv":
             raise BadInput(f'the workload {workload} has no keys; write "{service.name}: rpc NODE REQUEST VALUES"')
         return ask
@@ -92,7 +92,7 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
         Call(node, str(rest[0]), *rest[1:]).body(workload)
     elif workload not in CONVERGENT:
         raise BadInput(f"the workload {workload} has no final read")
-    return replace(ask, wish=Said(wish.verb, (node, *rest)))
+    return replace(ask, wish=PluginRequest(wish.verb, (node, *rest)))
 
 
 def role(world: World, service: str, node: str) -> str | None:
@@ -124,7 +124,9 @@ def answer(outcome: Record) -> str:
     return outcome.text if isinstance(outcome, Compound) else str(outcome)
 
 
-def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
+def judges(
+    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+) -> tuple[Checker, ...]:
     return Conduct(world, service.name), Answers(Ledger(world, service.name, clients, history))
 
 

@@ -13,9 +13,9 @@ import msgspec
 from algorithms.machine import Failed, Ok, Record, Unknown
 from algorithms.maelstrom.protocol import WORKLOADS, Body, Message
 from nodes.dice import Dice
-from playground.histories.history import Argument, Compound, Details, Key, Reading, Value, without_result
-from playground.histories.workload import Operations, WorkloadSpec
-from playground.outside.ranges import WHOLE
+from playground.checks.histories.history import Argument, Compound, Details, Key, Reading, Value, without_result
+from playground.io.ranges import WHOLE
+from playground.session.workload import Operations, WorkloadSpec
 from playground.systems.maelstrom.settings import MaelstromSettings
 
 KEY_LIFE = 2_000_000

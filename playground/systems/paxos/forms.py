@@ -5,7 +5,7 @@ They are used for grammar, help and completion, and import no algorithm.
 
 from __future__ import annotations
 
-from playground.systems.forms import Forms, Question
+from playground.session.plugin.forms import Forms, Question
 
 FORMS = Forms(
     questions=(

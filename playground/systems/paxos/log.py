@@ -7,7 +7,7 @@ from typing import ClassVar
 from algorithms.paxos import messages as log
 from algorithms.paxos import rules
 from nodes.observation import Turn
-from playground.events.happening import Sort
+from playground.session.events.happening import Sort
 from playground.systems.replicated.log import ReplicatedLog
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.paxos import rules
 from algorithms.replicated import rules as shared
-from playground.chaos.mutation import Collection, Mutation
+from playground.session.planted_bugs.mutation import Collection, Mutation
 
 STATE = "algorithms.paxos.state"
 LEARNER = "algorithms.paxos.learner"

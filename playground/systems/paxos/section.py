@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from algorithms.machine import Record
 from algorithms.paxos.view import PaxosView
+from algorithms.units import SECOND
 from nodes.world import World
+from playground.session.plugin.system import Section
 from playground.systems.paxos.ledger import PaxosLedger
 from playground.systems.replicated.views import log_views
-from playground.systems.system import Section
 
-SECOND = 1_000_000
 MOST = 6
 """The maximum number of leaders in the report."""
 

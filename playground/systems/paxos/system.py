@@ -13,19 +13,21 @@ from algorithms.paxos.settings import PaxosSettings
 from algorithms.paxos.view import PaxosView
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.lemmas import LEMMAS
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE
-from playground.histories.history import HistoryRecorder
-from playground.histories.workload import WorkloadSpec
-from playground.outside.ranges import NODES, Range
-from playground.systems.paxos.checks import NAMES, PaxosJudge
-from playground.systems.paxos.checks.lemmas import PaxosLemmas
+from playground.io.ranges import NODES, Range
+from playground.session.plugin.showing import Showing
+from playground.session.plugin.system import Checker
+from playground.session.workload import WorkloadSpec
+from playground.systems.paxos.checks import NAMES, PaxosChecker
+from playground.systems.paxos.checks.invariants import PaxosInvariants
 from playground.systems.paxos.ledger import PaxosLedger
 from playground.systems.paxos.log import PaxosLog
 from playground.systems.paxos.section import section_of
 from playground.systems.paxos.watcher import PaxosWatcher
 from playground.systems.replicated.agreement import SAME_STORE
-from playground.systems.replicated.judges import OneCopy, SameStore
+from playground.systems.replicated.checkers import OneCopy, SameStore
 from playground.systems.replicated.system import (
     RANGES,
     check_client,
@@ -34,12 +36,10 @@ from playground.systems.replicated.system import (
     store_on_a_log,
 )
 from playground.systems.replicated.views import log_views
-from playground.systems.showing import Showing
-from playground.systems.system import Judge
 
 if TYPE_CHECKING:
-    from playground.outside.tables import Table
-    from playground.spec import PresetSpec, ServiceSpec
+    from playground.io.tables import Table
+    from playground.session.spec import PresetSpec, ServiceSpec
 
 
 def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
@@ -101,12 +101,14 @@ def ledger(world: World, service: str, clients: tuple[str, ...]) -> PaxosLedger:
     return PaxosLedger(world, service)
 
 
-def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
+def judges(
+    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+) -> tuple[Checker, ...]:
     return (
-        PaxosJudge(world, service.name),
+        PaxosChecker(world, service.name),
         SameStore(service.name),
         OneCopy(history),
-        PaxosLemmas(world, service.name),
+        PaxosInvariants(world, service.name),
     )
 
 
@@ -140,7 +142,7 @@ SYSTEM = store_on_a_log(
     ledger=ledger,
     section=section_of,
     watcher=PaxosWatcher,
-    checks=(*NAMES, SAME_STORE, LINEARIZABLE, LEMMAS),
+    checks=(*NAMES, SAME_STORE, LINEARIZABLE, INVARIANTS),
     judges=judges,
     variations=(
         ("", "reads=log", "reads=lease lease_drift_bound=50ms", "pre_prepare=false leader_stickiness=false"),

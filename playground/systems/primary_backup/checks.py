@@ -21,7 +21,7 @@ from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.search import never
 from playground.checks.verdict import LINEARIZABLE, CheckResult
-from playground.systems.replicated import judges
+from playground.systems.replicated import checkers as judges
 
 ONE_PRIMARY, LOST_WRITE = "one-primary", "lost-write"
 
@@ -40,7 +40,7 @@ Place = tuple[int, str, int]
 """A state, by its `StateUpdate.order`: epoch, primary, version."""
 
 
-class Reign:
+class Leadership:
     """The period in which a server is the primary."""
 
     def __init__(self, began: int) -> None:
@@ -57,7 +57,7 @@ class Write(NamedTuple):
     places: list[Place]
 
 
-class PrimaryBackupJudge:
+class PrimaryBackupChecker:
     """Judges a run of one service, and watches it live: a `Judge` and a `Watcher`.
 
     A `live` one notices that old writes are lost, but cannot name them all.
@@ -70,7 +70,7 @@ class PrimaryBackupJudge:
         self._live = live
         self.findings = Findings(world)
         self._world, self._service = world, service
-        self._reigns: dict[str, Reign] = {}
+        self._reigns: dict[str, Leadership] = {}
         """By server, while it is the primary."""
         self._held: dict[str, Place] = {name: state.order for name, state in self._states()}
         """The state that each server had after its last turn."""
@@ -109,7 +109,7 @@ class PrimaryBackupJudge:
         before, now = self._held.get(turn.node, StateUpdate().order), machine.state.order
         self._held[turn.node] = now
         if turn.event == TimerFired("takeover"):
-            self._reigns[turn.node] = Reign(turn.at)
+            self._reigns[turn.node] = Leadership(turn.at)
             self._made_from.setdefault(now[:2], []).append(before)
         elif not machine.is_primary:
             self._reigns.pop(turn.node, None)
@@ -123,7 +123,7 @@ class PrimaryBackupJudge:
 
     def _acknowledges(self, turn: Turn) -> None:
         """Two reigns overlap if both primaries have acknowledged something since the later reign began."""
-        ours = self._reigns.setdefault(turn.node, Reign(turn.at))
+        ours = self._reigns.setdefault(turn.node, Leadership(turn.at))
         ours.acknowledged_at = turn.at
         for name, theirs in self._reigns.items():
             machine = self._world.machine(name, self._service)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.systems.forms import Form, Forms
+from playground.session.plugin.forms import Form, Forms
 
 FORMS = Forms(
     selectors=(

@@ -7,7 +7,7 @@ from typing import ClassVar
 from algorithms.primary_backup import rules
 from algorithms.primary_backup.messages import StateUpdate
 from nodes.observation import Turn
-from playground.events.happening import Sort
+from playground.session.events.happening import Sort
 from playground.systems.replicated.log import ReplicatedLog
 
 

@@ -6,7 +6,7 @@ Correct, this system survives no cut link. So its storm has none, and each bug b
 from __future__ import annotations
 
 from algorithms.primary_backup import rules
-from playground.chaos.mutation import Collection, Mutation
+from playground.session.planted_bugs.mutation import Collection, Mutation
 
 MACHINE = "algorithms.primary_backup.machine:PrimaryBackupMachine"
 

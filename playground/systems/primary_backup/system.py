@@ -13,18 +13,18 @@ from algorithms.primary_backup.view import PrimaryBackupView
 from algorithms.replicated.client_settings import LogClientSettings
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.lemmas import LEMMAS
-from playground.histories.history import HistoryRecorder
-from playground.systems.primary_backup.checks import PROMISES, PrimaryBackupJudge
-from playground.systems.primary_backup.lemmas import PrimaryBackupLemmas
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.invariants import INVARIANTS
+from playground.session.plugin.system import Checker, System
+from playground.systems.primary_backup.checks import PROMISES, PrimaryBackupChecker
+from playground.systems.primary_backup.invariants import PrimaryBackupInvariants
 from playground.systems.primary_backup.log import PrimaryBackupLog
-from playground.systems.replicated.judges import OneCopy
+from playground.systems.replicated.checkers import OneCopy
 from playground.systems.replicated.system import CLIENT_RANGES, check_client, check_workload, client
-from playground.systems.system import Judge, System
 
 if TYPE_CHECKING:
-    from playground.session import Session
-    from playground.spec import ServiceSpec
+    from playground.session.session import Session
+    from playground.session.spec import ServiceSpec
 
 
 def server(name: str, nodes: tuple[str, ...], settings: PrimaryBackupSettings) -> Factory:
@@ -65,8 +65,10 @@ def value(world: World, service: str, key: str, node: str | None) -> kv.Value:
     return next((pair.value for pair in newest.store.pairs if pair.key == key), None) if newest else None
 
 
-def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
-    return PrimaryBackupJudge(world, service.name), OneCopy(history), PrimaryBackupLemmas(world, service.name)
+def judges(
+    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+) -> tuple[Checker, ...]:
+    return PrimaryBackupChecker(world, service.name), OneCopy(history), PrimaryBackupInvariants(world, service.name)
 
 
 class Settling:
@@ -110,8 +112,8 @@ SYSTEM = System(
     term=term,
     keys=keys,
     value=value,
-    watcher=partial(PrimaryBackupJudge, live=True),
-    checks=(*PROMISES, LEMMAS),
+    watcher=partial(PrimaryBackupChecker, live=True),
+    checks=(*PROMISES, INVARIANTS),
     judges=judges,
     settling=Settling,
     models="playground.systems.primary_backup.models",

@@ -7,7 +7,7 @@ from enum import Enum
 
 from algorithms.machine import Record
 from playground.checks.verdict import MOST, CheckResult, Finding
-from playground.systems.replicated import judges
+from playground.systems.replicated import checkers as judges
 
 
 class Rule(Enum):

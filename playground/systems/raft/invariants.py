@@ -31,7 +31,7 @@ SWEEP = 1_000
 """Committed entries that are kept at least before old ones are forgotten."""
 
 
-class Watched:
+class ServerState:
     """The state of one server after its last turn."""
 
     __slots__ = ("commit_index", "current_term", "last_index", "leases", "name", "role", "runs", "state")
@@ -79,7 +79,7 @@ class RaftInvariants:
         self.service = service
         self.rules = len(Rule)
         self.violations: list[Violation] = []
-        self._watched: dict[str, Watched] = {}
+        self._watched: dict[str, ServerState] = {}
         self._leaders: dict[int, tuple[str, int]] = {}
         """By term: the leader, and in which life."""
         self._seen: dict[tuple[int, int], tuple[int, Entry]] = {}
@@ -107,7 +107,7 @@ class RaftInvariants:
         machine = self.world.machine(name, self.service)
         if isinstance(machine, RaftMachine):
             state = machine.state
-            self._watched[name] = Watched(name, state)
+            self._watched[name] = ServerState(name, state)
             log = state.log
             self._match(name, state, log.first_index, tuple(log.entries))
             self._check_base(name, state)
@@ -141,7 +141,7 @@ class RaftInvariants:
                 return
         self._judge(observation, watched, state)
 
-    def _judge(self, turn: Turn, watched: Watched, state: State) -> None:
+    def _judge(self, turn: Turn, watched: ServerState, state: State) -> None:
         led = watched.role == "leader" and watched.current_term == state.current_term
         if state.role == "leader":
             if led:
@@ -219,7 +219,7 @@ class RaftInvariants:
             cause = f"{leader} was elected at {since / 1e6:.3f} s, before the lease had ended by {turn.node}'s clock"
             self._tell(Rule.LEASES_EXCLUSIVE, [turn.node, leader], sentence, cause)
 
-    def _appends_only(self, turn: Turn, watched: Watched, state: State) -> None:
+    def _appends_only(self, turn: Turn, watched: ServerState, state: State) -> None:
         """Leader Append-Only, for a server that was already the leader before this turn."""
         last, first = watched.last_index, state.log.last_index + 1
         for effect in turn.effects:
@@ -259,7 +259,7 @@ class RaftInvariants:
 
     # ------------------------------------------------------------ what is committed
 
-    def _overwrites(self, watched: Watched, state: State, first: int) -> None:
+    def _overwrites(self, watched: ServerState, state: State, first: int) -> None:
         """Committed Is Kept, for a log that is overwritten from `first` on.
 
         A commit binds only its own term and later ones. A server outside its majority may still follow a deposed
@@ -291,7 +291,7 @@ class RaftInvariants:
         sentence = f"{name} held the committed entry {index} of term {entry.term}, and its log {now} now."
         self._tell(Rule.COMMITTED_IS_KEPT, [name], sentence, cause)
 
-    def _commit(self, watched: Watched, state: State) -> None:
+    def _commit(self, watched: ServerState, state: State) -> None:
         """All checks of a commit index that has advanced."""
         name, old, new = watched.name, watched.commit_index, state.commit_index
         if new < old:
@@ -346,7 +346,7 @@ class RaftInvariants:
         )
         self._tell(Rule.STATE_MACHINE_SAFETY, [name, *others], sentence)
 
-    def _check_durability(self, watched: Watched, state: State) -> None:
+    def _check_durability(self, watched: ServerState, state: State) -> None:
         """Check that a committed entry is durable on a majority, either of the configuration before this turn or of the
         one after it."""
         log, index = state.log, state.commit_index

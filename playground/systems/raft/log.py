@@ -8,7 +8,7 @@ from algorithms.machine import Record
 from algorithms.raft import rules
 from algorithms.raft.messages import AppendEntries, RequestVote
 from nodes.observation import Turn
-from playground.events.happening import Sort
+from playground.session.events.happening import Sort
 from playground.systems.replicated.log import ReplicatedLog
 
 

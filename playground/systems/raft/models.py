@@ -23,9 +23,9 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ChangeConfiguration, NoOp
 from algorithms.replicated.server import NEVER
-from playground.explore.fingerprint import fingerprint
-from playground.explore.model import Envelope, Model, Situation
-from playground.spec import ClientSpec, PresetSpec, Spec, service_of
+from playground.search.model_checking.fingerprint import fingerprint
+from playground.search.model_checking.model import Envelope, Model, Situation
+from playground.session.spec import ClientSpec, PresetSpec, Spec, service_of
 
 SERVERS = ("n1", "n2", "n3")
 
@@ -36,7 +36,7 @@ def on_disk(term: int, *terms: int) -> Saved:
     return Saved((Cell("hard_state", HardState(term)),), (log,))
 
 
-class Standing(NamedTuple):
+class ServerTerms(NamedTuple):
     """A server, with the terms of its entries."""
 
     leads: bool
@@ -50,7 +50,7 @@ def standing(machine: Machine) -> Hashable:
     assert isinstance(machine, RaftMachine)
     state = machine.state
     terms = tuple(each.term for each in state.log.slice(1, state.log.last_index))
-    return Standing(state.role == "leader", state.current_term, terms[: state.commit_index], terms)
+    return ServerTerms(state.role == "leader", state.current_term, terms[: state.commit_index], terms)
 
 
 def state_of(machine: Machine) -> Hashable:

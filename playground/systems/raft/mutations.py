@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.raft import rules
 from algorithms.replicated import rules as shared
-from playground.chaos.mutation import Collection, Mutation
+from playground.session.planted_bugs.mutation import Collection, Mutation
 from playground.systems.raft.benchmark import FOUND_ELSEWHERE
 
 ELECTION = "algorithms.raft.election"

@@ -21,15 +21,17 @@ from algorithms.raft.messages import (
 from algorithms.raft.settings import RaftSettings
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.lemmas import LEMMAS
-from playground.histories.history import HistoryRecorder
-from playground.histories.workload import WorkloadSpec
-from playground.outside.ranges import COUNT, SOME, Range
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.invariants import INVARIANTS
+from playground.io.ranges import COUNT, SOME, Range
+from playground.session.plugin.showing import Showing
+from playground.session.plugin.system import Checker, Section
+from playground.session.workload import WorkloadSpec
+from playground.systems.raft.checkers import CHECKS, AlwaysTrue
 from playground.systems.raft.invariants import RaftInvariants
-from playground.systems.raft.judges import CHECKS, AlwaysTrue
-from playground.systems.raft.lemmas import RaftLemmas
 from playground.systems.raft.log import RaftLog
-from playground.systems.replicated.judges import OneCopy, SameStore
+from playground.systems.raft.protocol_invariants import RaftProtocolInvariants
+from playground.systems.replicated.checkers import OneCopy, SameStore
 from playground.systems.replicated.leaderless import Vacancies
 from playground.systems.replicated.system import (
     RANGES,
@@ -39,12 +41,10 @@ from playground.systems.replicated.system import (
     store_on_a_log,
 )
 from playground.systems.replicated.views import log_views
-from playground.systems.showing import Showing
-from playground.systems.system import Judge, Section
 
 if TYPE_CHECKING:
-    from playground.outside.tables import Table
-    from playground.spec import PresetSpec, ServiceSpec
+    from playground.io.tables import Table
+    from playground.session.spec import PresetSpec, ServiceSpec
 
 
 def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
@@ -104,12 +104,14 @@ def section(world: World, service: str, ledger: Vacancies) -> Section | None:
     return ledger.section()
 
 
-def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
+def judges(
+    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+) -> tuple[Checker, ...]:
     return (
         AlwaysTrue(RaftInvariants(world, service.name)),
         SameStore(service.name),
         OneCopy(history),
-        RaftLemmas(world, service.name),
+        RaftProtocolInvariants(world, service.name),
     )
 
 
@@ -155,7 +157,7 @@ SYSTEM = store_on_a_log(
     ledger=ledger,
     section=section,
     watcher=RaftInvariants,
-    checks=(*CHECKS, LEMMAS),
+    checks=(*CHECKS, INVARIANTS),
     judges=judges,
     variations=(
         ("", "reads=log", "reads=lease lease_drift_bound=50ms", "pre_vote=false leader_stickiness=false"),

@@ -9,9 +9,9 @@ from algorithms.machine import Received, Record, SetTimer, TimerFired
 from algorithms.replicated.view import LogView
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.language import write_duration
+from playground.session.language import write_duration
+from playground.session.plugin.system import Section
 from playground.systems.replicated.views import log_states
-from playground.systems.system import Section
 
 LONG = 1_000_000
 """Longer periods without a leader are reported. An election takes less."""

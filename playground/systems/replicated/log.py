@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.replicated.messages import ClientRequest, ClientResponse
-from playground.events.service_log import ServiceLog
+from playground.session.events.service_log import ServiceLog
 
 
 class ReplicatedLog(ServiceLog):

@@ -10,7 +10,7 @@ from playground.systems.replicated.leaderless import why_nobody_leads
 from playground.systems.replicated.views import in_role, log_views
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 RETRY = 250_000
 """Virtual time after which another write is tried, microseconds."""

@@ -16,24 +16,24 @@ from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ChangeConfiguration, ClientCommand, NoOp, TransferLeadership
 from nodes.node import Factory
 from nodes.world import World
-from playground.errors import BadInput
-from playground.histories.workload import WorkloadSpec, strange_to
-from playground.language.names import no_such
-from playground.language.requests import verb_of
-from playground.language.values import Ask, Named, Reach
-from playground.outside.ranges import SOME, TIME_OR_NONE, Ranges
-from playground.systems.changes import Welcome
+from playground.io.errors import BadInput
+from playground.io.ranges import SOME, TIME_OR_NONE, Ranges
+from playground.session.language.names import no_such
+from playground.session.language.requests import verb_of
+from playground.session.language.values import Ask, Named, Reach
+from playground.session.plugin.changes import Welcome
+from playground.session.plugin.system import AtServer, System
+from playground.session.workload import WorkloadSpec, strange_to
+from playground.systems.replicated.faults import storm
 from playground.systems.replicated.settling import LogSettling
-from playground.systems.replicated.storm import storm
 from playground.systems.replicated.verbs import Members, Transfer
 from playground.systems.replicated.views import in_role, log_views, survivor, term, value
 from playground.systems.servers.verbs import ShutDown, terminate
-from playground.systems.system import AtServer, System
 
 if TYPE_CHECKING:
-    from playground.outside.tables import Table
-    from playground.session import Session
-    from playground.spec import PresetSpec
+    from playground.io.tables import Table
+    from playground.session.session import Session
+    from playground.session.spec import PresetSpec
 
 VERBS = ("put", "get", "cas", "append", "transfer", "members", "shut down")
 

@@ -15,13 +15,13 @@ from typing import TYPE_CHECKING
 from algorithms.machine import Failed, Record, Unknown
 from algorithms.ring.commands import FileFound
 from algorithms.ring.versions import Manifest
-from playground.errors import BadInput
-from playground.language.amounts import write_bytes
-from playground.outside.escaping import visible
+from playground.io.amounts import write_bytes
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
 from playground.systems.ring.spool import Spool, spool_of
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 MADE = "input"
 """The name of the generated file."""

@@ -11,11 +11,11 @@ from collections.abc import Mapping
 from algorithms.placement.buckets import Modulo
 from algorithms.ring.versions import size_of
 from nodes.world import World
-from playground.language.amounts import write_bytes
+from playground.io.amounts import write_bytes
+from playground.session.plugin.system import Holdings
 from playground.systems.ring.movement import numbered
 from playground.systems.ring.overview import alive, newest, servers
 from playground.systems.ring.section import peak
-from playground.systems.system import Holdings
 
 COLUMNS = ("node", "weight", "keys", "bytes", "of all")
 

@@ -1,6 +1,6 @@
 """The ring's rows in the table of limits."""
 
-from playground.outside.limits import Limit, size
+from playground.io.limits import Limit, size
 from playground.systems.ring.spool import MOST_BYTES
 
 LIMITS = (Limit("a file that `file put` stores", size(MOST_BYTES)),)

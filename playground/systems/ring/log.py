@@ -13,8 +13,8 @@ from algorithms.ring.messages import ChangeRequest, Fetched, ReadRequest, RingRe
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Versions
 from nodes.observation import Turn
-from playground.events.happening import Sort
-from playground.events.service_log import ServiceLog
+from playground.session.events.happening import Sort
+from playground.session.events.service_log import ServiceLog
 
 MAX_WRITES = 300
 MAX_KEYS = 200

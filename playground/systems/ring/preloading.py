@@ -15,7 +15,7 @@ from algorithms.ring.table import first_ring, placement
 from nodes.node import Factory
 
 if TYPE_CHECKING:
-    from playground.spec import ServiceSpec, Spec
+    from playground.session.spec import ServiceSpec, Spec
 
 
 def preload(members: tuple[str, ...], settings: RingSettings) -> Iterator[tuple[str, Save]]:

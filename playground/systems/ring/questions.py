@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterable
 from functools import partial
 
 from algorithms.ring.state import State
-from playground.placement.share import moved
 from playground.runs.inquiry import Answer, Inquiry, Nodes
+from playground.search.placement.share import moved
 from playground.systems.ring.files import returned
 from playground.systems.ring.overview import (
     alive,

@@ -12,7 +12,7 @@ from algorithms.machine import Ok, Record
 from algorithms.ring.commands import Delete, FileFound, Found, GetFile, PutFile, Read, Write
 from algorithms.ring.messages import RingResponse
 from algorithms.ring.versions import Chunk, Manifest, Value
-from playground.histories import history
+from playground.checks.histories import history
 
 
 class RingReading(history.Reading):

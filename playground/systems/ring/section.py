@@ -6,9 +6,9 @@ from __future__ import annotations
 from algorithms.machine import Record
 from algorithms.ring.view import HotKey, RingView
 from nodes.world import World
-from playground.language.amounts import write_bytes
+from playground.io.amounts import write_bytes
+from playground.session.plugin.system import Section
 from playground.systems.ring.overview import table
-from playground.systems.system import Section
 
 MOST_KEYS = 5
 """How many of the hottest keys the report lists."""

@@ -8,12 +8,12 @@ from algorithms.machine import Record
 from algorithms.placement.hashing import hash_named
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
-from playground.errors import nearest
-from playground.histories.workload import REACH, WorkloadSpec, strange_to
-from playground.outside.ranges import NODES, SOME, TIME_OR_NONE, Range, Ranges
+from playground.io.errors import nearest
+from playground.io.ranges import NODES, SOME, TIME_OR_NONE, Range, Ranges
+from playground.session.workload import REACH, WorkloadSpec, strange_to
 
 if TYPE_CHECKING:
-    from playground.outside.tables import Table
+    from playground.io.tables import Table
 
 RANGES: Ranges = {
     **dict.fromkeys(("n", "r", "w"), NODES),

@@ -10,7 +10,7 @@ from algorithms.ring.commands import Found
 from playground.systems.ring.overview import unrest
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 RETRY = 250_000
 """Virtual time after which another request is tried, microseconds."""

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from algorithms.ring.preload import VALUE_SIZE
-from playground.histories.workload import WorkloadSpec
-from playground.systems.showing import Showing
+from playground.session.plugin.showing import Showing
+from playground.session.workload import WorkloadSpec
 
 KEYS = 240
 

@@ -15,11 +15,11 @@ from typing import TYPE_CHECKING, BinaryIO, cast
 
 from algorithms.machine import Record
 from algorithms.ring.versions import Chunk, Manifest
-from playground.errors import BadInput
-from playground.language.amounts import write_bytes
+from playground.io.amounts import write_bytes
+from playground.io.errors import BadInput
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 MOST_BYTES = 1 << 30
 """The maximum size of a file."""

@@ -16,12 +16,14 @@ from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.lemmas import LEMMAS
-from playground.histories.history import HistoryRecorder
-from playground.histories.workload import WorkloadSpec
-from playground.systems.changes import Welcome
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.invariants import INVARIANTS
+from playground.session.plugin.changes import Welcome
+from playground.session.plugin.system import Checker, System
+from playground.session.workload import WorkloadSpec
 from playground.systems.ring import checks
-from playground.systems.ring.checks.lemmas import RingLemmas
+from playground.systems.ring.checks.invariants import RingInvariants
+from playground.systems.ring.faults import storm
 from playground.systems.ring.holdings import holdings
 from playground.systems.ring.log import RingLog
 from playground.systems.ring.overview import servers, value
@@ -31,14 +33,12 @@ from playground.systems.ring.section import section_of
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, check, check_workload
 from playground.systems.ring.settling import RingSettling
 from playground.systems.ring.showing import SHOWING
-from playground.systems.ring.storm import storm
 from playground.systems.ring.validation import VERBS, files, place, refusal, request, resolve
 from playground.systems.ring.watcher import RingWatcher
 from playground.systems.ring.workload import RingOperations, as_request
-from playground.systems.system import Judge, System
 
 if TYPE_CHECKING:
-    from playground.spec import ServiceSpec
+    from playground.session.spec import ServiceSpec
 
 
 def server(name: str, nodes: tuple[str, ...], settings: RingSettings) -> Factory:
@@ -77,9 +77,11 @@ def welcome(world: World, service: str, node: str) -> Welcome:
     return Welcome(sentence, (f"{service}: add node {node}",), creates_node=True)
 
 
-def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
+def judges(
+    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+) -> tuple[Checker, ...]:
     assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
-    return (*checks.judges(world, service.name, service.settings, clients), RingLemmas(world, service.name))
+    return (*checks.judges(world, service.name, service.settings, clients), RingInvariants(world, service.name))
 
 
 GLOSSARY = {
@@ -133,7 +135,7 @@ SYSTEM = System(
     welcome=welcome,
     section=section_of,
     watcher=RingWatcher,
-    checks=(*checks.NAMES, LEMMAS),
+    checks=(*checks.NAMES, INVARIANTS),
     judges=judges,
     storm=storm,
     settling=RingSettling,

@@ -18,16 +18,16 @@ from algorithms.ring.table import Ring
 from algorithms.ring.versions import Manifest, Versions
 from nodes.dice import Dice
 from nodes.world import World
-from playground.errors import BadInput, nearest
-from playground.language.requests import verb_of
-from playground.language.values import Ask, Named, Placed, Who
+from playground.io.errors import BadInput, nearest
+from playground.session.language.requests import verb_of
+from playground.session.language.values import Ask, Named, PlaceSelector, Who
 from playground.systems.ring.overview import alive, newest, table
 from playground.systems.ring.spool import spool_of
 from playground.systems.ring.verbs import AddNode, Delete, GetFile, PutFile, RemoveNode, SetWeight
 
 if TYPE_CHECKING:
-    from playground.session import Session
-    from playground.spec import ServiceSpec
+    from playground.session.session import Session
+    from playground.session.spec import ServiceSpec
 
 VERBS = ("put", "get", "delete", "add node", "remove node", "weight", "file put", "file get")
 
@@ -162,7 +162,7 @@ def request(ask: Ask, session: Session) -> Record:
 # ---------------------------------------------------------------- places of keys
 
 
-def place(placed: Placed, service: str, world: World, dice: Dice, taken: Sequence[str]) -> str:
+def place(placed: PlaceSelector, service: str, world: World, dice: Dice, taken: Sequence[str]) -> str:
     """The node that the selector names now. Raises BadInput if there is none."""
     state = newest(world, service)
     if state is None:

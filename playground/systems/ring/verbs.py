@@ -7,17 +7,17 @@ from typing import TYPE_CHECKING
 from lark import Token
 
 from algorithms.machine import Record
-from playground.language.quoting import quote, write_key, write_number
-from playground.language.requests import Request
-from playground.language.resolve import Resolution
-from playground.language.values import Reach, Who
-from playground.language.words import GrammarError, Words
-from playground.language.write import write_who
-from playground.outside.ranges import Range
+from playground.io.ranges import Range
+from playground.session.language.quoting import quote, write_key, write_number
+from playground.session.language.requests import Request
+from playground.session.language.resolve import Resolution
+from playground.session.language.values import Reach, Who
+from playground.session.language.words import GrammarError, Words
+from playground.session.language.write import write_who
 from playground.systems.store.verbs import Flags, read_reach
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 INPUT = "input"
 """This word, unless quoted, means the run's input file."""

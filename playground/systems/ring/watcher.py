@@ -10,8 +10,8 @@ from algorithms.ring.client import RingClient
 from algorithms.ring.machine import RingMachine
 from nodes.observation import Observation
 from nodes.world import World
-from playground.histories.workload import Workload
-from playground.systems.ring.checks.judge import RingJudge
+from playground.session.workload import Workload
+from playground.systems.ring.checks.checker import RingChecker
 
 
 class RingWatcher:
@@ -21,7 +21,7 @@ class RingWatcher:
         machines = {name: world.machine(name, service) for name in world.names}
         servers = [each for each in machines.values() if isinstance(each, RingMachine)]
         clients = tuple(name for name, each in machines.items() if isinstance(each, RingClient | Workload))
-        self._judge = RingJudge(world, service, servers[0].state.settings, clients, live=True) if servers else None
+        self._judge = RingChecker(world, service, servers[0].state.settings, clients, live=True) if servers else None
         self.rules = 3 if self._judge else 0
 
     @property

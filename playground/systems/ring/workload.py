@@ -5,8 +5,8 @@ from __future__ import annotations
 from algorithms import kv
 from algorithms.machine import Record
 from algorithms.ring.commands import Delete, Quorum, Read, Write
-from playground.histories.workload import Operations, WorkloadSpec
-from playground.language.values import Ask, Reach
+from playground.session.language.values import Ask, Reach
+from playground.session.workload import Operations, WorkloadSpec
 from playground.systems.ring import verbs
 
 

@@ -7,11 +7,11 @@ import json
 from lark import Token
 
 from algorithms import kv
-from playground.language import values
-from playground.language.quoting import quote, write_key, write_value
-from playground.language.requests import Request, its_value
-from playground.language.words import GrammarError, Words
-from playground.outside.ranges import SOME
+from playground.io.ranges import SOME
+from playground.session.language import values
+from playground.session.language.quoting import quote, write_key, write_value
+from playground.session.language.requests import Request, its_value
+from playground.session.language.words import GrammarError, Words
 
 Flags = tuple[tuple[Token, Token], ...]
 Reaching = tuple[kv.Command, values.Reach]

@@ -5,7 +5,7 @@ They are used for grammar, help and completion, and import no algorithm.
 
 from __future__ import annotations
 
-from playground.systems.forms import Form, Forms, Question
+from playground.session.plugin.forms import Form, Forms, Question
 
 FORMS = Forms(
     commands=(

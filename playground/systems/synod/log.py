@@ -9,8 +9,8 @@ from algorithms.ballots import Ballot
 from algorithms.synod import messages as synod
 from algorithms.synod import rules
 from nodes.observation import Turn
-from playground.events.happening import Sort
-from playground.events.service_log import ServiceLog
+from playground.session.events.happening import Sort
+from playground.session.events.service_log import ServiceLog
 
 MAX_BALLOTS = 64
 

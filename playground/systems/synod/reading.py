@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from algorithms.machine import Ok, Record
 from algorithms.synod.commands import Learn, Propose
-from playground.histories import history
+from playground.checks.histories import history
 
 DECREE = "decree"
 """The only key."""

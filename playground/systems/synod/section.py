@@ -5,11 +5,11 @@ from __future__ import annotations
 
 from algorithms.machine import Record
 from nodes.world import World
-from playground.language.amounts import write_duration
+from playground.io.amounts import write_duration
+from playground.session.plugin.system import Section
 from playground.systems.synod.checks.evidence import Choice
 from playground.systems.synod.ledger import SynodLedger, between_servers
 from playground.systems.synod.overview import views
-from playground.systems.system import Section
 
 MOST = 3
 """The maximum number of choices described in words."""

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 from algorithms.machine import Record
 from algorithms.synod.settings import SynodSettings
 from nodes.world import World
-from playground.errors import BadInput, nearest
-from playground.outside.ranges import NODES, TIME_OR_NONE, Range, Ranges
+from playground.io.errors import BadInput, nearest
+from playground.io.ranges import NODES, TIME_OR_NONE, Range, Ranges
 from playground.systems.synod.overview import views
 
 if TYPE_CHECKING:
-    from playground.outside.tables import Table
+    from playground.io.tables import Table
 
 RANGES: Ranges = {
     **dict.fromkeys(("phase_1_quorum", "phase_2_quorum"), Range(0, NODES.most)),

@@ -12,7 +12,7 @@ from algorithms.machine import Ok
 from playground.systems.synod.overview import views
 
 if TYPE_CHECKING:
-    from playground.session import Session
+    from playground.session.session import Session
 
 LOOK = 50_000
 """Virtual time between two checks (us)."""

@@ -13,13 +13,14 @@ from algorithms.synod.messages import Message
 from algorithms.synod.settings import SynodClientSettings, SynodSettings
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.lemmas import LEMMAS
-from playground.histories.history import HistoryRecorder
-from playground.histories.workload import WorkloadSpec
-from playground.language.requests import verb_of
-from playground.language.values import Ask, Reach
-from playground.systems.synod.checks import NAMES, SynodJudge
-from playground.systems.synod.checks.lemmas import SynodLemmas
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.invariants import INVARIANTS
+from playground.session.language.requests import verb_of
+from playground.session.language.values import Ask, Reach
+from playground.session.plugin.system import Checker, System
+from playground.session.workload import WorkloadSpec
+from playground.systems.synod.checks import NAMES, SynodChecker
+from playground.systems.synod.checks.invariants import SynodInvariants
 from playground.systems.synod.ledger import SynodLedger
 from playground.systems.synod.log import SynodLog
 from playground.systems.synod.overview import views, words
@@ -28,11 +29,10 @@ from playground.systems.synod.section import section_of
 from playground.systems.synod.settings import RANGES, check, must_be_a_server
 from playground.systems.synod.settling import SynodSettling
 from playground.systems.synod.watcher import SynodWatcher
-from playground.systems.system import Judge, System
 
 if TYPE_CHECKING:
-    from playground.outside.tables import Table
-    from playground.spec import ServiceSpec
+    from playground.io.tables import Table
+    from playground.session.spec import ServiceSpec
 
 VERBS = ("propose", "learn")
 
@@ -69,9 +69,11 @@ def status(world: World, service: str) -> tuple[str, ...]:
     return tuple(f"{name}: {words(view)}" for name, view in views(world, service).items())
 
 
-def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
+def judges(
+    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+) -> tuple[Checker, ...]:
     there = next(iter(views(world, service.name).values()))
-    return SynodJudge(world, service.name, there.quorums), SynodLemmas(world, service.name)
+    return SynodChecker(world, service.name, there.quorums), SynodInvariants(world, service.name)
 
 
 SYSTEM = System(
@@ -94,7 +96,7 @@ SYSTEM = System(
     ledger=SynodLedger,
     section=section_of,
     watcher=SynodWatcher,
-    checks=(*NAMES, LEMMAS),
+    checks=(*NAMES, INVARIANTS),
     judges=judges,
     settling=SynodSettling,
     models="playground.systems.synod.models",

@@ -6,9 +6,9 @@ from lark import Token
 
 from algorithms import kv
 from algorithms.synod.commands import Learn, Propose
-from playground.language.quoting import quote
-from playground.language.requests import Request, its_value
-from playground.language.words import Words
+from playground.session.language.quoting import quote
+from playground.session.language.requests import Request, its_value
+from playground.session.language.words import Words
 
 
 class Verbs(Words):

@@ -15,8 +15,8 @@ from msgspec.structs import astuple
 
 from algorithms import kv
 from algorithms.machine import Answer, Effect, Failed, Note, Ok, Record, Saved, Unknown
-from playground.outside.escaping import brief
-from playground.outside.input_file import MB, read_bytes
+from playground.io.escaping import brief
+from playground.io.input_file import MB, read_bytes
 from playground.systems.trio_program.folder import Folder
 from playground.systems.trio_program.process import Killed, Process
 from playground.systems.trio_program.sockets import Interface

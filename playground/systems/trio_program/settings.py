@@ -12,14 +12,14 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from algorithms.machine import Microseconds, Record
-from playground.errors import BadInput, nearest
-from playground.outside.escaping import brief
-from playground.outside.tables import Table
-from playground.own_code import RUN_PROGRAMS
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief
+from playground.io.tables import Table
+from playground.session.own_code import RUN_PROGRAMS
 from playground.systems.trio_program.program import compiled
 
 if TYPE_CHECKING:
-    from playground.spec import ServiceSpec
+    from playground.session.spec import ServiceSpec
 
 CONSENT = RUN_PROGRAMS
 """A recording or a shared line does not show what it would run, so it needs this."""

@@ -12,12 +12,12 @@ from nodes.node import Factory
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
+from playground.checks.histories.history import HistoryRecorder
 from playground.checks.verdict import LINEARIZABLE, CheckResult
-from playground.histories.history import HistoryRecorder
-from playground.histories.workload import WorkloadSpec
-from playground.systems.replicated.judges import OneCopy
+from playground.session.plugin.system import AllUp, Checker, Section, System
+from playground.session.workload import WorkloadSpec
+from playground.systems.replicated.checkers import OneCopy
 from playground.systems.replicated.system import check_workload
-from playground.systems.system import AllUp, Judge, Section, System
 from playground.systems.trio_program.machine import Launch, ProgramMachine, ProgramView
 from playground.systems.trio_program.packets import PACKETS
 from playground.systems.trio_program.program import FUNCTIONS
@@ -26,8 +26,8 @@ from playground.systems.trio_program.sockets import addresses
 from playground.systems.trio_program.tasks import sockets_for_tasks
 
 if TYPE_CHECKING:
-    from playground.session import Session
-    from playground.spec import ServiceSpec, Spec
+    from playground.session.session import Session
+    from playground.session.spec import ServiceSpec, Spec
 
 NO_CRASH = "no-crash"
 RETRY = 250_000
@@ -106,7 +106,9 @@ class NoCrash:
         return (self._findings.result(NO_CRASH, "no program ends with an exception"),)
 
 
-def judges(world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder) -> tuple[Judge, ...]:
+def judges(
+    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+) -> tuple[Checker, ...]:
     return NoCrash(world, service.name), OneCopy(history)
 
 

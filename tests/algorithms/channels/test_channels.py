@@ -11,7 +11,7 @@ from algorithms.channels.channels import Arrived, Broken, Channels, Happened
 from algorithms.channels.segment import ChannelSettings, Segment
 from algorithms.machine import CancelTimer, Effect, Record, Send, SetTimer
 
-MILLISECOND = 1_000
+MS = 1_000
 
 
 class End:
@@ -99,7 +99,7 @@ def test_an_acknowledgement_travels_with_a_payload() -> None:
 def test_without_a_payload_it_is_sent_alone_after_a_while() -> None:
     one, other = End("c1"), End("n1")
     other.hear("c1", one.send("n1", one.channels.connect("n1"), "a")[0])
-    (alone,) = other.ring("acknowledge", 15 * MILLISECOND)
+    (alone,) = other.ring("acknowledge", 15 * MS)
     assert (alone.sequence, alone.acknowledged, alone.carried) == (0, 1, None)
 
 
@@ -207,10 +207,10 @@ def test_a_large_payload_is_not_sent_again_before_it_is_known_to_be_lost() -> No
     effects = one.turn(0)
     one.channels.send("n1", connection, word("x" * 50_000), at_once=True)
     sent = segments(effects)
-    (question,) = one.ring("retry", 60 * MILLISECOND)
+    (question,) = one.ring("retry", 60 * MS)
     assert (question.carried, question.asks) == (None, True)
     other.hear("c1", question)
-    (answer,) = other.ring("acknowledge", 75 * MILLISECOND)
+    (answer,) = other.ring("acknowledge", 75 * MS)
     again = one.hear("n1", answer)
     assert again[0].sequence == sent[0].sequence
 
@@ -228,7 +228,7 @@ def test_whatever_the_network_does_payloads_arrive_in_order() -> None:
         for text in texts:
             wire += [(other, "c1", each) for each in one.send("n1", connection, text, now)]
         while len(other.texts) < len(texts) and now < 10**8:
-            now += 60 * MILLISECOND
+            now += 60 * MS
             dice.shuffle(wire)
             flying, wire = wire, []
             for end, source, segment in flying:

@@ -22,7 +22,7 @@ from algorithms.machine import Effect, Received, Record, Send, Started, TimerFir
 
 NODES = ("n1", "n2", "n3")
 ORDERS = TopicPartition("orders", 0)
-MILLISECOND = 1_000
+MS = 1_000
 SECOND = 1_000_000
 
 

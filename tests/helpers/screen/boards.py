@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from textual.geometry import Size
 
-from playground.side_by_side import showcase
-from playground.spec import Spec
+from playground.session.default_cluster import showcase
+from playground.session.spec import Spec
 from tui.dashboard.board import Board, paint_board, paint_part
 from tui.dashboard.layout import tile_id
 from tui.dashboard.picture import Viewpoint

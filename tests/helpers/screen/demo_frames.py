@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from playground.events.happening import Happening, Reign, Sort
+from playground.session.events.happening import Happening, Leadership, Sort
 from tui.capture.builder import described
 from tui.drawing.glyphs import Kind, Role
 from tui.frame.frame import (
@@ -113,7 +113,7 @@ COURSE = Course(
     buckets=(0, 2, 5, 9, 12, 14, 9, 6, 3, 0, 2, 6, 12, 14, 11, 8, 5, 2, 0, 0, 0, 5, 9, 12, 8, 6, 4, 2, 3, 6, 9, 12, 14,
              11, 9, 5, 2, 1, 3, 8, 9, 12, 14, 11, 7, 4, 6, 8, 9, 11),
     marks=tuple((line.at, line.sort) for line in LINES if line.loud),
-    reigns=(Reign(400_000, "n5", 3), Reign(9_511_000, "", 3), Reign(11_870_000, "n1", 5)),
+    reigns=(Leadership(400_000, "n5", 3), Leadership(9_511_000, "", 3), Leadership(11_870_000, "n1", 5)),
     end=12_430_000,
 )  # fmt: skip
 

@@ -18,7 +18,7 @@ from algorithms.keeper.view import (
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Record
 from helpers.screen.demo_frames import demo_frame, service_face
-from playground.spec import Spec, build_world
+from playground.session.spec import Spec, build_world
 from tui.drawing.glyphs import Kind, Role
 from tui.frame.frame import Bar, CardFace, Details, Frame, NodeFace, PacketFace
 from tui.systems.keeper.builder import Keeper, keeper_frame

@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from helpers.screen.demo_frames import demo_frame, service_face
-from playground.events.happening import Sort
+from playground.session.events.happening import Sort
 from tui.drawing.glyphs import Role
 from tui.frame.frame import (
     Asking,

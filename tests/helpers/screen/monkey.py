@@ -16,13 +16,13 @@ from textual.drivers.headless_driver import HeadlessDriver
 from textual.geometry import Size
 from textual.pilot import Pilot, WaitForScreenTimeout
 
-from playground.lessons import names as lesson_names
-from playground.lessons.library import Course
-from playground.lessons.progress import Sitting
-from playground.scenario import built_in
-from playground.scenario import load as load_scenario
-from playground.side_by_side import showcase
-from playground.spec import Spec
+from playground.runs.scenario import built_in
+from playground.runs.scenario import load as load_scenario
+from playground.session.default_cluster import showcase
+from playground.session.spec import Spec
+from playground.teaching.lessons import names as lesson_names
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.progress import Sitting
 from tui.app import PlaygroundApp, lesson_screen
 from tui.config import Config
 from tui.dialogs.waiting import Waiting

@@ -9,8 +9,8 @@ from math import inf
 
 from textual.pilot import Pilot
 
-from playground.side_by_side import showcase, working
-from playground.spec import Spec
+from playground.session.default_cluster import showcase, working
+from playground.session.spec import Spec
 from tui.app import STEADY, PlaygroundApp, pace
 from tui.config import Config
 from tui.control.views import DASHBOARD, DETAIL

@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from playground.histories.history import Operation, Value
+from playground.checks.histories.history import Operation, Value
 
 Simulate = Callable[..., list[Operation]]
 

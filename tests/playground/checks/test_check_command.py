@@ -11,11 +11,11 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
-from playground.checks.command import Options, run_check
-from playground.errors import BadInput
-from playground.histories.lines import write_histories, write_lines
+from playground.checks.histories.lines import write_histories, write_lines
+from playground.cli.handlers.check import Options, run_check
+from playground.io.errors import BadInput
 from playground.runs.run import Run
-from playground.scenario import read_scenario
+from playground.runs.scenario import read_scenario
 
 
 def line(process: int, type: str, f: str, value: object, **more: str) -> str:

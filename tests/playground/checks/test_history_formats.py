@@ -15,12 +15,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from references import CASES
 
-from playground.checks.command import Options, judge_file
+from playground.checks.histories import edn
 from playground.checks.models import check
 from playground.checks.picture import rulings_html
+from playground.cli.handlers.check import Options, check_file
 from playground.cli.main import _main
-from playground.errors import BadInput
-from playground.histories import edn
+from playground.io.errors import BadInput
 
 Checked = Callable[..., tuple[int, str]]
 
@@ -129,7 +129,7 @@ def test_a_history_with_any_values_gets_a_verdict_or_a_sentence(tmp_path: Path) 
         tokens[dice.choice([at for at, token in enumerate(tokens) if token[0] not in "[]{}"])] = dice.choice(odd)
         (tmp_path / "h").write_text(" ".join(tokens))
         try:
-            judged = judge_file(str(tmp_path / "h"), Options(dice.choice((None, case.model))))
+            judged = check_file(str(tmp_path / "h"), Options(dice.choice((None, case.model))))
         except BadInput:
             continue
         assert json.loads(judged.text(Options(json=True)))["verdict"] in ("pass", "fail", "unknown")

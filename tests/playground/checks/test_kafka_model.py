@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from playground.checks.histories import edn
 from playground.checks.models import check
-from playground.histories import edn
 
 
 def history(text: str) -> list[dict[str, Any]]:

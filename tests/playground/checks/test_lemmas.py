@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from playground.chaos.museum import exhibit
-from playground.chaos.mutation import Mutation, planted
 from playground.runs.run import run
-from playground.scenario import load, read_scenario
+from playground.runs.scenario import load, read_scenario
+from playground.session.planted_bugs.catalogue import planted_bug
+from playground.session.planted_bugs.mutation import Mutation, planted
 
 
 def lemmas(bug: Mutation, scenario: str) -> str:
@@ -35,29 +35,29 @@ def lemmas(bug: Mutation, scenario: str) -> str:
     ],
 )
 def test_a_lemma_names_the_rule_that_a_planted_bug_breaks(bug: str, scenario: str, sentence: str) -> None:
-    assert sentence in lemmas(exhibit(bug).mutation, scenario)
+    assert sentence in lemmas(planted_bug(bug).mutation, scenario)
 
 
 def test_a_server_must_come_back_with_its_vote() -> None:
     change = {"target": "algorithms.raft.recovery:boot", "old": "hard_state.voted_for", "new": "None"}
-    assert "as term and vote" in lemmas(replace(exhibit("vote-not-saved").mutation, **change), "raft-leader-crash")
+    assert "as term and vote" in lemmas(replace(planted_bug("vote-not-saved").mutation, **change), "raft-leader-crash")
 
 
 def test_a_primary_must_record_its_takeover() -> None:
-    bug = replace(exhibit("epoch-not-raised").mutation, old="self._save(", new="(")
+    bug = replace(planted_bug("epoch-not-raised").mutation, old="self._save(", new="(")
     assert "not its own" in lemmas(bug, "primary-backup-synchronous-crash")
 
 
 def test_a_broker_must_come_back_with_the_start_of_its_log() -> None:
     target = "algorithms.broker.log.partition_log:PartitionLog.restore"
-    bug = replace(exhibit("old-generation-commits").mutation, target=target, old="min(start,", new="max(start,")
+    bug = replace(planted_bug("old-generation-commits").mutation, target=target, old="min(start,", new="max(start,")
     assert "as start of" in lemmas(bug, "broker-leader-crash")
 
 
 def test_a_ring_node_must_come_back_with_its_keys() -> None:
     change = {"target": "algorithms.ring.state:State.join", "old": "self.save(PREFIX + key, after)", "new": "pass"}
     steps = 'title = "t"\nsteps = """put a 1\nwait 1s\nrestart all"""\n[cluster]\nservices = ["ring"]'
-    with planted(replace(exhibit("stray-erased-early").mutation, **change)):
+    with planted(replace(planted_bug("stray-erased-early").mutation, **change)):
         assert any("as number of keys" in each.detail for each in run(read_scenario(steps, "t", "t")).checks)
 
 
@@ -75,14 +75,16 @@ def test_a_ring_node_must_come_back_with_its_keys() -> None:
 )
 def test_a_swarm_reaches_the_rules_that_no_scenario_does(bug: str, seed: int, sentence: str) -> None:
     """After a change of the swarm, `playground museum run BUG` finds a new seed."""
-    with planted(exhibit(bug).mutation):
-        assert any(sentence in each.detail for each in run(load(exhibit(bug).storm).with_profile("swarm"), seed).checks)
+    with planted(planted_bug(bug).mutation):
+        assert any(
+            sentence in each.detail for each in run(load(planted_bug(bug).storm).with_profile("swarm"), seed).checks
+        )
 
 
 def test_a_client_must_give_up_an_earlier_lock_too() -> None:
     steps = "lock /a\nwait 2s\nlock /b\nwait 1s\nunlock /b\nwait 1s\npause c1\nwait 20s\nresume c1\nwait 3s"
     text = f'title = "t"\nsteps = """{steps}"""\n[cluster]\nservices = ["keeper"]'
-    with planted(exhibit("lock-outlives-its-session").mutation):
+    with planted(planted_bug("lock-outlives-its-session").mutation):
         assert any("still holds /a" in each.detail for each in run(read_scenario(text, "t", "t")).checks)
 
 
@@ -147,5 +149,5 @@ CHANGES = {
 def test_a_lemma_notices_a_bug_that_is_not_in_the_museum(function: str) -> None:
     old, new, seed, sentence = CHANGES[function]
     storm = load(f"{function.partition('.')[0]}-random-chaos").with_profile("swarm")
-    with planted(replace(exhibit("vote-not-saved").mutation, target=f"algorithms.{function}", old=old, new=new)):
+    with planted(replace(planted_bug("vote-not-saved").mutation, target=f"algorithms.{function}", old=old, new=new)):
         assert any(sentence in each.detail for each in run(storm, seed).checks)

@@ -7,12 +7,12 @@ import pytest
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
+from playground.checks.histories.history import Operation, Value
 from playground.checks.linearizability import judge
 from playground.checks.model import DEAD, Needs, State
 from playground.checks.search import Search, never
 from playground.checks.steps import Problem, Step
 from playground.checks.witness import refuted
-from playground.histories.history import Operation, Value
 
 # ---------------------------------------------------------------- the definition, by brute force
 

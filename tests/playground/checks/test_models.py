@@ -11,13 +11,13 @@ from helpers.histories import simulated
 from references import CASES, compare, names, one_of
 
 from playground.checks import zones
+from playground.checks.histories import edn
 from playground.checks.models import check
 from playground.checks.models.catalogue import MODELS
 from playground.checks.picture import MOST, operations_svg, rulings_html, rulings_svg
 from playground.checks.transactions import analysis
 from playground.cli.check import MODELS as HELP
-from playground.errors import BadInput
-from playground.histories import edn
+from playground.io.errors import BadInput
 
 
 def in_turn(text: str) -> list[dict[str, Any]]:

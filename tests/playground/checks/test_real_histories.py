@@ -14,12 +14,12 @@ import pytest
 from helpers.histories import as_edn, simulated
 from references import CASES
 
-from playground.checks.command import Options, run_check
+from playground.checks.histories import edn
 from playground.checks.models import check
 from playground.checks.models.catalogue import MODELS
 from playground.checks.transactions import analysis
-from playground.errors import BadInput
-from playground.histories import edn
+from playground.cli.handlers.check import Options, run_check
+from playground.io.errors import BadInput
 
 SAMPLES = Path(__file__).parent / "histories"
 

@@ -12,10 +12,11 @@ import hiredis
 import pytest
 from helpers.dialing import cluster_of, replayed_digest, warmed_up
 
+from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult, Finding
-from playground.errors import BadInput
+from playground.io.errors import BadInput
 from playground.serving.ports import CHUNK, Binding, Limits, Ports
-from playground.serving.real_time import LONGEST_STRIDE, SECOND, Lag, RealTime, marked
+from playground.serving.real_time import LONGEST_STRIDE, Lag, RealTime, marked
 
 
 class Rig:

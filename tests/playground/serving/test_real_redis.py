@@ -13,7 +13,7 @@ import pytest
 import redis
 from helpers.dialing import Dial, cluster_of, settled, warmed_up
 
-from playground.language.sockets import SocketClock
+from playground.session.language.sockets import SocketClock
 
 pytestmark = pytest.mark.long
 

@@ -7,8 +7,8 @@ from helpers.dialing import cluster_of, replayed_digest, settled, warmed_up
 from helpers.redis_dialogues import ask, replies, sent
 
 from algorithms.corrections import listening
-from playground.language.sockets import SocketClock
 from playground.runs.run import Run
+from playground.session.language.sockets import SocketClock
 
 OK = b"OK"
 SECOND = 1_000_000

@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 
 from algorithms.binary import NULL, as_bytes, as_text
 from algorithms.listing import ListKeys, listed, rank
+from playground.debug.travel.sharing import as_scenario
 from playground.runs.run import run as run_scenario
-from playground.scenario import read_scenario
+from playground.runs.scenario import read_scenario
 from playground.systems.store.redis.patterns import matches
 from playground.systems.store.redis.resp import RequestReader
-from playground.travel.sharing import as_scenario
 
 DIALOGUES = {
     "get a; set a 1; get a; exists a a b; del a a b; get a": [None, b"OK", b"1", 2, 1, None],

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 import redis
 
+from playground.cli.handlers.run import replay_file
 from playground.cli.main import app
-from playground.cli.runs import replay_file
-from playground.errors import BadInput
+from playground.io.errors import BadInput
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no SIGTERM")

@@ -11,10 +11,10 @@ from kazoo.exceptions import NoNodeError, RolledBackError, RuntimeInconsistency
 from kazoo.protocol import serialization as kazoo
 from msgspec.structs import replace
 
-from playground.chaos.museum import exhibit
-from playground.chaos.mutation import planted
 from playground.runs.run import Run
 from playground.serving.gateway import framed
+from playground.session.planted_bugs.catalogue import planted_bug
+from playground.session.planted_bugs.mutation import planted
 from playground.systems.keeper.zookeeper.words import ALWAYS, WHILE_SERVING
 
 EPHEMERAL, SEQUENTIAL = 1, 2
@@ -121,7 +121,7 @@ def contend(*names: str) -> dict[str, str]:
 def test_the_check_of_locks_catches_a_server_that_hides_a_contender_from_real_clients() -> None:
     assert contend("a__rlock__", "b__rlock__", "c__lock__", "d__lock__") == {}
     hiding = replace(
-        exhibit("clients-zxid-not-compared").mutation,
+        planted_bug("clients-zxid-not-compared").mutation,
         target="algorithms.keeper.requests:_read",
         old="state.tree.children_of(znode)",
         new="state.tree.children_of(znode)[-1:]",
@@ -133,6 +133,6 @@ def test_the_check_of_locks_catches_a_server_that_hides_a_contender_from_real_cl
 def test_the_checks_catch_a_server_that_takes_a_real_client_back_in_time(run: Run) -> None:
     assert Caller(run.session, zxid=9 << 32).granted is None
     first = Caller(run.session).granted
-    with planted(exhibit("clients-zxid-not-compared").mutation):
+    with planted(planted_bug("clients-zxid-not-compared").mutation):
         Caller(run.session, "n2", first.session_id, first.passwd, 9 << 32).call(kazoo.Exists("/", None))
     assert list(settled(run)) == ["monotone-reads"]

@@ -12,11 +12,11 @@ from kazoo.security import make_digest_acl
 from msgspec.structs import replace
 
 from algorithms.corrections import listening
-from playground.chaos.museum import exhibit
-from playground.chaos.mutation import planted
-from playground.language.sockets import SocketClock
 from playground.runs.run import Run
 from playground.serving.gateway import framed
+from playground.session.language.sockets import SocketClock
+from playground.session.planted_bugs.catalogue import planted_bug
+from playground.session.planted_bugs.mutation import planted
 
 CHECK_WATCHES, REMOVE_WATCHES, MULTI_READ = 17, 18, 22
 EPHEMERALS, ALL_CHILDREN, ADD_WATCH, WHO_AM_I = 103, 104, 106, 107
@@ -174,7 +174,7 @@ BUGS = {
 def test_the_checks_catch_wrong_answers(run: Run, bug: str) -> None:
     function, old, new, complaint = BUGS[bug]
     caller, target = furnished(run), f"algorithms.keeper.requests:{function}"
-    with planted(replace(exhibit("clients-zxid-not-compared").mutation, target=target, old=old, new=new)):
+    with planted(replace(planted_bug("clients-zxid-not-compared").mutation, target=target, old=old, new=new)):
         ask(caller, ALL_CHILDREN, "/a")
         ask(caller, EPHEMERALS, "/a")
         read_all(caller, kazoo.GetData("/secret", None))

@@ -10,19 +10,19 @@ from pathlib import Path
 
 import pytest
 
-from playground.errors import BadInput
-from playground.histories.digest import Digest
-from playground.recording import load, save
-from playground.scenario import read_scenario
-from playground.session import Session, replay
-from playground.spec import Spec
-from playground.systems import registry
+from playground.io.errors import BadInput
+from playground.runs.scenario import read_scenario
+from playground.session.digest import Digest
+from playground.session.plugin import registry
+from playground.session.recording import load, save
+from playground.session.session import Session, replay
+from playground.session.spec import Spec
 
 MODULE = """
 from functools import partial
 
 from algorithms.machine import Received, Record, Save, Send, SetTimer, Started, TimerFired
-from playground.systems.system import System
+from playground.session.plugin.system import System
 
 
 class Seal(Record, frozen=True):

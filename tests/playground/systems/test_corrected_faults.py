@@ -11,9 +11,9 @@ import pytest
 
 from algorithms.corrections import listening
 from algorithms.machine import Rule
-from playground.chaos.mutation import Mutation, planted
 from playground.runs.run import run
-from playground.scenario import load
+from playground.runs.scenario import load
+from playground.session.planted_bugs.mutation import Mutation, planted
 
 FOLDER = Path(__file__).with_name("corrected")
 FAILS = "failed-wait-is-hidden"

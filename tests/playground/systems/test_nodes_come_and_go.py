@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from playground.runs.run import run
-from playground.scenario import Scenario, read_scenario
-from playground.session import Session
-from playground.systems.registry import names as systems
-from playground.systems.registry import system_of
+from playground.runs.scenario import Scenario, read_scenario
+from playground.session.plugin.registry import names as systems
+from playground.session.plugin.registry import system_of
+from playground.session.session import Session
 
 STEPS = ("kill c1", "restart c1", "kill n1", "kill c1", "restart n1", "calm", "power-loss c1", "power-loss n2", "calm")
 

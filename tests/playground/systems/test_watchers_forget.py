@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 from nodes.observation import Watch
-from playground.chaos.museum import with_bug
 from playground.runs.run import Run
-from playground.scenario import read_scenario
+from playground.runs.scenario import read_scenario
+from playground.session.planted_bugs.catalogue import with_bug
 
 LIMITS = (
     "ring.checks.ledger.KEPT",
@@ -38,7 +38,7 @@ log_retention_check_interval = "100ms"
 def tiny_limits(monkeypatch: pytest.MonkeyPatch) -> None:
     for name in LIMITS:
         monkeypatch.setattr(f"playground.systems.{name}", LIMIT)
-    monkeypatch.setattr("playground.histories.packed_list.BLOCK", LIMIT)
+    monkeypatch.setattr("playground.io.packed_list.BLOCK", LIMIT)
 
 
 def watched(system: str, steps: str, more: str = "") -> tuple[Any, Run]:

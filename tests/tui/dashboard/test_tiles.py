@@ -8,7 +8,7 @@ from helpers.screen.boards import LOOK, Watched
 from rich.cells import cell_len
 
 from algorithms.ring.machine import RingMachine
-from playground.scenario import built_in, load
+from playground.runs.scenario import built_in, load
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.input.actions import add_machine

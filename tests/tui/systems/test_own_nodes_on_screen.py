@@ -8,9 +8,9 @@ from pathlib import Path
 from helpers.own_nodes import subclass
 from helpers.screen.piloting import main_screen
 
-from playground.labs.grading import SECRET
-from playground.scenario import load
+from playground.runs.scenario import load
 from playground.systems.maelstrom.guests.guest import INHERITED
+from playground.teaching.labs.grading import SECRET
 from tui.app import PlaygroundApp
 from tui.config import Config, from_environment
 from tui.live.pace import Pace

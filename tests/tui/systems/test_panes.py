@@ -10,10 +10,10 @@ import pytest
 from helpers.screen.piloting import main_screen
 from textual.geometry import Size
 
-from playground.errors import BadInput
-from playground.session import Session
-from playground.spec import Spec
-from playground.systems.registry import names
+from playground.io.errors import BadInput
+from playground.session.plugin.registry import names
+from playground.session.session import Session
+from playground.session.spec import Spec
 from tui.app import PlaygroundApp
 from tui.capture.builder import take
 from tui.capture.log import ScreenLog

@@ -15,7 +15,7 @@ from algorithms.broker.view import BrokerClientView, BrokerStanding, BrokerView,
 from algorithms.machine import Record
 from nodes.node import Node
 from nodes.world import World
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from playground.systems.broker.log import BrokerLog
 from tui.drawing.glyphs import Role
 from tui.drawing.words import counted

@@ -19,7 +19,7 @@ from algorithms.keeper.zxid import ZERO
 from algorithms.machine import Record
 from nodes.node import Node
 from nodes.world import World
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from tui.drawing.glyphs import Role
 from tui.frame.frame import Asking, CardFace, NodeFace, ServiceFace, Square
 from tui.frame.moment import Moment, timer_of

@@ -6,9 +6,9 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from algorithms.maelstrom.protocol import WORKLOADS, Message, Numbered
-from playground.histories.history import Compound
-from playground.outside.escaping import brief
-from playground.spec import ServiceSpec
+from playground.checks.histories.history import Compound
+from playground.io.escaping import brief
+from playground.session.spec import ServiceSpec
 from playground.systems.maelstrom.server import ServerView
 from tui.drawing.glyphs import Kind, Role
 from tui.frame.moment import Moment

@@ -15,7 +15,7 @@ from algorithms.machine import Record
 from algorithms.paxos.view import PaxosView, SlotView
 from algorithms.replicated.client_view import LogClientView
 from nodes.node import Node
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from tui.drawing.glyphs import Role
 from tui.frame.frame import CardFace, NodeFace, ServiceFace, Square
 from tui.frame.moment import Moment, timer_of

@@ -8,7 +8,7 @@ from algorithms.machine import Record
 from algorithms.primary_backup.messages import Acknowledgement, StateUpdate
 from algorithms.primary_backup.view import BackupView, PrimaryBackupView
 from algorithms.replicated.client_view import LogClientView
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from tui.drawing.glyphs import Kind, Role
 from tui.frame.frame import ServiceFace
 from tui.frame.moment import Moment

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.primary_backup.view import PrimaryBackupView
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
 from tui.frame.moment import Moment
 from tui.frame.scene import Scene

@@ -10,7 +10,7 @@ from algorithms.machine import Journal
 from algorithms.raft.messages import Entry, HardState, Snapshot
 from algorithms.raft.view import Peer, RaftView
 from nodes.node import Node
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from tui.drawing.glyphs import Role
 from tui.frame.frame import CardFace, NodeFace, PeerFace, ServiceFace, Square
 from tui.frame.moment import Moment, timer_of

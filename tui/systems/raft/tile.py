@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.raft.view import RaftView
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
 from tui.frame.moment import Moment, timer_of
 from tui.frame.scene import Scene

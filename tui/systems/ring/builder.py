@@ -16,7 +16,7 @@ from algorithms.ring.view import RingView
 from nodes.disk import Image
 from nodes.node import Node
 from nodes.world import World
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from playground.systems.ring.log import KEY_CELL, RingLog
 from tui.drawing.glyphs import Role
 from tui.drawing.words import counted, size_words

@@ -12,7 +12,7 @@ from algorithms.machine import Record
 from algorithms.ring.commands import FileFound
 from algorithms.ring.view import RingView
 from nodes.world import World
-from playground.language.names import next_name
+from playground.session.language.names import next_name
 from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper
 from tui.drawing.signs import Sign

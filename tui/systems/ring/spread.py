@@ -11,7 +11,7 @@ from algorithms.placement.ring import Member
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, first_ring, owners_at, placement, position_of
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from playground.systems.ring.log import KEY_CELL, RingLog
 from playground.systems.ring.movement import movement
 from tui.frame.moment import Moment

@@ -10,7 +10,7 @@ from algorithms.ballots import NO_BALLOT, Ballot, Quorums
 from algorithms.machine import Record
 from algorithms.synod.view import SynodClientView, SynodView
 from nodes.node import Node
-from playground.spec import ServiceSpec
+from playground.session.spec import ServiceSpec
 from playground.systems.synod.log import SynodLog
 from tui.drawing.glyphs import Role
 from tui.frame.frame import Asking, CardFace, NodeFace, ServiceFace, Square

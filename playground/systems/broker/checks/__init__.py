@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from algorithms.broker.settings import BrokerSettings
 from nodes.world import World
-from playground.systems.broker.checks.judge import NAMES, PROMISES, BrokerJudge
+from playground.systems.broker.checks.checker import NAMES, PROMISES, BrokerChecker
 
-__all__ = ["NAMES", "PROMISES", "BrokerJudge", "judges"]
+__all__ = ["NAMES", "PROMISES", "BrokerChecker", "judges"]
 
 
-def judges(world: World, service: str, settings: BrokerSettings, clients: tuple[str, ...]) -> tuple[BrokerJudge, ...]:
+def judges(world: World, service: str, settings: BrokerSettings, clients: tuple[str, ...]) -> tuple[BrokerChecker, ...]:
     """Judges that follow `service` from now on; `clients` are the nodes that run its clients."""
-    return (BrokerJudge(world, service, settings, clients),)
+    return (BrokerChecker(world, service, settings, clients),)

@@ -13,7 +13,7 @@ from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
 from nodes.world import World
-from playground.checks.log_anomalies import FOREVER, Known, Operation, Send
+from playground.checks.log_anomalies import FOREVER, LogFacts, Operation, Send
 from playground.systems.broker.checks.client_history import Collector
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.retained import Log
@@ -74,7 +74,7 @@ class LastReader:
             name: _log(replica, self._end(replica), sent) if replica else [] for name, replica in self._replicas.items()
         }
 
-    def known(self, reached: dict[Log, int]) -> Known:
+    def known(self, reached: dict[Log, int]) -> LogFacts:
         """Which records may be missing, and why others are. `reached` says how far real consumers have read."""
         compacted, policies = [], cleanup_policies(self._world, self._service)
         starts = dict.fromkeys(self._collector.logs, FOREVER)  # Unless its topic is still there.
@@ -84,7 +84,7 @@ class LastReader:
                 compacted.append(name)
         starts.update(dict.fromkeys(self._unavailable, FOREVER))
         who = self._replication.producers()
-        return Known(self._all_read(reached), starts, tuple(compacted), self._why_lost, who, self._undecided())
+        return LogFacts(self._all_read(reached), starts, tuple(compacted), self._why_lost, who, self._undecided())
 
     def _undecided(self) -> dict[object, None]:
         """The values in open transactions that a coordinator will end."""

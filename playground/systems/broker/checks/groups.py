@@ -23,6 +23,7 @@ from algorithms.broker.messages.external import CONSUMER, ExternalOffset, Extern
 from algorithms.broker.messages.group import NO_GENERATION
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer, Asked, Invoke, Received
+from algorithms.units import SECOND
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -30,7 +31,6 @@ from playground.systems.broker import overview
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.retained import Log
 
-SECOND = 1_000_000
 REAL_METADATA_AGE = 300 * SECOND
 """Kafka's metadata.max.age.ms, after which a real consumer has heard of a new partition."""
 REPORTED = -1

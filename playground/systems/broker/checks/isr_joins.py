@@ -11,6 +11,7 @@ from algorithms.broker.messages import AlterPartitionRequest, FetchRequest
 from algorithms.broker.messages.administration import PartitionAlteration
 from algorithms.broker.state import State
 from algorithms.machine import Received, Send
+from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -20,7 +21,6 @@ from playground.systems.broker.overview import brokers
 CAUGHT_UP = "in-sync-when-joined"
 NAMES = (CAUGHT_UP,)
 PROMISES = {CAUGHT_UP: "no lagging follower joined the in-sync replicas"}
-SECOND = 1_000_000
 
 Ends = list[tuple[int, int]]
 """Pairs of a time (true us) and the log's end offset at that time, oldest first."""

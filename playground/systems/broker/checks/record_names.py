@@ -10,11 +10,11 @@ from collections.abc import Mapping, Sequence
 
 from playground.checks import log_anomalies
 from playground.checks.findings import Findings
-from playground.checks.log_anomalies import Known, Log, Operation, Partition, Send
+from playground.checks.log_anomalies import Log, LogFacts, Operation, Partition, Send
 
 
 def find(
-    history: Sequence[Operation], logs: Mapping[Partition, Log], known: Known, retried: Sequence[Send] = ()
+    history: Sequence[Operation], logs: Mapping[Partition, Log], known: LogFacts, retried: Sequence[Send] = ()
 ) -> Findings:
     """Like `log_anomalies.find`, for a history in which values may have been produced more than once.
 

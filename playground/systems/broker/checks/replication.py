@@ -17,7 +17,7 @@ from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.systems.broker.checks import retained
-from playground.systems.broker.checks.retained import BatchIndex, Held, Log, cause, log_of, words
+from playground.systems.broker.checks.retained import BatchIndex, Log, RetainedLogs, cause, log_of, words
 from playground.systems.broker.overview import cleanup_policies
 
 ONE_LEADER = "one-leader-an-epoch"
@@ -58,7 +58,7 @@ class Replication:
 
     def __init__(self, world: World, service: str, findings: Findings) -> None:
         self._world, self._service, self._findings = world, service, findings
-        self._held = Held(findings)
+        self._held = RetainedLogs(findings)
         self._leaders: dict[tuple[Log, int], str] = {}
         self._elections: dict[Log, list[_Election]] = {}
         self._controllers: dict[int, str] = {}

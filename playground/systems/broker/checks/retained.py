@@ -84,7 +84,7 @@ class _Journal:
         self.batches = list(batches)
 
 
-class Held:
+class RetainedLogs:
     """Follows the logs of one service."""
 
     def __init__(self, findings: Findings) -> None:

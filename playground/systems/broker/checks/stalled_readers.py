@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from algorithms.broker.replica import Replica
 from algorithms.broker.topics import TopicPartition
+from algorithms.units import SECOND
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.systems.broker.checks.real_consumers import RealConsumers
@@ -19,7 +20,6 @@ from playground.systems.broker.overview import clients, leading_replica
 STALLED = "no-stalled-reader"
 NAMES = (STALLED,)
 PROMISES = {STALLED: "no consumer stopped reading while there were records to read"}
-SECOND = 1_000_000
 LOST = 0.5
 """A link that loses more than this share of its packets counts as broken."""
 REAL_PATIENCE = 60 * SECOND

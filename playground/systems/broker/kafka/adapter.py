@@ -26,8 +26,9 @@ from algorithms.broker.messages import Request, Response
 from algorithms.broker.view import BrokerClientView
 from algorithms.machine import CancelTimer, Machine, Note, Record, Send, SetTimer
 from nodes.node import Factory
-from playground.language.sockets import SocketOpened
-from playground.serving.gateway import Adapter, Connection, Gateway, ProtocolError, Slot, framed
+from playground.serving.gateway import Connection, Gateway, ProtocolError, Slot, framed
+from playground.session.language.sockets import SocketOpened
+from playground.session.plugin.adapter import Adapter
 from playground.systems.broker.kafka import cluster, configs, data, group_administration, groups, topics, transactions
 from playground.systems.broker.kafka.call import Brokers, Call, Context, Memory
 from playground.systems.broker.kafka.codec import Fields, Reader, encode

@@ -25,7 +25,7 @@ from kio.static.primitive import svarlong
 
 from algorithms.broker.errors import Error
 from algorithms.broker.records import ExternalBatch, KeyValue, RecordBatch, Value
-from algorithms.lives import MILLISECOND
+from algorithms.units import MS
 
 PLACE = struct.Struct(">qii")
 """Base offset, the length of all that follows it, leader epoch."""
@@ -44,7 +44,7 @@ MOST_INFLATED = 64 << 20
 """Bytes that may be allocated to decompress the batches of one request."""
 MOST_RECORDS = 200_000
 """Records and their headers in one request."""
-LATEST_TIME = (1 << 63) // MILLISECOND - 1
+LATEST_TIME = (1 << 63) // MS - 1
 """The largest timestamp (ms) that fits 64 bits as microseconds."""
 LONGEST_TEXT, PREVIEW = 256, 24
 """Bytes of a key or value that stands for itself, and of the beginning by which a longer one is shown."""
@@ -144,7 +144,7 @@ class BatchReader:
                 self._skip_header()
             if self._at != end or offset_delta != delta or abs(timestamp) > LATEST_TIME:
                 raise BadBatch
-            yield KeyValue(summary(key), summary(value), timestamp * MILLISECOND), self._data[start:end]
+            yield KeyValue(summary(key), summary(value), timestamp * MS), self._data[start:end]
         if self._at != len(self._data):
             raise BadBatch
 
@@ -243,7 +243,7 @@ def _compacted(batch: ExternalBatch) -> bytes:
 
 def _simulated(batch: RecordBatch) -> bytes:
     """A transaction marker, or the records of a simulated client or a coordinator."""
-    times = [max(0, each.timestamp // MILLISECOND) for each in batch.records]
+    times = [max(0, each.timestamp // MS) for each in batch.records]
     first, last = min(times, default=-1), max(times, default=-1)
     if batch.control:
         key, value = struct.pack(">hh", 0, batch.control == "COMMIT"), struct.pack(">hi", 0, batch.coordinator_epoch)

@@ -10,7 +10,7 @@ from uuid import UUID
 
 from algorithms.broker.messages import Request, Response
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
-from algorithms.lives import MILLISECOND
+from algorithms.units import MS
 from playground.systems.broker.kafka.codec import Fields
 from playground.systems.broker.kafka.operations import REMEMBERED, Operations
 
@@ -153,7 +153,7 @@ class Call(ABC, Generic[R]):
 
 def microseconds(milliseconds: int) -> int:
     """A client's duration for the simulation; a negative one is 0."""
-    return max(0, milliseconds) * MILLISECOND
+    return max(0, milliseconds) * MS
 
 
 def by_partition(topics: Iterable[Any], name: str, partitions: str, index: str = "") -> dict[TopicPartition, Any]:

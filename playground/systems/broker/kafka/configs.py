@@ -17,7 +17,7 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.topics import ExternalTopicConfig, TopicConfig, is_topic_name, unused_settings
 from algorithms.corrections import corrected
-from algorithms.lives import MILLISECOND
+from algorithms.units import MS
 from playground.systems.broker.kafka.administration import Administration, Inquiry, limited, outcome
 from playground.systems.broker.kafka.batches import LATEST_TIME
 from playground.systems.broker.kafka.call import BLANK
@@ -121,7 +121,7 @@ def _setting(name: str, text: str) -> Any:
     if not re.fullmatch("[0-9]{1,19}", text):
         raise ValueError(f"{name} must be a whole number, 0 or more")
     number = max(int(is_retention), min(int(text), LATEST_TIME))
-    return number * MILLISECOND if name.endswith(".ms") else number
+    return number * MS if name.endswith(".ms") else number
 
 
 # ---------------------------------------------------------------- to Kafka's text
@@ -138,7 +138,7 @@ def _text(name: str, value: int | str) -> str:
         return str(value).lower()
     if not value and name.startswith("retention."):
         return "-1"
-    number = value // MILLISECOND if name.endswith(".ms") else value
+    number = value // MS if name.endswith(".ms") else value
     return NEVER if number == LATEST_TIME or (not value and name in ("segment.ms", "flush.messages")) else str(number)
 
 

@@ -34,7 +34,7 @@ from algorithms.broker.messages.data import (
 from algorithms.broker.messages.external import MAX_TIMESTAMP, ExternalFetchPartition, ExternalOffsetAsked
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.corrections import corrected
-from algorithms.lives import MILLISECOND
+from algorithms.units import MS
 from playground.systems.broker.kafka.batches import LATEST_TIME, BadBatch, BatchReader, write_batch
 from playground.systems.broker.kafka.call import (
     BLANK,
@@ -231,7 +231,7 @@ class ListOffsets(Call[ListOffsetsResponse]):
             return {"error_code": error}
         return {
             "offset": listed.offset,
-            "timestamp": listed.timestamp // MILLISECOND,
+            "timestamp": listed.timestamp // MS,
             "leader_epoch": listed.leader_epoch,
         }
 

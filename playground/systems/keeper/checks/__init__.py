@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from nodes.world import World
-from playground.systems.keeper.checks.judge import KeeperJudge
+from playground.systems.keeper.checks.checker import KeeperChecker
 from playground.systems.keeper.checks.names import NAMES, PROMISES
 
-__all__ = ["NAMES", "PROMISES", "KeeperJudge", "judges"]
+__all__ = ["NAMES", "PROMISES", "KeeperChecker", "judges"]
 
 
-def judges(world: World, service: str, clients: tuple[str, ...]) -> tuple[KeeperJudge, ...]:
+def judges(world: World, service: str, clients: tuple[str, ...]) -> tuple[KeeperChecker, ...]:
     """Judges that follow `service` from now on; `clients` are the nodes that run its clients."""
-    return (KeeperJudge(world, service, clients),)
+    return (KeeperChecker(world, service, clients),)

@@ -13,7 +13,7 @@ from algorithms.keeper.tree.acl import Credentials, address_of, allows, digest_o
 from algorithms.machine import Record
 from playground.checks.findings import Findings
 from playground.systems.keeper.checks.names import ACCESS
-from playground.systems.keeper.checks.sequence import Held, Sequence
+from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion
 from playground.systems.keeper.checks.sessions import single_reads
 
 PROTECTED = GetData | GetChildren | GetAcl | GetAllChildrenNumber
@@ -68,7 +68,7 @@ class AccessRules:
                     what = f"{client} received {too_much} of {read.path} at {reply.zxid}"
                     self._findings.add(ACCESS, what, (client,))
 
-    def _too_much(self, client: str, operation: PROTECTED, reply: Reply, held: Held) -> str:
+    def _too_much(self, client: str, operation: PROTECTED, reply: Reply, held: ZnodeVersion) -> str:
         known_as = self._sent.get(client, ())
         if not isinstance(operation, GetAcl):
             return "" if allows(held.acl, "r", known_as) else "data that only others may read"

@@ -14,7 +14,7 @@ from playground.systems.keeper.checks.sequence import Sequence
 from playground.systems.keeper.overview import client_of
 
 
-class Progress(NamedTuple):
+class ConnectionProgress(NamedTuple):
     """How far the messages of a connection have come in each direction, and the transactions of its server."""
 
     to_server: int
@@ -26,8 +26,8 @@ class Mark(NamedTuple):
     """A connection at one moment: what had been `begun`, and what of it was `done`."""
 
     connection: tuple[str, int]
-    begun: Progress
-    done: Progress
+    begun: ConnectionProgress
+    done: ConnectionProgress
 
 
 class Contacts:
@@ -56,8 +56,10 @@ class Contacts:
         at_client, at_server = client.channels.counts(*here), server.channels.counts(*there)
         if at_client is None or at_server is None or client.channels.is_busy(*here) or server.channels.is_busy(*there):
             return None
-        begun = Progress(at_client[0], at_server[0], max(self._sequence.last, server.zab.state.last_logged.number))
-        return Mark(here, begun, Progress(at_server[1], at_client[1], server.tree.last_zxid.number))
+        begun = ConnectionProgress(
+            at_client[0], at_server[0], max(self._sequence.last, server.zab.state.last_logged.number)
+        )
+        return Mark(here, begun, ConnectionProgress(at_server[1], at_client[1], server.tree.last_zxid.number))
 
 
 def _has_arrived(before: Mark, now: Mark) -> bool:

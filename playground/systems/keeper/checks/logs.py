@@ -25,7 +25,7 @@ from playground.systems.keeper.checks.names import KEPT
 from playground.systems.keeper.checks.sequence import Sequence
 
 
-class Held(NamedTuple):
+class HeldEntry(NamedTuple):
     """One entry of a log: its number in the journal, its zxid as a number, the transaction."""
 
     number: int
@@ -38,7 +38,7 @@ class LogRules:
 
     def __init__(self, sequence: Sequence, findings: Findings) -> None:
         self._sequence, self._findings = sequence, findings
-        self._logs: dict[str, list[Held]] = {}
+        self._logs: dict[str, list[HeldEntry]] = {}
         self._snapshots: dict[str, int] = {}
         """By node: the last zxid that its snapshot contains."""
         self._acknowledged: dict[str, int] = {}
@@ -87,7 +87,7 @@ class LogRules:
     def _booted(self, node: str, state: State) -> None:
         zab = state.zab.state
         self._logs[node] = [
-            Held(index, each.zxid.number, each.txn)
+            HeldEntry(index, each.zxid.number, each.txn)
             for index, each in enumerate(zab.log.transactions, zab.log.first_index)
         ]
         self._snapshots[node] = zab.snapshot_zxid.number
@@ -114,7 +114,7 @@ class LogRules:
                     self._gone(turn, gone, "dropped" if new is None else "overwrote")
         for index, each in again.items():
             assert isinstance(each, Transaction), f"a keeper's log holds {each}"
-            log.append(Held(index, each.zxid.number, each.txn))
+            log.append(HeldEntry(index, each.zxid.number, each.txn))
 
     def _epoch_of_commit(self, zxid: int) -> int:
         return max((epoch for epoch, first in self._first_commits.items() if first <= zxid), default=0)
@@ -126,7 +126,7 @@ class LogRules:
             if gone.zxid > self._snapshots.get(turn.node, 0):
                 self._gone(turn, gone, "trimmed")
 
-    def _gone(self, turn: Turn, gone: Held, how: str) -> None:
+    def _gone(self, turn: Turn, gone: HeldEntry, how: str) -> None:
         if gone.zxid in self._sequence.place:
             what = f"{turn.node} {how} {zxid_of(gone.zxid)}, which is committed, in its log"
             self._findings.add(KEPT, what, (turn.node,), _cause(turn), turn.at)

@@ -36,7 +36,7 @@ KEPT = 5_000
 """Without `histories`: the newest transactions that are kept at least. Servers are far closer to each other."""
 
 
-class Held(NamedTuple):
+class ZnodeVersion(NamedTuple):
     """The state of a znode from one zxid on."""
 
     data: str
@@ -59,9 +59,9 @@ class History:
 
     def __init__(self) -> None:
         self.zxids: list[int] = []
-        self.states: list[Held | None] = []
+        self.states: list[ZnodeVersion | None] = []
 
-    def at(self, zxid: int) -> Held | None:
+    def at(self, zxid: int) -> ZnodeVersion | None:
         """The state after the transaction `zxid`."""
         place = bisect_right(self.zxids, zxid)
         return self.states[place - 1] if place else None
@@ -101,7 +101,7 @@ class Sequence:
         self.all_changes = Changes()
         self._last_xid: dict[int, int] = {}
         self._children: Counter[str] = Counter()
-        """`Held.children` by path, as of now."""
+        """`ZnodeVersion.children` by path, as of now."""
         self._below: dict[str, list[str]] = {}
         """By path: the paths of all children that it has ever had."""
         self._owned: dict[int, dict[str, None]] = {}
@@ -120,7 +120,7 @@ class Sequence:
         place = self.place.get(zxid)
         return self.txns[place] if place is not None else None
 
-    def held(self, path: str, zxid: int) -> Held | None:
+    def held(self, path: str, zxid: int) -> ZnodeVersion | None:
         """The znode after the transaction `zxid`; None if it did not exist."""
         history = self.histories.get(path)
         return history.at(zxid) if history is not None else None
@@ -185,7 +185,7 @@ class Sequence:
             if path != ROOT:
                 self._below.setdefault(parent_of(path), []).append(path)
         znode = self.tree.get(path)
-        held = Held(znode.data, znode.stat, znode.acl, self._children[path]) if znode is not None else None
+        held = ZnodeVersion(znode.data, znode.stat, znode.acl, self._children[path]) if znode is not None else None
         if znode is not None and znode.ephemeral_owner:
             self._owned.setdefault(znode.ephemeral_owner, {})[path] = None
         history.zxids.append(zxid)

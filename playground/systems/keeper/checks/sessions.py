@@ -50,7 +50,7 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Record
 from playground.checks.findings import Findings
 from playground.systems.keeper.checks.names import ACKNOWLEDGED, FIFO, LINEARIZABLE, MONOTONE, READS
-from playground.systems.keeper.checks.sequence import Held, Sequence, name_hash
+from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion, name_hash
 
 WRITES = Create | Delete | SetData | SetAcl | Multi
 READING = GetData | Exists | GetStat | GetChildren | GetAcl | GetAllChildrenNumber
@@ -243,7 +243,7 @@ class SessionRules:
             self._findings.add(READS, f"{what}: it had {' '.join(owned) or 'none'}", (client,))
 
 
-def _difference(result: Record, held: Held) -> str:
+def _difference(result: Record, held: ZnodeVersion) -> str:
     match result:
         case DataIs(data, stat) if data != held.data or stat != held.stat:
             return f"it held {held.data!r} in version {held.stat.version}"

@@ -20,8 +20,9 @@ from algorithms.keeper.status import Status, StatusRequest
 from algorithms.keeper.view import KeeperClientView
 from algorithms.keeper.zxid import ZERO
 from algorithms.machine import Answer, Failed, Invoke, Ok, Outcome, Record, Unknown
-from playground.language.sockets import SocketOpened
-from playground.serving.gateway import LENGTH, Adapter, Connection, Gateway, Slot
+from playground.serving.gateway import LENGTH, Connection, Gateway, Slot
+from playground.session.language.sockets import SocketOpened
+from playground.session.plugin.adapter import Adapter
 from playground.systems.keeper.checks.names import BARRIERS, FENCING, MOVES_ON
 from playground.systems.keeper.zookeeper import protocol, words
 from playground.systems.keeper.zookeeper.jute import Reader

@@ -9,11 +9,11 @@ from typing import TypeVar
 from algorithms.binary import NULL, as_bytes, as_text
 from algorithms.keeper.commands import Acl
 from algorithms.keeper.messages import Stat
+from algorithms.units import MS
 from playground.serving.gateway import ProtocolError, framed
 
 T = TypeVar("T")
 
-MILLISECOND = 1_000
 PERMISSIONS = {"c": 4, "d": 8, "r": 1, "w": 2, "a": 16}
 """The bit of each (ZooDefs.Perms)."""
 
@@ -81,7 +81,7 @@ def acl(entry: Acl) -> bytes:
 
 def stat(of: Stat, epoch: int = 0) -> bytes:
     """`epoch` is the Unix time at which virtual time began (us). A znode that nobody has written keeps the time 0."""
-    ctime, mtime = (at and (at + epoch) // MILLISECOND for at in (of.ctime, of.mtime))
+    ctime, mtime = (at and (at + epoch) // MS for at in (of.ctime, of.mtime))
     return struct.pack(
         ">qqqqiiiqiiq", of.czxid.number, of.mzxid.number, ctime, mtime, of.version,
         of.cversion, of.aversion, of.ephemeral_owner, of.data_length, of.num_children, of.pzxid.number,

@@ -15,9 +15,10 @@ from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import EventType
 from algorithms.keeper.tree.paths import ROOT, why_not
 from algorithms.keeper.zxid import zxid_of
+from algorithms.units import MS
 from playground.serving.gateway import framed
 from playground.systems.keeper.zookeeper import jute
-from playground.systems.keeper.zookeeper.jute import MILLISECOND, Reader
+from playground.systems.keeper.zookeeper.jute import Reader
 
 T = TypeVar("T")
 
@@ -121,7 +122,7 @@ def read_connect(read: Reader, client: str) -> messages.ConnectRequest:
         read.text(),
     )
     read_only = read.has_more and read.flag()
-    return messages.ConnectRequest(client, session_id, password, timeout * MILLISECOND, zxid_of(zxid), read_only)
+    return messages.ConnectRequest(client, session_id, password, timeout * MS, zxid_of(zxid), read_only)
 
 
 def read_watches(code: int, read: Reader) -> messages.SetWatches:
@@ -178,7 +179,7 @@ def _change(code: int, read: Reader) -> _Change:
     match code:
         case Op.CREATE | Op.CREATE_2 | Op.CREATE_CONTAINER | Op.CREATE_TTL:
             path, data, acl, flags = read.text(), read.data(), read.vector(read.acl), read.integer()
-            ttl = read.long() * MILLISECOND if code == Op.CREATE_TTL else 0
+            ttl = read.long() * MS if code == Op.CREATE_TTL else 0
             if flags not in range(len(MODES)) or not MODES[flags].allows(ttl):
                 raise Declined(Error.BADARGUMENTS)
             return commands.Create(path, data, MODES[flags], acl, ttl)
@@ -244,7 +245,7 @@ _OPERATIONS: dict[int, Callable[[Reader], Operation]] = {
 
 def connect_frame(response: messages.ConnectResponse) -> bytes:
     """A timeout of 0 says that the session has expired."""
-    head = struct.pack(">iiq", 0, -(-response.timeout // MILLISECOND), response.session_id)
+    head = struct.pack(">iiq", 0, -(-response.timeout // MS), response.session_id)
     return framed(head + jute.data(response.password.ljust(16, "\0")) + bytes([response.read_only]))
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from algorithms.keeper.status import Status
-from playground.systems.keeper.zookeeper.jute import MILLISECOND
+from algorithms.units import MS
 
 VERSION = "3.8.0-playground"
 
@@ -33,7 +33,7 @@ def _server(status: Status, clients: str = "") -> str:
 
 
 def _connections(status: Status) -> str:
-    lines = (f" /{peer}[1](sid={each:#x},to={timeout // MILLISECOND})\n" for peer, each, timeout in status.connections)
+    lines = (f" /{peer}[1](sid={each:#x},to={timeout // MS})\n" for peer, each, timeout in status.connections)
     return "".join(lines) + "\n"
 
 
@@ -48,9 +48,9 @@ def _monitoring(status: Status) -> str:
 def _configuration(status: Status) -> str:
     settings = status.settings
     return _lines("=", {
-        "tickTime": settings.tick_time // MILLISECOND, "initLimit": settings.init_limit,
-        "syncLimit": settings.sync_limit, "minSessionTimeout": settings.min_session_timeout // MILLISECOND,
-        "maxSessionTimeout": settings.max_session_timeout // MILLISECOND,
+        "tickTime": settings.tick_time // MS, "initLimit": settings.init_limit,
+        "syncLimit": settings.sync_limit, "minSessionTimeout": settings.min_session_timeout // MS,
+        "maxSessionTimeout": settings.max_session_timeout // MS,
     })  # fmt: skip
 
 

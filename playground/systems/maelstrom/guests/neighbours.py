@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from cluster_playground.clashes import PACKAGES, namesakes_in
-from playground.errors import BadInput
-from playground.outside.input_file import read_text
+from playground.io.errors import BadInput
+from playground.io.input_file import read_text
 
 
 def neighbours(path: Path) -> list[Path]:

@@ -19,9 +19,9 @@ import time
 import weakref
 from contextlib import suppress
 
-from playground.errors import BadInput
-from playground.outside.escaping import brief
-from playground.outside.input_file import MB, written
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.io.input_file import MB, written
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.threads import Thread, may_have_timer, threads_of
 

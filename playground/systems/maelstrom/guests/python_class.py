@@ -29,7 +29,7 @@ import msgspec
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import STATUS, encode
 from cluster_playground.clashes import neighbours_first
-from playground.errors import BadInput
+from playground.io.errors import BadInput
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.machine import MachineNode
 

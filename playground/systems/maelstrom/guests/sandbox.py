@@ -19,9 +19,9 @@ from pathlib import Path
 import msgspec
 
 from algorithms.maelstrom.protocol import MALFORMED
-from playground.errors import BadInput
-from playground.outside.input_file import MB, read_text
-from playground.outside.notices import warn
+from playground.io.errors import BadInput
+from playground.io.input_file import MB, read_text
+from playground.io.notices import warn
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import TURN, ClassGuest, Code
 
@@ -117,7 +117,7 @@ class _Confined(Guest):
 
 def _serve(path: str) -> None:
     """Fork for each connection that arrives on standard input. When that ends, so does the whole group."""
-    from playground.systems.maelstrom.guests.confinement import confine
+    from playground.io.sandbox import confine
 
     code, requests = Code(path, read_text(path)), socket.socket(fileno=0)
     while connections := socket.recv_fds(requests, 1, 1)[1]:

@@ -14,9 +14,9 @@ from hashlib import blake2b
 import msgspec
 
 from algorithms.maelstrom.protocol import MALFORMED
-from playground.errors import BadInput
-from playground.outside.input_file import MB
-from playground.outside.unpacking import room_for, unpack
+from playground.io.errors import BadInput
+from playground.io.input_file import MB
+from playground.io.unpacking import room_for, unpack
 from playground.systems.maelstrom.guests.guest import Output
 from playground.systems.maelstrom.settings import Setup
 

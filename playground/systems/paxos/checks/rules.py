@@ -51,7 +51,7 @@ class Choice(NamedTuple):
     known_by: str
 
 
-class Watched:
+class ServerState:
     """The state of one server after its last turn."""
 
     __slots__ = ("commit_index", "leases", "name", "promised", "role", "state")
@@ -77,7 +77,7 @@ class PaxosRules:
         self.world, self.service = world, service
         self.findings = Findings(world)
         self._disks = Disks(world, service)
-        self._watched: dict[str, Watched] = {}
+        self._watched: dict[str, ServerState] = {}
         self._chosen: dict[int, Choice] = {}
         """The choices by slot."""
         self._floor = 0
@@ -111,7 +111,7 @@ class PaxosRules:
         """Start to track the current life of `name`, if it runs a Paxos server."""
         machine = self.world.machine(name, self.service)
         if isinstance(machine, PaxosMachine):
-            self._watched[name] = Watched(name, machine.state)
+            self._watched[name] = ServerState(name, machine.state)
 
     # ------------------------------------------------------------ observing
 
@@ -153,7 +153,7 @@ class PaxosRules:
             self._told.pop(name, None)
             self._durable.pop(name, None)
 
-    def _received(self, turn: Turn, event: Received, watched: Watched) -> None:
+    def _received(self, turn: Turn, event: Received, watched: ServerState) -> None:
         """Judge a received message. The most frequent ones, a leader's heartbeats and their answers, prove nothing."""
         message = event.message
         if type(message) is Accepted or type(message) is Promise:
@@ -186,7 +186,7 @@ class PaxosRules:
             self.findings.add(KEPT, sentence, (name, told.proposer), "its disk has lost the promise")
             self._told[name] = now
 
-    def _judge_answer(self, turn: Turn, watched: Watched, message: Prepare | Accept) -> None:
+    def _judge_answer(self, turn: Turn, watched: ServerState, message: Prepare | Accept) -> None:
         """Rule P1a: nothing below the promise is promised or accepted."""
         told = [each.message for each in turn.effects if isinstance(each, Send)]
         if any(isinstance(each, Promise | Accepted) and each.ballot == message.ballot for each in told):
@@ -216,7 +216,7 @@ class PaxosRules:
             sentence = f"{name} uses the ballot {ballot}, and so did {who}"
             self.findings.add(UNIQUE, sentence, (name,), "its disk has lost the promise that came before it")
 
-    def _accepted(self, watched: Watched, append: Append) -> None:
+    def _accepted(self, watched: ServerState, append: Append) -> None:
         for record in append.records:
             if isinstance(record, Proposal):
                 self._one_value(watched.name, record.ballot, record.slot, record.value)
@@ -230,7 +230,7 @@ class PaxosRules:
             sentence = f"{name} has {describe(value)} in slot {slot} by {ballot}, where {describe(first)} was proposed"
             self.findings.add(UNIQUE, sentence, (name, ballot.proposer))
 
-    def _leads(self, watched: Watched, state: State) -> None:
+    def _leads(self, watched: ServerState, state: State) -> None:
         """Count the promises of a new leader on the disks of the acceptors, independently of the proposer's own
         count."""
         name, ballot = watched.name, state.ballot
@@ -243,7 +243,7 @@ class PaxosRules:
                 sentence = f"{name} leads in {ballot}, which only {', '.join(promised) or 'no acceptor'} has promised"
                 self.findings.add(QUORUM, f"{sentence}; a quorum is {needed} of {len(acceptors)}", (name,))
 
-    def _judge_read(self, turn: Turn, watched: Watched, message: ClientRequest) -> None:
+    def _judge_read(self, turn: Turn, watched: ServerState, message: ClientRequest) -> None:
         """Judge a read that is answered immediately, which depends on the lease alone."""
         (ballot, since), command = self._newest_leader, message.request.command
         if not isinstance(command, kv.Get) or ballot <= watched.state.ballot:
@@ -257,7 +257,7 @@ class PaxosRules:
 
     # ------------------------------------------------------------ what is chosen
 
-    def _commits(self, watched: Watched, state: State) -> None:
+    def _commits(self, watched: ServerState, state: State) -> None:
         """Judge what a server newly knows to be chosen."""
         name = watched.name
         if state.commit_index < watched.commit_index:
@@ -310,7 +310,7 @@ class PaxosRules:
             sentence = f"{name} holds slot {slot} for chosen by {ballot}, and only {there} has its value on disk"
             self.findings.add(DURABLE, f"{sentence}; a quorum is {needed} of {len(acceptors)}", (name,))
 
-    def _replaces(self, watched: Watched, record: Proposal, choice: Choice) -> None:
+    def _replaces(self, watched: ServerState, record: Proposal, choice: Choice) -> None:
         """Rule P2: ballots above the one that chose a value propose no other value. (An acceptor that missed the choice
         may still accept another value in an older ballot.)"""
         slot, ballot, name = record.slot, record.ballot, watched.name
@@ -320,7 +320,7 @@ class PaxosRules:
             cause = f"{ballot.proposer} proposes it, and phase 1 should have told it what was chosen"
             self.findings.add(CHOSEN_KEPT, sentence, (name, ballot.proposer), cause)
 
-    def _judge_disk(self, watched: Watched) -> None:
+    def _judge_disk(self, watched: ServerState) -> None:
         """Check that a restarted acceptor still has the chosen values, or a snapshot that covers them."""
         state, name = watched.state, watched.name
         for slot in self._durable.pop(name, {}):

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from algorithms.ring.settings import RingSettings
 from nodes.world import World
-from playground.systems.ring.checks.judge import NAMES, PROMISES, RingJudge
+from playground.systems.ring.checks.checker import NAMES, PROMISES, RingChecker
 
-__all__ = ["NAMES", "PROMISES", "RingJudge", "judges"]
+__all__ = ["NAMES", "PROMISES", "RingChecker", "judges"]
 
 
-def judges(world: World, service: str, settings: RingSettings, clients: tuple[str, ...]) -> tuple[RingJudge, ...]:
+def judges(world: World, service: str, settings: RingSettings, clients: tuple[str, ...]) -> tuple[RingChecker, ...]:
     """The judges of `service` in this world, starting now; `clients` are the nodes with client machines."""
-    return (RingJudge(world, service, settings, clients),)
+    return (RingChecker(world, service, settings, clients),)

@@ -11,11 +11,12 @@ from algorithms.placement.ring import HashRing
 from algorithms.ring.table import Ring, placement
 from algorithms.ring.versions import Version, Versions
 from algorithms.ring.view import RingView
+from algorithms.units import SECOND
 from playground.checks.drawing import counted
 from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import together, value_bytes
 from playground.systems.ring.checks.evidence import Evidence
-from playground.systems.ring.checks.sentences import SECOND, more
+from playground.systems.ring.checks.sentences import more
 
 LEAST_MOVED = "least-moved"
 SHARE = 0.1

@@ -10,11 +10,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from algorithms.ring.versions import VectorClock, Version, Versions
+from algorithms.units import SECOND
 from playground.checks.drawing import counted
 from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import within
 from playground.systems.ring.checks.evidence import Evidence
-from playground.systems.ring.checks.sentences import SECOND, found, moment, more, names
+from playground.systems.ring.checks.sentences import found, moment, more, names
 
 REPLICAS_PLACED = "replicas-placed"
 REPLICAS_CONVERGE = "replicas-converge"

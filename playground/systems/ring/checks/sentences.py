@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from algorithms.placement.ring import Member
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Chunk, Manifest, Value, Version
+from algorithms.units import SECOND
 from playground.checks.model import value_text
 
-SECOND = 1_000_000
 LONGEST = 40
 """The maximum length of a value in a sentence."""
 

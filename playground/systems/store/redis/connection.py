@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from algorithms.corrections import corrected
-from playground.language.sockets import SocketOpened
 from playground.serving.gateway import Connection, ProtocolError
+from playground.session.language.sockets import SocketOpened
 from playground.systems.store.redis import facts
 from playground.systems.store.redis.commands import COMMANDS, FIRST_COMMANDS
 from playground.systems.store.redis.plans import Listing, Plan, quoted

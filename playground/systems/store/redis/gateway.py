@@ -42,16 +42,17 @@ from algorithms.machine import (
     Unknown,
     WallClock,
 )
-from playground.language.sockets import SocketOpened
-from playground.outside.escaping import brief
-from playground.serving.gateway import Adapter, Gateway, ProtocolError, Slot
+from algorithms.units import MS
+from playground.io.escaping import brief
+from playground.serving.gateway import Gateway, ProtocolError, Slot
+from playground.session.language.sockets import SocketOpened
+from playground.session.plugin.adapter import Adapter
 from playground.systems.store.redis.connection import RedisConnection
 from playground.systems.store.redis.entries import ABSENT, Entry, Siblings, entry_of, stored_as
 from playground.systems.store.redis.patterns import matches
 from playground.systems.store.redis.plans import Access, Listing, Plan, Step, quoted
 from playground.systems.store.redis.resp import Refusal, Reply, encoded
 
-MILLISECOND = 1_000
 STEPS_AT_ONCE = 16
 """Of one command."""
 MOST_TRIES = 100
@@ -212,7 +213,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
             self._end_step(task, refusal)
             return
         entry, conflict = self._found(result)
-        if self._store.swap is not None and entry.at(self._unix_time // MILLISECOND) != entry:
+        if self._store.swap is not None and entry.at(self._unix_time // MS) != entry:
             self._change(place, task)
         elif conflict is not None and task.step.shows_value:
             self._end_step(task, conflict)
@@ -262,7 +263,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
 
     def _applied(self, tasks: list[Task], entry: Entry) -> tuple[Entry, list[Reply]]:
         """The entry after these steps, and their replies."""
-        now = self._unix_time // MILLISECOND
+        now = self._unix_time // MS
         entry = entry.at(now)
         replies: list[Reply] = []
         for task in tasks:
@@ -301,12 +302,12 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
     def _found(self, read: Record) -> tuple[Entry, Refusal | None]:
         """The entry in the result of a read, which may have expired, and the error if it has several values."""
         try:
-            return entry_of(self._store.found(read), self.epoch // MILLISECOND), None
+            return entry_of(self._store.found(read), self.epoch // MS), None
         except Siblings as siblings:
-            return siblings.merged(self.epoch // MILLISECOND, self._unix_time // MILLISECOND)
+            return siblings.merged(self.epoch // MS, self._unix_time // MS)
 
     def _stored(self, entry: Entry) -> str | None:
-        return stored_as(entry, self.epoch // MILLISECOND)
+        return stored_as(entry, self.epoch // MS)
 
     # ------------------------------------------------------------ listing keys
 

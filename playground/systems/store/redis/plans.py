@@ -13,7 +13,7 @@ from operator import itemgetter
 from typing import NamedTuple
 
 from algorithms.binary import as_text
-from playground.outside.escaping import brief
+from playground.io.escaping import brief
 from playground.systems.store.redis.entries import Entry
 from playground.systems.store.redis.resp import Refusal, Reply
 

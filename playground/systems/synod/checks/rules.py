@@ -10,6 +10,7 @@ from algorithms.ballots import NO_BALLOT, Ballot, Quorums
 from algorithms.machine import Answer, Ok, Received, Send, Started
 from algorithms.synod.machine import SynodMachine
 from algorithms.synod.messages import Accept, Accepted, AcceptorState, Prepare, Promise
+from algorithms.units import MS
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -28,7 +29,6 @@ PROMISES = {
 }
 NAMES = tuple(PROMISES)
 """The checks, in the order of a report."""
-MILLISECOND = 1_000
 
 
 class SynodRules:
@@ -73,7 +73,7 @@ class SynodRules:
         self._judge_disks()
 
     def _when(self) -> str:
-        return f"at {self._world.now // MILLISECOND} ms"
+        return f"at {self._world.now // MS} ms"
 
     # ------------------------------------------------------------ promises and ballots
 
@@ -186,7 +186,7 @@ class SynodRules:
 
 def _words(choice: Choice) -> str:
     who = ", ".join(choice.acceptors)
-    return f"{choice.value} was chosen in {choice.ballot} by {who} at {choice.at // MILLISECOND} ms"
+    return f"{choice.value} was chosen in {choice.ballot} by {who} at {choice.at // MS} ms"
 
 
 def _told(ballot: Ballot) -> str:

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from playground.chaos.hunt import Method, hunt
-from playground.chaos.museum import exhibit
-from playground.errors import BadInput
+from playground.io.errors import BadInput
 from playground.runs.inquiry import Inquiry
-from playground.scenario import load
-from playground.session import Session
-from playground.spec import Spec, service_of
-from playground.systems.balancer.checks import BalancerJudge
+from playground.runs.scenario import load
+from playground.search.hunt import Method, hunt
+from playground.session.planted_bugs.catalogue import planted_bug
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
+from playground.systems.balancer.checks import BalancerChecker
 
 SECOND = 1_000_000
 
@@ -54,7 +54,7 @@ def test_what_a_balancer_cannot_do_is_refused(command: str, words: str) -> None:
 
 
 def test_the_storm_catches_a_request_that_is_answered_twice() -> None:
-    assert hunt(exhibit("answered-request-forgotten"), Method(range(1, 6), "balancer-random-chaos")).checks == (
+    assert hunt(planted_bug("answered-request-forgotten"), Method(range(1, 6), "balancer-random-chaos")).checks == (
         "answered-once",
     )
 
@@ -64,7 +64,7 @@ def test_a_judge_that_starts_late_finds_nothing_wrong_with_what_it_missed() -> N
     for step, command in enumerate(("duplicate n1 -- * 50%", "pause n1 n2"), 1):
         session.do(command)
         session.run_until(step * SECOND)
-    judge = BalancerJudge(session.world, "balancer")
+    judge = BalancerChecker(session.world, "balancer")
     session.world.add_observer(judge.observe)
     session.do("calm")
     session.run_until(3 * SECOND)

@@ -4,9 +4,9 @@ from collections import deque
 
 import pytest
 
-from playground.errors import BadInput
+from playground.io.errors import BadInput
 from playground.runs.run import Run
-from playground.scenario import read_scenario
+from playground.runs.scenario import read_scenario
 
 TOPIC = '[cluster.broker]\ninitial_topics = ["orders"]\nnum_partitions = 6\n'
 MEMBER = '[cluster.broker.client.c2]\ngroup_id = "g"\nsubscribe = ["orders"]\n'

@@ -24,10 +24,10 @@ from algorithms.broker.commands import (
 )
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Ok, Record, Unknown
-from playground.histories.history import Compound
-from playground.histories.workload import WorkloadSpec
-from playground.scenario import read_scenario
-from playground.session import Session
+from playground.checks.histories.history import Compound
+from playground.runs.scenario import read_scenario
+from playground.session.session import Session
+from playground.session.workload import WorkloadSpec
 from playground.systems.broker.reading import BrokerReading
 from playground.systems.broker.system import SYSTEM
 from playground.systems.broker.workload import BrokerOperations

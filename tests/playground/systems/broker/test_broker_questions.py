@@ -7,11 +7,11 @@ import pytest
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.settings import BrokerSettings
-from playground.errors import BadInput
-from playground.language import parse_condition
+from playground.io.errors import BadInput
 from playground.runs.predicates import evaluate, explain
-from playground.session import Session
-from playground.spec import ServiceSpec, Spec
+from playground.session.language import parse_condition
+from playground.session.session import Session
+from playground.session.spec import ServiceSpec, Spec
 from playground.systems.broker.ledger import BrokerLedger
 
 SECOND = 1_000_000

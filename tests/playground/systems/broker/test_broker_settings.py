@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from playground.errors import BadInput
-from playground.scenario import read_scenario
-from playground.spec import Spec
+from playground.io.errors import BadInput
+from playground.runs.scenario import read_scenario
+from playground.session.spec import Spec
 
 HEAD = 'title = "a"\nstory = "b"\nsteps = "wait 1ms"\n[cluster]\nservices = ["broker"]\n'
 

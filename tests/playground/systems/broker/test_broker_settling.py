@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from playground.session import Session
+from playground.session.plugin.system import Section
+from playground.session.session import Session
 from playground.systems.broker.ledger import BrokerLedger
 from playground.systems.broker.overview import unrest
 from playground.systems.broker.section import BrokerFacts, section_of
 from playground.systems.broker.settling import BrokerSettling
-from playground.systems.system import Section
 
 SECOND = 1_000_000
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from playground.session import Session
+from playground.session.session import Session
 from playground.systems.broker.ledger import BrokerLedger
 
 SECOND = 1_000_000

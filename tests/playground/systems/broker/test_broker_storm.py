@@ -8,11 +8,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from algorithms.broker.commands import Consume, CreateTopic
-from playground.language import write
-from playground.language.steps import At
-from playground.language.values import Ask, OnNodes
 from playground.runs.script import Line
-from playground.systems.broker.storm import BrokerStorm
+from playground.session.language import write
+from playground.session.language.steps import At
+from playground.session.language.values import Ask, OnNodes
+from playground.systems.broker.faults import BrokerFaults
 from playground.systems.broker.verbs import Reassign
 from playground.systems.servers.verbs import ShutDown
 
@@ -28,7 +28,7 @@ def moves(lines: tuple[Line, ...]) -> list[Reassign]:
     return [each.wish for each in commands(lines) if isinstance(each, Ask) and isinstance(each.wish, Reassign)]
 
 
-@pytest.mark.parametrize("kind", BrokerStorm("broker").kinds)
+@pytest.mark.parametrize("kind", BrokerFaults("broker").kinds)
 def test_a_storm_may_consist_of_one_kind_of_misfortune(kind: str) -> None:
     must_be_one_misfortune(alone(kind))
 

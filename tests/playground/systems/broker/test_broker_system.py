@@ -8,12 +8,12 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Ok
-from playground.errors import BadInput
-from playground.histories.digest import Digest
-from playground.language import parse_condition
+from playground.io.errors import BadInput
 from playground.runs.predicates import evaluate
-from playground.session import Session
-from playground.spec import ClientSpec, ServiceSpec, Spec, service_of
+from playground.session.digest import Digest
+from playground.session.language import parse_condition
+from playground.session.session import Session
+from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
 from playground.systems.broker.overview import client_of, controllers, leading_replica
 
 SECOND = 1_000_000

@@ -9,9 +9,9 @@ from algorithms.broker.commands import Polled, Produced
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Ok, Record
-from playground.errors import BadInput
-from playground.session import Session, replay
-from playground.spec import ServiceSpec, Spec
+from playground.io.errors import BadInput
+from playground.session.session import Session, replay
+from playground.session.spec import ServiceSpec, Spec
 from playground.systems.broker.ledger import BrokerLedger
 
 SECOND = 1_000_000

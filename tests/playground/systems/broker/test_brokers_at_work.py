@@ -7,8 +7,8 @@ from algorithms.broker.commands import Polled
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Failed, Record
-from playground.session import Session
-from playground.spec import ServiceSpec, Spec
+from playground.session.session import Session
+from playground.session.spec import ServiceSpec, Spec
 from playground.systems.broker.overview import brokers, client_of, leading_replica, record_of
 
 SECOND = 1_000_000

@@ -7,12 +7,12 @@ import pytest
 from algorithms.keeper import commands
 from algorithms.keeper.commands import Mode
 from algorithms.machine import Failed, Ok
-from playground.errors import BadInput
-from playground.histories.workload import WorkloadSpec
-from playground.scenario import read_scenario
-from playground.session import Session
-from playground.side_by_side import working
-from playground.spec import Spec, service_of
+from playground.io.errors import BadInput
+from playground.runs.scenario import read_scenario
+from playground.session.default_cluster import working
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
+from playground.session.workload import WorkloadSpec
 from playground.systems.keeper.overview import clients
 from playground.systems.keeper.workload import LOCK, KeeperOperations
 

@@ -5,20 +5,20 @@ from __future__ import annotations
 import pytest
 from helpers.storms import cluster, drawn, must_be_one_misfortune, must_be_sentences
 
-from playground.chaos.storm import kinds_for
-from playground.language import write_step
-from playground.systems.keeper.storm import KeeperStorm
+from playground.runs.chaos.schedule import kinds_for
+from playground.session.language import write_step
+from playground.systems.keeper.faults import KeeperFaults
 
 KEEPER = cluster("keeper")
 
 
-@pytest.mark.parametrize("kind", KeeperStorm.kinds)
+@pytest.mark.parametrize("kind", KeeperFaults.kinds)
 def test_a_storm_may_consist_of_one_kind_of_misfortune(kind: str) -> None:
     must_be_one_misfortune(drawn(KEEPER, 1, kind))
 
 
 def test_only_a_keeper_has_sessions_to_disturb() -> None:
-    assert not set(kinds_for(cluster("raft", "ring", "broker"))) & set(KeeperStorm.kinds)
+    assert not set(kinds_for(cluster("raft", "ring", "broker"))) & set(KeeperFaults.kinds)
     deeds = [write_step(line.step) for line in drawn(KEEPER, 3)]
     for word in ("pause c", "kill c", "keeper: reconnect on c", "keeper: close session on c"):
         assert any(word in each for each in deeds), word

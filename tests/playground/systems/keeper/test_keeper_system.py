@@ -9,11 +9,11 @@ from algorithms.keeper import commands
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.machine import Failed, Ok, Unknown
 from nodes.world import World
-from playground.errors import BadInput
-from playground.language import parse_condition
+from playground.io.errors import BadInput
 from playground.runs.predicates import evaluate, look_up
-from playground.session import Session
-from playground.spec import Spec, service_of
+from playground.session.language import parse_condition
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
 from playground.systems.keeper.ledger import KeeperLedger
 from playground.systems.keeper.overview import in_role, servers, unrest
 from playground.systems.keeper.reading import KeeperReading

@@ -11,18 +11,18 @@ from helpers.own_nodes import failures, scenario, subclass
 from msgspec.structs import replace
 
 from nodes.faults import Constant, Uniform
-from playground import recording
-from playground.chaos.nemesis import Nemesis
 from playground.cli.main import _main
-from playground.histories.digest import Digest
-from playground.language import write_step
+from playground.debug.travel.sharing import as_scenario, played
+from playground.runs.chaos.nemesis import Nemesis
 from playground.runs.run import Run, run
-from playground.scenario import load, read_scenario
-from playground.session import Session, replay
-from playground.sweeps.batch import identity, pack, run_batch, version
+from playground.runs.scenario import load, read_scenario
+from playground.search.sweeps.batch import identity, pack, run_batch, version
+from playground.session import recording
+from playground.session.digest import Digest
+from playground.session.language import write_step
+from playground.session.session import Session, replay
 from playground.systems.maelstrom.ledger import lives
 from playground.testing.markers import read_markers
-from playground.travel.sharing import as_scenario, played
 
 SECOND = 1_000_000
 TWICE = "duplicate c1 c2 c3 services -- all 100%; duplicate all -- all 100%; wait 1s"
@@ -246,7 +246,7 @@ def test_a_marker_with_a_node_gets_its_service_and_the_workload_of_the_class(sta
 
 
 def test_a_dask_worker_runs_a_node_and_its_package_as_they_are_now(here) -> None:
-    dask_workers = pytest.importorskip("playground.sweeps.dask_workers")
+    dask_workers = pytest.importorskip("playground.search.sweeps.dask_workers")
     from playground.systems.maelstrom.guests.guest import ADMITTED
 
     Path("echo_parts").mkdir()

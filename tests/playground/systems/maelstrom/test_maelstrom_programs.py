@@ -10,19 +10,19 @@ import pytest
 from helpers.own_nodes import failures, scenario
 from msgspec.structs import replace
 
-from playground import recording
-from playground.chaos.shrinking.shrinker import Shrinker
-from playground.errors import BadInput
-from playground.histories.digest import Digest
-from playground.own_code import with_node
+from playground.debug.travel.branches import Branches
+from playground.debug.travel.sharing import as_scenario, played
+from playground.io.errors import BadInput
 from playground.runs.run import run
-from playground.scenario import read_scenario
-from playground.session import Session, replay
+from playground.runs.scenario import read_scenario
+from playground.search.shrinking.shrinker import Shrinker
+from playground.session import recording
+from playground.session.digest import Digest
+from playground.session.own_code import with_node
+from playground.session.session import Session, replay
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED, Input
 from playground.systems.maelstrom.guests.program import Command, Program
 from playground.systems.maelstrom.guests.transcript import forget_transcripts
-from playground.travel.branches import Branches
-from playground.travel.sharing import as_scenario, played
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux shows whether a process is idle")
 

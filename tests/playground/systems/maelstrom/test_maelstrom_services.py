@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from algorithms.maelstrom.protocol import WORKLOADS
-from playground.histories.history import Compound, Operation
+from playground.checks.histories.history import Compound, Operation
 from playground.runs.run import as_json, run
 from playground.systems.maelstrom.ledger import staleness
 from playground.systems.maelstrom.server import topology

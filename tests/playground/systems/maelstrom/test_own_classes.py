@@ -12,11 +12,11 @@ from msgspec.structs import replace
 from algorithms.maelstrom.examples import EXAMPLES
 from algorithms.maelstrom.protocol import WORKLOADS
 from playground.cli.main import _main
-from playground.errors import BadInput
-from playground.histories.digest import Digest
+from playground.io.errors import BadInput
 from playground.runs.run import run
-from playground.scenario import load
-from playground.session import Session
+from playground.runs.scenario import load
+from playground.session.digest import Digest
+from playground.session.session import Session
 from playground.systems.maelstrom.guests import python_class
 from playground.systems.maelstrom.settings import Workload
 

@@ -19,9 +19,9 @@ from algorithms.replicated import requests
 from algorithms.replicated.messages import ClientCommand
 from playground.checks.verdict import CheckResult
 from playground.runs.run import run
-from playground.scenario import load, read_scenario
-from playground.session import Session
-from playground.spec import Spec, service_of
+from playground.runs.scenario import load, read_scenario
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
 from playground.systems.paxos.checks import NAMES
 from playground.systems.paxos.watcher import PaxosWatcher
 

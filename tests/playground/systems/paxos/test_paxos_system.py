@@ -5,15 +5,15 @@ from __future__ import annotations
 import pytest
 
 from algorithms.paxos.settings import PaxosSettings
-from playground.errors import BadInput
-from playground.language import parse_condition
+from playground.io.errors import BadInput
 from playground.runs.predicates import Nodes, evaluate, look_up
-from playground.scenario import Scenario, read_scenario
-from playground.session import Session, replay
-from playground.spec import Spec, service_of
+from playground.runs.scenario import Scenario, read_scenario
+from playground.session.language import parse_condition
+from playground.session.plugin.registry import system_of
+from playground.session.session import Session, replay
+from playground.session.spec import Spec, service_of
 from playground.systems.paxos.ledger import PaxosLedger
 from playground.systems.paxos.section import PaxosFacts
-from playground.systems.registry import system_of
 
 SPEC = Spec(services=(service_of("paxos"),))
 

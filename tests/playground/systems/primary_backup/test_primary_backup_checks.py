@@ -12,9 +12,9 @@ from algorithms.primary_backup import PrimaryBackupMachine, PrimaryBackupSetting
 from algorithms.replicated.client import LogClient, LogClientSettings
 from nodes.faults import Fault, Heal, Kill, Partition, Restart, WipeDisk
 from nodes.world import World
-from playground.systems.primary_backup.checks import LOST_WRITE, ONE_PRIMARY, PrimaryBackupJudge
+from playground.systems.primary_backup.checks import LOST_WRITE, ONE_PRIMARY, PrimaryBackupChecker
 
-MILLISECOND = 1_000
+MS = 1_000
 SERVICE = "pair"
 
 
@@ -29,12 +29,12 @@ class Trial:
         for name in ("c1", "c2"):
             self.world.add_node(name, {SERVICE: partial(LogClient, name, servers, LogClientSettings())})
         self.world.start()
-        self.judge = PrimaryBackupJudge(self.world, SERVICE)
+        self.judge = PrimaryBackupChecker(self.world, SERVICE)
         self.world.add_observer(self.judge.observe)
         self.wait(200)
 
     def wait(self, milliseconds: int) -> Trial:
-        self.world.run_until(self.world.now + milliseconds * MILLISECOND)
+        self.world.run_until(self.world.now + milliseconds * MS)
         return self
 
     def inject(self, *faults: Fault, then: int = 600) -> Trial:

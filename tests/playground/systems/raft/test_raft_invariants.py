@@ -34,8 +34,8 @@ from nodes.faults import (
     WipeDisk,
 )
 from nodes.world import World
+from playground.checks.histories.history import HistoryRecorder
 from playground.checks.verdict import CheckResult, Finding, linearizability_result
-from playground.histories.history import HistoryRecorder
 from playground.systems.raft.checks import Rule, Violation, invariant_results, rule_name
 from playground.systems.raft.invariants import RaftInvariants
 

@@ -11,10 +11,10 @@ import pytest
 from algorithms.machine import Failed, Unknown
 from algorithms.ring.commands import FileFound
 from algorithms.ring.versions import Chunk, Manifest
-from playground.errors import BadInput
-from playground.language import parse_condition
+from playground.io.errors import BadInput
 from playground.runs.predicates import evaluate
-from playground.session import Session, replay
+from playground.session.language import parse_condition
+from playground.session.session import Session, replay
 from playground.systems.ring.files import SIZE, judge, made_file
 from playground.systems.ring.spool import Spool
 

@@ -14,9 +14,9 @@ from algorithms.ring.client import RingClient
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import AddNode, Delete, FileFound, Found, GetFile, PutFile, Quorum, Read, Write
 from algorithms.ring.versions import Chunk, Manifest
-from playground.histories.history import Compound, HistoryRecorder
-from playground.histories.workload import NEXT, Workload, WorkloadSpec
-from playground.session import Session
+from playground.checks.histories.history import Compound, HistoryRecorder
+from playground.session.session import Session
+from playground.session.workload import NEXT, Workload, WorkloadSpec
 from playground.systems.ring.reading import RingReading
 from playground.systems.ring.system import SYSTEM
 from playground.systems.ring.workload import RingOperations

@@ -9,7 +9,7 @@ from algorithms.placement.fixed_buckets import buckets_of
 from algorithms.placement.ring import Member
 from algorithms.ring.settings import RingSettings
 from playground.runs.run import Run
-from playground.scenario import read_scenario
+from playground.runs.scenario import read_scenario
 from playground.systems.ring import overview
 from playground.systems.ring.movement import movement
 

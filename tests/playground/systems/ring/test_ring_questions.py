@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from algorithms.ring.machine import RingMachine
-from playground.errors import BadInput
-from playground.language import parse_condition
+from playground.io.errors import BadInput
 from playground.runs.predicates import evaluate, explain
-from playground.session import Session
+from playground.session.language import parse_condition
+from playground.session.session import Session
 
 SECOND = 1_000_000
 

@@ -7,7 +7,7 @@ import pytest
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions
-from playground.session import Session
+from playground.session.session import Session
 from playground.systems.ring.overview import unrest
 from playground.systems.ring.settling import RingSettling
 

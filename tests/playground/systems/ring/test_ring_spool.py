@@ -13,7 +13,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from algorithms.ring.versions import Chunk
-from playground.errors import BadInput
+from playground.io.errors import BadInput
 from playground.systems.ring import spool as spooling
 from playground.systems.ring.spool import LARGEST_CHUNK, SMALLEST_CHUNK, Spool, check_file, chunk_size
 

@@ -15,10 +15,10 @@ from helpers.storms import (
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from playground.language import write_step
-from playground.language.values import Ask, Named
 from playground.runs.script import Line
-from playground.systems.ring.storm import NEWCOMERS, RingStorm
+from playground.session.language import write_step
+from playground.session.language.values import Ask, Named
+from playground.systems.ring.faults import NEWCOMERS, RingFaults
 from playground.systems.ring.verbs import AddNode, RemoveNode, SetWeight
 
 RING = cluster("ring")
@@ -30,7 +30,7 @@ def asked(lines: tuple[Line, ...], kind: type) -> set[str]:
     return {each.node.name if isinstance(each.node, Named) else each.node for each in found}  # type: ignore[attr-defined]
 
 
-@pytest.mark.parametrize("kind", RingStorm.kinds)
+@pytest.mark.parametrize("kind", RingFaults.kinds)
 def test_every_misfortune_of_a_ring_can_be_had_alone(kind: str) -> None:
     must_be_one_misfortune(drawn(RING, 1, kind))
 

@@ -11,12 +11,12 @@ from algorithms.synod.machine import SynodMachine
 from algorithms.synod.messages import Accept, Accepted, AcceptorState, Nack, Prepare
 from algorithms.synod.settings import SynodClientSettings, SynodSettings
 from nodes.faults import Constant
-from playground.session import Session
-from playground.spec import NetworkSpec, ServiceSpec, Spec
-from playground.systems.synod.checks import NAMES, SynodJudge
+from playground.session.session import Session
+from playground.session.spec import NetworkSpec, ServiceSpec, Spec
+from playground.systems.synod.checks import NAMES, SynodChecker
 from playground.systems.synod.watcher import SynodWatcher
 
-MILLISECOND = 1_000
+MS = 1_000
 
 
 class Trial:
@@ -24,10 +24,10 @@ class Trial:
 
     def __init__(self, seed: int = 1, **settings: object) -> None:
         synod = ServiceSpec("synod", "synod", SynodSettings(**settings), SynodClientSettings())  # type: ignore[arg-type]
-        spec = Spec(("n1", "n2", "n3"), ("c1", "c2"), (synod,), NetworkSpec(Constant(2 * MILLISECOND)))
+        spec = Spec(("n1", "n2", "n3"), ("c1", "c2"), (synod,), NetworkSpec(Constant(2 * MS)))
         self.session = Session(spec, seed)
         self.world = self.session.world
-        self.judge = SynodJudge(self.world, "synod", synod.settings.quorums(3))  # type: ignore[union-attr]
+        self.judge = SynodChecker(self.world, "synod", synod.settings.quorums(3))  # type: ignore[union-attr]
         self.watcher = SynodWatcher(self.world, "synod")
         self.world.add_observer(self.judge.observe)
         self.world.add_observer(self.watcher.observe)
@@ -36,7 +36,7 @@ class Trial:
         """Run the lines in order, with `then` milliseconds after each."""
         for line in lines:
             self.session.do(line)
-            self.session.run_until(self.world.now + then * MILLISECOND)
+            self.session.run_until(self.world.now + then * MS)
             self.judge.look(self.world)
         return self
 

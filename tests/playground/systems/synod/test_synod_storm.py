@@ -6,7 +6,7 @@ import pytest
 
 from algorithms.synod.agents import Proposer
 from playground.runs.run import RunResult, run
-from playground.scenario import read_scenario
+from playground.runs.scenario import read_scenario
 
 STORM = '''
 title = "Everybody proposes, and everything happens"

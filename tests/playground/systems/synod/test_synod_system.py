@@ -8,17 +8,17 @@ from algorithms.machine import Ok
 from algorithms.synod.commands import Propose
 from algorithms.synod.settings import SynodClientSettings, SynodSettings
 from nodes.faults import Constant
-from playground.errors import BadInput
-from playground.histories.history import Operation
-from playground.lessons import names as lessons
+from playground.checks.histories.history import Operation
+from playground.io.errors import BadInput
 from playground.runs.predicates import Nodes, look_up
 from playground.runs.run import Run, RunResult, run
-from playground.scenario import Scenario, read_scenario
-from playground.session import Session, replay
-from playground.spec import NetworkSpec, ServiceSpec, Spec, service_of
+from playground.runs.scenario import Scenario, read_scenario
+from playground.session.session import Session, replay
+from playground.session.spec import NetworkSpec, ServiceSpec, Spec, service_of
 from playground.systems.synod.ledger import SynodLedger
 from playground.systems.synod.reading import SynodReading
 from playground.systems.synod.section import SynodFacts
+from playground.teaching.lessons import names as lessons
 
 SYNOD = ServiceSpec("synod", "synod", SynodSettings(), SynodClientSettings())
 SPEC = Spec(clients=("c1", "c2"), services=(SYNOD,), network=NetworkSpec(Constant(2_000)))
@@ -113,7 +113,7 @@ def test_the_answer_is_what_was_chosen() -> None:
 
 
 def ask(made: Session, text: str) -> object:
-    from playground.language import parse_condition
+    from playground.session.language import parse_condition
 
     return look_up(parse_condition(text), made)  # type: ignore[arg-type]
 

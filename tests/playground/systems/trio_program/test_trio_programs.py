@@ -12,15 +12,15 @@ import trio
 
 from algorithms.machine import Note
 from nodes.observation import Observation, Turn
-from playground import recording
-from playground.cluster import open_cluster
-from playground.cluster import run as run_trio
-from playground.errors import BadInput
-from playground.histories.digest import Digest
+from playground.io.errors import BadInput
 from playground.runs.run import Run, run
-from playground.scenario import Scenario, read_scenario
-from playground.session import Session
-from playground.spec import Spec, service_of
+from playground.runs.scenario import Scenario, read_scenario
+from playground.session import recording
+from playground.session.cluster import open_cluster
+from playground.session.cluster import run as run_trio
+from playground.session.digest import Digest
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
 from playground.systems.trio_program.settings import CONSENT
 
 ECHO = """

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from textual.geometry import Size
 
-from playground.scenario import load
-from playground.session import Session
+from playground.runs.scenario import load
+from playground.session.session import Session
 from tui.capture.builder import take
 from tui.capture.log import ScreenLog
 from tui.drawing.style import Look

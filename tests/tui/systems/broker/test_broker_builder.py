@@ -22,7 +22,7 @@ from algorithms.machine import Append, Record, TimerFired
 from algorithms.raft.messages import Entry
 from algorithms.replicated.messages import Carried
 from nodes.observation import Turn
-from playground.spec import Spec, build_world
+from playground.session.spec import Spec, build_world
 from playground.systems.broker.log import BrokerLog
 from tui.drawing.glyphs import Role
 from tui.systems.broker.builder import Cluster, broker_frame, broker_in_words, role_of

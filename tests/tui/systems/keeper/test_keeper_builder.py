@@ -5,7 +5,7 @@ from __future__ import annotations
 from helpers.screen.demo_keeper import CLIENTS, DONE, ELECTION, KEEPER, LATE, LOST, NAMES, VIEWS, framed, server, znode
 from msgspec.structs import replace
 
-from playground.spec import Spec, build_world
+from playground.session.spec import Spec, build_world
 from tui.drawing.glyphs import Role
 from tui.systems.keeper.builder import MAX_ZNODES, Keeper, keeper_face, keeper_frame, keeper_in_words
 from tui.systems.keeper.details import keeper_client_facts, keeper_client_rows, keeper_facts, keeper_rows

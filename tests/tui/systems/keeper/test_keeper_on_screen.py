@@ -9,7 +9,7 @@ import pytest
 from helpers.screen.piloting import main_screen
 from textual.pilot import Pilot
 
-from playground.spec import Spec, service_of
+from playground.session.spec import Spec, service_of
 from tui.app import PlaygroundApp
 from tui.capture.builder import take
 from tui.config import Config

@@ -21,7 +21,7 @@ from algorithms.ballots import NO_BALLOT, Ballot, Quorums
 from algorithms.machine import TimerFired
 from algorithms.synod.messages import Prepare
 from nodes.observation import Turn
-from playground.spec import Spec, build_world
+from playground.session.spec import Spec, build_world
 from playground.systems.synod.log import MAX_BALLOTS, SynodLog
 from tui.drawing.glyphs import Role
 from tui.systems.paxos.details import paxos_facts, paxos_rows

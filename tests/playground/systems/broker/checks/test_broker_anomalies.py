@@ -18,7 +18,7 @@ from playground.checks.log_anomalies import (
     REVIVED_KEY,
     TORN_TRANSACTION,
     UNSEEN,
-    Known,
+    LogFacts,
     Operation,
     Poll,
     Send,
@@ -41,7 +41,7 @@ def poll(value: str, offset: int, fresh: bool = False, committed: bool = False, 
 
 def anomalies(history: list[Operation], log: list[tuple[int, str]], all_read: bool = False) -> list[str]:
     """The names of the anomalies that are found."""
-    found = find(history, {P: log}, Known({P: ""} if all_read else {}))
+    found = find(history, {P: log}, LogFacts({P: ""} if all_read else {}))
     return [name for name in NAMES if found.count(name)]
 
 
@@ -87,14 +87,14 @@ def of_key(value: str, offset: int, outcome: str = "ok") -> Send:
     return Send("c1", P, offset, value, outcome, key="k")
 
 
-COMPACTED = Known(compacted=(P,))
+COMPACTED = LogFacts(compacted=(P,))
 
 
 def test_what_was_deleted_on_purpose_is_neither_lost_nor_torn() -> None:
     history: list[Operation] = [send("a", 0, transaction=1), send("b", 1, transaction=1), send("c", 2), poll("c", 2)]
-    assert find(history, {P: [(2, "c")]}, Known(starts={P: 2})).sentences() == ()
-    assert find(history, {}, Known(starts={P: FOREVER})).sentences() == ()
-    assert find(history, {P: [(2, "c")]}, Known(starts={P: 1})).count(LOST_WRITE) == 1
+    assert find(history, {P: [(2, "c")]}, LogFacts(starts={P: 2})).sentences() == ()
+    assert find(history, {}, LogFacts(starts={P: FOREVER})).sentences() == ()
+    assert find(history, {P: [(2, "c")]}, LogFacts(starts={P: 1})).count(LOST_WRITE) == 1
 
 
 def test_in_a_compacted_log_only_the_last_record_of_a_key_can_be_lost() -> None:
@@ -107,7 +107,7 @@ def test_in_a_compacted_log_only_the_last_record_of_a_key_can_be_lost() -> None:
 def test_a_reader_of_a_compacted_log_may_miss_replaced_records() -> None:
     """Even if the present leader still has them."""
     history: list[Operation] = [of_key("a", 0), of_key("b", 1), of_key("c", 2), poll("a", 0, True), poll("c", 2)]
-    known = Known({P: ""}, compacted=(P,))
+    known = LogFacts({P: ""}, compacted=(P,))
     assert find(history, {P: [(0, "a"), (1, "b"), (2, "c")]}, known).sentences() == ()
 
 
@@ -121,14 +121,14 @@ def test_a_deleted_key_is_revived_if_its_log_lacks_the_tombstone(log: list[tuple
 
 
 def test_a_blocked_reader_misses_the_rest_of_the_log() -> None:
-    found = find([*SENDS, poll("a", 0, True)], {P: LOG}, Known({P: "a transaction hangs"}))
+    found = find([*SENDS, poll("a", 0, True)], {P: LOG}, LogFacts({P: "a transaction hangs"}))
     assert found.result(UNSEEN, "").findings[0].cause == "a transaction hangs"
 
 
 def test_findings_about_transactions_name_the_producer() -> None:
     who = {"b": "producer 7, epoch 3"}
-    read = find([send("b", 1, "fail"), poll("b", 1, True, True)], {P: LOG}, Known(who=who))
-    torn = find([send("b", 1, transaction=1), send("z", 2, transaction=1)], {P: LOG[:2]}, Known(who=who))
+    read = find([send("b", 1, "fail"), poll("b", 1, True, True)], {P: LOG}, LogFacts(who=who))
+    torn = find([send("b", 1, transaction=1), send("z", 2, transaction=1)], {P: LOG[:2]}, LogFacts(who=who))
     assert "producer 7, epoch 3" in read.result(ABORTED_READ, "").detail
     assert "producer 7, epoch 3" in torn.result(TORN_TRANSACTION, "").detail
 
@@ -169,5 +169,5 @@ def test_a_serial_history_has_none(writes: list[tuple[int, str]], data: st.DataO
         for name, log in logs.items():
             begin = data.draw(st.integers(0, len(log))) if reader == "r2" else 0
             history += [Poll(reader, name, offset, value, offset == begin) for offset, value in log[begin:]]
-    found = find(history, logs, Known(dict.fromkeys(logs, "")))
+    found = find(history, logs, LogFacts(dict.fromkeys(logs, "")))
     assert [name for name in NAMES if found.count(name)] == []

@@ -20,9 +20,9 @@ from algorithms.machine import Answer, Effect, Note, Received, Send, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.log_anomalies import NAMES as OF_HISTORIES
-from playground.session import Session
-from playground.spec import ServiceSpec, Spec
-from playground.systems.broker.checks import NAMES, BrokerJudge
+from playground.session.session import Session
+from playground.session.spec import ServiceSpec, Spec
+from playground.systems.broker.checks import NAMES, BrokerChecker
 from playground.systems.broker.overview import brokers, client_of, group_and_coordinator
 
 SECOND = 1_000_000
@@ -36,7 +36,7 @@ class Watched:
         service = ServiceSpec("broker", "broker", BrokerSettings(), BrokerClientSettings(metadata_max_age=SECOND))
         self.session = Session(Spec(clients=("c1", "c2", "c3"), services=(service,)), 1)
         self.world: World = self.session.world
-        self.judge = BrokerJudge(self.world, "broker", BrokerSettings(), ("c1", "c2", "c3"))
+        self.judge = BrokerChecker(self.world, "broker", BrokerSettings(), ("c1", "c2", "c3"))
         self.world.add_observer(self.judge.observe)
         self.session.run_until(SECOND)
         self.session.do("topic create orders --partitions 2 --replicas 3")

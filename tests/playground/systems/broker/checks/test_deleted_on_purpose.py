@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from playground.runs.run import run
-from playground.scenario import read_scenario
+from playground.runs.scenario import read_scenario
 
 CLUSTER = """
 [cluster]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from playground.checks.log_anomalies import NAMES, Known, Operation, Poll, Send
+from playground.checks.log_anomalies import NAMES, LogFacts, Operation, Poll, Send
 from playground.systems.broker.checks.record_names import find
 
 
@@ -19,7 +19,7 @@ def poll(offset: int, value: str = "v") -> Poll:
 
 def anomalies(history: list[Operation], *offsets: int) -> list[str]:
     """The anomalies that are found if the log holds the value v at these offsets."""
-    known = Known({"orders-0": ""}, who={"v": "producer 1, epoch 0"})
+    known = LogFacts({"orders-0": ""}, who={"v": "producer 1, epoch 0"})
     found = find(history, {"orders-0": [(offset, "v") for offset in offsets]}, known)
     return [name for name in NAMES if found.count(name)]
 

@@ -20,9 +20,9 @@ from helpers.broker.kafka_talk import (
 from helpers.dialing import settled
 
 from algorithms.broker.transactions import coordinator
-from playground.histories.digest import Digest
-from playground.recording import load
-from playground.session import replay
+from playground.session.digest import Digest
+from playground.session.recording import load
+from playground.session.session import replay
 from playground.systems.broker import overview
 
 RECORDING = Path(__file__).with_name("served-by-0be8155.json")

@@ -21,7 +21,7 @@ from helpers.dialing import cluster_of, complaints, replayed_digest
 
 from algorithms.broker.topics import INTERNAL
 from playground.serving.background import Served, serving
-from playground.session import Session
+from playground.session.session import Session
 from playground.systems.broker import overview
 from playground.systems.broker.log import BrokerLog
 from tui.systems.broker.builder import Cluster, broker_frame

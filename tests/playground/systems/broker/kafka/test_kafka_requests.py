@@ -29,8 +29,8 @@ from msgspec.structs import replace
 from algorithms.broker import rules
 from algorithms.broker.errors import Error
 from algorithms.broker.replication import fetch
-from playground.chaos.mutation import Mutation, planted
 from playground.serving.gateway import framed
+from playground.session.planted_bugs.mutation import Mutation, planted
 from playground.systems.broker import overview
 from playground.systems.broker.checks import groups, stalled_readers
 from playground.systems.broker.mutations import COLLECTION

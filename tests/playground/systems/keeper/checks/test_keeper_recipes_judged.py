@@ -16,9 +16,9 @@ from algorithms.keeper.recipes.queue import DequeueRecipe
 from algorithms.keeper.zab import history
 from algorithms.machine import Append, Failed, Ok, Record, TimerFired
 from nodes.observation import Turn
-from playground.session import Session
-from playground.spec import Spec, service_of
-from playground.systems.keeper.checks import KeeperJudge
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
+from playground.systems.keeper.checks import KeeperChecker
 from playground.systems.keeper.checks.names import BARRIERS, ELECTIONS, KEPT, MOVES_ON, QUEUES
 from playground.systems.keeper.overview import servers
 
@@ -33,7 +33,7 @@ class Judged:
         spec = Spec(nodes=("n1", "n2", "n3"), clients=("c1", "c2", "c3"), services=(service,))
         self.session = Session(spec, 1)
         self.world = self.session.world
-        self.judge = KeeperJudge(self.world, "keeper", ("c1", "c2", "c3"))
+        self.judge = KeeperChecker(self.world, "keeper", ("c1", "c2", "c3"))
         self.world.add_observer(self.judge.observe)
         self.wait(SECOND // 2)
 

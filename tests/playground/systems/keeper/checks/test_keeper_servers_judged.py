@@ -18,9 +18,9 @@ from algorithms.machine import Append, Effect, Received, Save, Send, TimerFired
 from nodes.faults import Restart
 from nodes.observation import Turn
 from nodes.world import World
-from playground.session import Session
-from playground.spec import Spec, service_of
-from playground.systems.keeper.checks import NAMES, KeeperJudge
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
+from playground.systems.keeper.checks import NAMES, KeeperChecker
 from playground.systems.keeper.checks.names import (
     DURABLE,
     EPHEMERALS,
@@ -43,7 +43,7 @@ class Watched:
     def __init__(self) -> None:
         self.session = Session(Spec(clients=("c1", "c2", "c3"), services=(service_of("keeper"),)), 1)
         self.world: World = self.session.world
-        self.judge = KeeperJudge(self.world, "keeper", ("c1", "c2", "c3"))
+        self.judge = KeeperChecker(self.world, "keeper", ("c1", "c2", "c3"))
         self.world.add_observer(self.judge.observe)
         self.wait(SECOND // 2)
         for text in ("create /a 1", "create /a/b 1 --ephemeral on c2", "set /a 2", "lock /l on c3"):

@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from playground.runs.run import Run
-from playground.scenario import load
+from playground.runs.scenario import load
 from playground.systems.keeper.checks.names import ACCESS
 
 

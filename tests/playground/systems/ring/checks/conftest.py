@@ -20,7 +20,7 @@ from nodes.world import World
 from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks import judges
 
-MILLISECOND = 1_000
+MS = 1_000
 SECOND = 1_000_000
 NODES = ("n1", "n2", "n3", "n4", "n5")
 NOTHING = VectorClock()
@@ -101,7 +101,7 @@ class Stage:
     def __init__(self, nodes: tuple[str, ...] = NODES, **settings: object) -> None:
         self.settings = RingSettings(**{"virtual_nodes": 8, **settings})
         self.ring = first_ring(nodes, self.settings)
-        self.world = World(1, Constant(MILLISECOND))
+        self.world = World(1, Constant(MS))
         for name in nodes:
             self.world.add_node(name, {"ring": partial(Puppet, self.ring)})
         for name in ("c1", "c2"):

@@ -23,7 +23,7 @@ from algorithms.ring.state import State
 from algorithms.ring.table import placement, span_of
 from nodes.faults import Calm, Fault, Heal, Kill, Lose, Partition, Pause, PowerLoss, Restart, Resume, SlowDisk
 from nodes.world import World
-from playground.systems.ring.checks import NAMES, RingJudge, judges
+from playground.systems.ring.checks import NAMES, RingChecker, judges
 from playground.systems.ring.checks.holdings import Holdings
 
 SECOND = 1_000_000
@@ -46,7 +46,7 @@ class Play:
         self.world.start()
         self.dice = Random(f"{seed}:play")
         self.written = 0
-        self.judge: RingJudge | None = None
+        self.judge: RingChecker | None = None
         if judged:
             (self.judge,) = judges(self.world, "ring", self.settings, CLIENTS)
             self.world.add_observer(self.judge.observe)
@@ -133,7 +133,7 @@ def test_an_honest_ring_passes_every_check_whatever_befalls_it(seed: int) -> Non
     assert_that_it_knows_the_disks(play.judge)
 
 
-def assert_that_it_knows_the_disks(judge: RingJudge) -> None:
+def assert_that_it_knows_the_disks(judge: RingChecker) -> None:
     """Check that the judge's record of the disks matches their content."""
     evidence = judge.evidence
     anew = Holdings("ring")

@@ -1,1 +1,0 @@
-"""Generates storms of faults from a seed."""

@@ -1,0 +1,108 @@
+"""The work of `playground why`, `blame` and `trace`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+
+import msgspec
+
+from algorithms.machine import counted
+from playground.debug.causes.blame import Case, Odds, causes, fails, jump, odds
+from playground.debug.causes.diagram import Diagram, as_perfetto, as_shiviz, as_svg
+from playground.debug.causes.graph import Graph, Point
+from playground.debug.causes.why import Explanation, of_violation, why
+from playground.debug.travel.sharing import moment_of
+from playground.debug.violations import VIOLATION, judged, violation
+from playground.io.errors import BadInput
+from playground.io.processes import spread
+from playground.runs.run import check_names
+from playground.runs.scenario import Scenario
+from playground.session.language import read_duration, write_duration
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.recording import Recording
+
+FORMATS = {"svg": as_svg, "shiviz": as_shiviz, "perfetto": as_perfetto}
+MOST_EVENTS = 8
+"""Of an interval that is blamed."""
+
+
+# ---------------------------------------------------------------- why and trace
+
+
+def explain(run: Recording | Scenario, subject: str, at: str | None) -> Explanation:
+    """`subject` is one that `why` takes, the name of a check, or `VIOLATION`. Raises BadInput."""
+    if subject == VIOLATION or subject in check_names(run.spec):
+        running = judged(run if at is None else moment_of(run, at))
+        return of_violation(Graph.of(running.recording), violation(running, "" if subject == VIOLATION else subject))
+    return why(moment_of(run, at), subject)
+
+
+def as_json(explanation: Explanation, notice: str = "") -> str:
+    """Times are microseconds, and messages are given by their numbers. `notice` says that it is not the saved run."""
+    reasons = [
+        {"at": point.at, "node": point.node, "service": point.service, "text": text, "source": source, "aside": aside}
+        | {"messages": [each.number for each in flights]}
+        for point, text, source, aside, flights in explanation.reasons
+    ]
+    return msgspec.json.encode(
+        {"why": explanation.heading, "reasons": reasons} | ({"diverges": notice} if notice else {})
+    ).decode()
+
+
+def traced(run: Recording | Scenario, form: str, since: str, until: str | None, only: str, notice: str = "") -> str:
+    """The diagram in one of the `FORMATS`, with a `notice` in it. Raises BadInput."""
+    first, recording = read_duration(since), moment_of(run, until)
+    if not recording.until:
+        cause = "the run ends at 0s" if until is None else f"--until is {until}"
+        raise BadInput(f"there is nothing to draw, because {cause}")
+    if not 0 <= first < recording.until:
+        raise BadInput(f"--since must be between 0s and {write_duration(recording.until)}, not {since}")
+    diagram = Diagram(Graph.of(recording), first, recording.until, only, notice)
+    if only and not diagram.flights and not any(each.turn for each in diagram.points):
+        raise BadInput(f'nothing in this stretch fits "{only}"; --only takes services, nodes, messages and keys')
+    return FORMATS[form](diagram)
+
+
+# ---------------------------------------------------------------- blame
+
+
+def blamed(run: Recording | Scenario, name: str, plant: str | None, futures: int, jobs: int) -> Iterator[str]:
+    """The lines of the report, each as soon as it is known. Raises BadInput."""
+    with with_bug(plant):
+        running = judged(run)
+        check = violation(running, name)
+        points = Graph.of(running.recording).points
+    story, finding = running.story if isinstance(run, Scenario) else run, check.violations[0]
+    end = story.until if finding.at is None or finding.lasting else min(finding.at, story.until)
+    points = [each for each in points if each.at <= end and (not check.service or each.service in ("", check.service))]
+    case, play = Case(story, running.scenario.expect.settle, check.name, plant), partial(spread, fails, jobs=jobs)
+    yield f"{check.name}: {finding}"
+    for other_faults, title in enumerate(("other dice and the same commands", "other dice and other faults")):
+        yield f"\nFutures with {title}:\n       from s    turn   failed   95% interval"
+        found = odds(case, [each.at for each in points], bool(other_faults), futures // 2, play)
+        for each in found:
+            interval = " to ".join(f"{bound:4.0%}" for bound in each.interval)
+            row = f"{each.at / 1e6:13.6f} {each.turns:7,}  {each.failed:2} of {each.futures}  {interval}"
+            yield f"{row}  {'#' * each.failed}".rstrip()
+        yield from _conclusion(found, points)
+    yield f"\nThe same run without each of its {counted(len(story.interventions), 'command')} in turn:"
+    needed = causes(case, play)
+    yield from (f"{each.at / 1e6:13.6f}  {each.text}" for each in needed)
+    yield "Each of these is a cause: without it the check holds." if needed else "No single command is a cause."
+
+
+def _conclusion(found: list[Odds], points: list[Point]) -> Iterator[str]:
+    rise = jump(found)
+    if rise is None:
+        is_likely = found[0].share >= 0.5
+        yield "It was likely from the start." if is_likely else "No jump stands out: it is too rare for so few futures."
+        return
+    before, after = rise
+    if not any(each.failed for each in found[:-1]):
+        yield "No future from an earlier moment failed: before its last turns, it is too rare to measure."
+    yield f"It jumps from {before.share:.0%} to {after.share:.0%} within {counted(after.turns - before.turns, 'turn')}:"
+    within = points[before.turns : after.turns]
+    telling = [each for each in within if each.turn is None or each.deeds] or within
+    telling = sorted(telling, key=lambda each: each.turn is not None)[:MOST_EVENTS]
+    yield from (f"{each.at / 1e6:13.6f}  {each}" for each in within if each in telling)

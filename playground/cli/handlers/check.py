@@ -1,0 +1,251 @@
+"""The command `playground check`: reads a history and words the verdict.
+
+This is the only module in `checks/` that reads the wall clock, and only for --timeout.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable, Iterable
+from contextlib import nullcontext, suppress
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from playground.checks.drawing import Proof, words
+from playground.checks.histories import edn
+from playground.checks.histories.formats import EDN, ETCD_LOG, JSON_LINES, LOG, BadLine
+from playground.checks.histories.history import Operation
+from playground.checks.histories.lines import write_lines
+from playground.checks.histories.reader import History, read_history
+from playground.checks.histories.stores import StoreFacts, history_in, stated_beside
+from playground.checks.models.catalogue import ALIASES, model_named, rule
+from playground.checks.models.guessing import guess
+from playground.checks.models.kafka import REBALANCES
+from playground.checks.ruling import Ruling, Terms
+from playground.checks.search import never
+from playground.checks.transactions.levels import level_named, weaker
+from playground.io.errors import BadInput
+from playground.io.escaping import brief, visible
+from playground.io.garbage import without_collector
+from playground.io.input_file import opened, standard_input
+
+VERDICTS: dict[bool | None, tuple[int, str]] = {False: (1, "fail"), None: (3, "unknown"), True: (0, "pass")}
+"""Exit code and word for each verdict, the worst first."""
+
+
+class Options(msgspec.Struct, frozen=True):
+    """The options of `playground check`, as they were typed. Raises BadInput if they cannot be used."""
+
+    model: str | None = None
+    service: str | None = None
+    timeout: float | None = None
+    json: bool = False
+    quiet: bool = False
+    initial: str | None = None
+    keys: tuple[str, ...] = ()
+    fail_fast: bool = False
+    consistency: str | None = None
+    assume: tuple[str, ...] = ()
+    ignore_nil_reads: bool = False
+    ignore_write_results: bool = False
+    order: str | None = None
+    total_amount: int | None = None
+    allow_negative_balances: bool = False
+
+    def __post_init__(self) -> None:
+        if self.timeout is not None and not self.timeout > 0:
+            raise BadInput(f"A timeout must be more than 0 seconds, not {self.timeout:g}.")
+        if self.model is not None:
+            model_named(self.model)
+
+
+class FileVerdict(msgspec.Struct, frozen=True):
+    """The ruling on each service in one file."""
+
+    name: str
+    format: str
+    rulings: dict[str, Ruling]
+
+    @property
+    def holds(self) -> bool | None:
+        """The worst of the verdicts."""
+        return worst(each.holds for each in self.rulings.values())
+
+    def text(self, options: Options) -> str:
+        """What the command prints."""
+        if options.json:
+            return self._json()
+        texts = {service: each.headline if options.quiet else each.text() for service, each in self.rulings.items()}
+        if len(texts) == 1:
+            return texts.popitem()[1]
+        return "\n".join(f"{visible(service) or 'no service'}: {text}" for service, text in texts.items())
+
+    def _json(self) -> str:
+        """The result of a single service, or an object with the results of several by name."""
+        answers = {service: _answer(each) for service, each in self.rulings.items()}
+        head = {"history": self.name, "format": self.format, "verdict": VERDICTS[self.holds][1]}
+        return msgspec.json.encode(
+            head | (answers.popitem()[1] if len(answers) == 1 else {"services": answers})
+        ).decode()
+
+
+def worst(verdicts: Iterable[bool | None]) -> bool | None:
+    """False if any is, or else None if any is, or else True."""
+    return min(verdicts, key=list(VERDICTS).index, default=True)
+
+
+def run_check(path: str, options: Options) -> tuple[int, str]:
+    """The exit code and the text for one file: 0 if the history is legal, 1 if not, 3 if that is undecided."""
+    judged = check_file(path, options)
+    return VERDICTS[judged.holds][0], judged.text(options)
+
+
+@without_collector()
+def check_file(path: str, options: Options) -> FileVerdict:
+    """Judge each service in the history at `path`, which may be the folder of a run; `-` is standard input.
+
+    Raises BadInput for a file that cannot be read, is empty, or is not a history of the model.
+    """
+    given, path = path, path if path == "-" else history_in(path)
+    name = "standard input" if path == "-" else visible(path)
+    try:
+        with nullcontext(standard_input()) if path == "-" else opened(path) as source:
+            history = read_history(source, name, options.service, options.order)
+        if not history.services and (not history.format or options.service is not None):
+            of = f' of the service "{visible(options.service)}"' if options.service is not None else ""
+            raise BadInput(f"{name} has no operations{of}.")
+        if path != "-" and history.stated == StoreFacts(history.stated.source):
+            history.stated = stated_beside(path)
+        if path != given:
+            history.notes.insert(0, f"The history is {name}.")
+        return FileVerdict(name, history.format, _rulings(history, options))
+    except BadLine as error:
+        raise BadInput(f"{name}, {error}") from None
+    except RecursionError:
+        raise BadInput(f"{name} has a value that is nested too deeply.") from None
+
+
+def _rulings(history: History, options: Options) -> dict[str, Ruling]:
+    terms = Terms(
+        initial=msgspec.UNSET if options.initial is None else _typed_value(options.initial),
+        is_from_jepsen=history.format != JSON_LINES and history.stated.workload != "lin-kv",
+        ignore_nil_reads=options.ignore_nil_reads,
+        consistency=options.consistency,
+        assume=tuple(name for each in options.assume for name in each.split(",")),
+        expired=deadline(options.timeout),
+        steps=None if options.timeout is None else math.inf,
+        fail_fast=options.fail_fast or options.quiet,
+        explain=not options.quiet,
+        total_amount=options.total_amount,
+        allow_negative_balances=options.allow_negative_balances,
+        ignore_write_results=options.ignore_write_results,
+        doubts_refusals=history.format == ETCD_LOG,
+        lacks_marks=history.format in (LOG, ETCD_LOG),
+    )
+    keys = tuple(key.removeprefix(":") if history.format in (EDN, LOG, ETCD_LOG) else key for key in options.keys)
+    guessed = "; the model is guessed from the operations" if not (options.model or history.stated.workload) else ""
+    notes = [f"Read as {history.format}{guessed}."] if history.format != JSON_LINES else []
+    rulings: dict[str, Ruling] = {}
+    services = history.services or {"": []}
+    if keys:  # Services that have none of the keys are left out, unless that is true of all.
+        having = (name for name, found in services.items() if any(edn.key_text(each.key) in keys for each in found))
+        services = {name: services[name] for name in having} or services
+    for service, operations in services.items():
+        try:
+            ruling = _rule_as_stated(operations, options.model, terms, keys, history.stated)
+        except BadLine as error:
+            if len(history.services) > 1:
+                error.args = (f'{error} With --service NAME, only that service is judged, and not "{brief(service)}".',)
+            raise
+        ruling.notes[:0] = [] if rulings else notes + history.notes
+        rulings[service] = ruling
+        if ruling.holds is False and options.fail_fast:
+            break
+    return rulings
+
+
+def _rule_as_stated(
+    operations: list[Operation], model: str | None, terms: Terms, keys: tuple[str, ...], stated: StoreFacts
+) -> Ruling:
+    """Rule by what the run states about its test, as far as no option says otherwise."""
+    if stated == StoreFacts(stated.source):
+        return rule(operations, model, terms, keys)
+    taken = [f"the workload {stated.workload}"] if model is None and stated.workload else []
+    if model is None or model == ALIASES.get(stated.workload or ""):
+        model = stated.workload
+    name = model_named(model) if model else guess(operations)
+    if name == "kafka" and stated.subscribes:
+        terms = replace(terms, assume=(*terms.assume, REBALANCES))
+        taken.append("that consumers subscribe")
+    if name == "bank":
+        terms = replace(terms, accounts=stated.accounts)
+        if stated.negative_balances:
+            terms = replace(terms, allow_negative_balances=True)
+            taken.append("that balances may be negative")
+        if terms.total_amount is None and stated.total_amount is not None:
+            terms = replace(terms, total_amount=stated.total_amount)
+            taken.append(f"the total {stated.total_amount}")
+    levels = [terms.consistency]
+    if name in ("list-append", "rw-register") and not terms.consistency and stated.consistency:
+        named = list(map(level_named, stated.consistency))
+        levels = [each for each in named if not any(each in weaker(other) for other in named)]
+        taken.append(f"the consistency {' and '.join(stated.consistency)}")
+    rulings = [
+        rule(operations[:] if levels[1:] else operations, model, replace(terms, consistency=each), keys)
+        for each in levels
+    ]
+    ruling = min(rulings, key=lambda each: list(VERDICTS).index(each.holds))
+    ruling.notes[:0] = [f"Taken from {stated.source}: {', '.join(taken)}."] if taken else []
+    return ruling
+
+
+def _typed_value(text: str) -> Any:
+    """A value in JSON or EDN. Any other text is a string."""
+    with suppress(*edn.UNREADABLE):
+        return msgspec.json.decode(visible(text))
+    with suppress(ValueError):
+        (value,) = edn.values(visible(text))
+        return value
+    return visible(text)
+
+
+def deadline(timeout: float | None) -> Callable[[], bool]:
+    """Returns a function that says whether `timeout` seconds have passed since this call; None is no limit."""
+    if timeout is None:
+        return never
+    end = time.monotonic() + timeout
+    return lambda: time.monotonic() >= end
+
+
+def _answer(ruling: Ruling) -> dict[str, Any]:
+    proofs = [_proof(each) for each in ruling.proofs]
+    return {
+        "model": ruling.model,
+        "verdict": VERDICTS[ruling.holds][1],
+        "operations": len(ruling.history),
+        "keys": ruling.keys,
+        "headline": ruling.headline,
+        "notes": ruling.notes,
+        "guess": ruling.guess
+        and {"assumed": ruling.guess.clause, "verdict_without": VERDICTS[ruling.guess.otherwise][1]},
+        "vacuous": ruling.vacuous or None,
+        "anomalies": [each.anomaly for each in ruling.proofs],
+        **ruling.facts,
+        "witness": proofs[0] | ruling.facts.get("witness", {}) if proofs else None,
+        "other_witnesses": proofs[1:],
+    }
+
+
+def _proof(proof: Proof) -> dict[str, Any]:
+    return {
+        "anomaly": proof.anomaly,
+        "explanation": [proof.sentence, *proof.reasons],
+        "key": proof.culprit.key,
+        "lines": [line for each in proof.operations for line in (each.began, each.ended) if line is not None],
+        "history": [msgspec.Raw(line.encode()) for line in write_lines(proof.operations)],
+        "cannot_be_placed": {"line": proof.culprit.began, "operation": words(proof.culprit)},
+        "cycle": [{"line": each.began, "edge": kind} for each, kind in proof.cycle],
+    }

@@ -1,0 +1,74 @@
+"""The rows of the one table of limits, made from the constants that enforce them. A system adds its own in `limits`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from importlib import import_module
+from importlib.util import find_spec
+
+from playground.checks.histories import edn
+from playground.cli import placement
+from playground.io import amounts, input_file, ranges, tables, unpacking
+from playground.io.limits import Limit, size
+from playground.io.ranges import MOST_JOBS
+from playground.serving.ports import Limits
+from playground.session.language import grammar
+from playground.session.origin import MOST_KEPT
+from playground.session.plugin.registry import BUILT_IN, LANGUAGE_PACKAGES
+from playground.session.spec import LONGEST_NAME
+from playground.teaching.lessons import grading, tasks
+
+
+def limits() -> Iterator[Limit]:
+    """Those of files, clusters, commands and real clients, then those of each system."""
+    yield from (*_of_files(), *_of_clusters(), *_of_commands(), *_of_real_clients(Limits()))
+    for name in dict.fromkeys((*LANGUAGE_PACKAGES, *BUILT_IN)):
+        if find_spec(module := f"playground.systems.{name}.limits"):
+            yield from import_module(module).LIMITS
+
+
+def _of_files() -> Iterator[Limit]:
+    yield Limit("a scenario, a lesson, a node's Python file or a file of settings", size(input_file.TEXT))
+    yield Limit("parts of a dotted key in TOML", f"{tables.DEEPEST}")
+    yield Limit("a recording", size(input_file.RECORDING))
+    growth = f"{unpacking.GROWTH} times its size, but at least {size(unpacking.ALWAYS_ALLOWED)}"
+    yield Limit("what a recording or a share line unpacks to", growth)
+    yield Limit("the recording inside a share line", size(input_file.RECORDING))
+    kept = "Only as many successive lines as fit are kept."
+    yield Limit("the history, and the event log, inside a recording", f"{size(MOST_KEPT)} each", kept)
+    yield Limit("a history, unpacked if it is a gzip file", size(input_file.HISTORY))
+    yield Limit("one line of a history", size(input_file.HISTORY_LINE))
+    yield Limit("nesting of a value in EDN", f"{edn.DEEPEST} levels")
+    yield Limit("the solution or record of a lesson", size(grading.LARGEST))
+    yield Limit("virtual time that such a solution lets pass", f"{grading.LONGEST // 1_000_000} s")
+    yield Limit("options of a question in a lesson", f"{tasks.MOST_OPTIONS}")
+    yield Limit("waiting for the writer of a named pipe", f"{input_file.PATIENCE:g} s")
+
+
+def _of_clusters() -> Iterator[Limit]:
+    yield Limit("servers of a cluster", f"{ranges.NODES.most}")
+    yield Limit("clients of a cluster", f"{ranges.CLIENTS.most}")
+    yield Limit("services of a cluster", f"{ranges.SERVICES.most}")
+    yield Limit("the name of a node or service", f"{LONGEST_NAME} characters")
+    yield Limit("entries of a preset log", f"{ranges.PRESET_ENTRIES.most:,}")
+    yield Limit("lines of steps in a scenario", f"{ranges.STEPS.most:,}")
+
+
+def _of_commands() -> Iterator[Limit]:
+    yield Limit("one line of the command language", f"{grammar.LONGEST_SENTENCE:,} characters")
+    yield Limit("nesting in such a line, by parentheses or `not`", f"{grammar.DEEPEST} levels")
+    yield Limit("a whole number", f"64 bits, written with {amounts.LONGEST_NUMBER} digits at most")
+    yield Limit("a time", f"{ranges.CENTURY // (365 * 24 * 3_600_000_000)} years")
+    yield Limit("`--jobs`", f"{MOST_JOBS}; Windows uses 61 at most")
+    yield Limit("`playground placement`", f"{placement.MOST_NODES:,} nodes and {placement.MOST_KEYS:,} keys")
+
+
+def _of_real_clients(served: Limits) -> Iterator[Limit]:
+    slowed = f"slowed to {size(served.ration)} a second"
+    yield Limit("connections of real clients", f"{served.connections}", "A new one is closed.")
+    unread = f"{size(served.unsent)}, or {served.patience:g} s"
+    yield Limit("replies that a real client does not read", unread, "The client is cut off.")
+    yield Limit("the buffers of all connections", size(served.memory), "The largest is cut off.")
+    yield Limit("all that one connection has sent", size(served.allowance), f"That connection is {slowed}.")
+    closed = f"Every connection is {slowed}. At {size(served.run)} the ports close."
+    yield Limit("the stores, history and recording of a served run", size(served.run // 2), closed)

@@ -1,0 +1,213 @@
+"""The reference's tables, generated from the code: the command language, settings, checks and storms.
+
+A generated table is between two comments in a page under docs/, and only `playground docs --write` changes it. The text
+around it is written by hand. A test fails if a table is stale.
+"""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import re
+from collections.abc import Callable, Iterable, Mapping
+from importlib import import_module
+from itertools import pairwise
+from pathlib import Path
+from typing import Any, Literal, get_args, get_origin, get_type_hints
+
+import msgspec
+
+from algorithms.machine import Microseconds, Record
+from playground import PROVISIONAL, STABLE
+from playground.checks.invariants import INVARIANTS, PROMISE
+from playground.cli.handlers.docs.api import described
+from playground.cli.handlers.docs.limits import limits
+from playground.io.errors import BadInput, nearest
+from playground.io.ranges import COUNT, TIME, Ranges, range_of
+from playground.runs.chaos.fault_kinds import OF_ALL, OF_LEADERS
+from playground.session.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
+from playground.session.language.keywords import RESERVED
+from playground.session.plugin.registry import BUILT_IN, system_of
+from playground.session.spec import service_of
+from playground.teaching.lessons.glossary import general_terms
+
+BLOCK = re.compile(r"(<!-- generated: (.+?) -->\n).*?(<!-- end -->)", re.DOTALL)
+
+
+def stale(folder: Path) -> dict[Path, str]:
+    """The pages with a table that differs from the code, each with the text that it should have. Raises BadInput."""
+    pages = {path: path.read_text(encoding="utf-8") for path in sorted(folder.rglob("*.md"))}
+    if not any(BLOCK.search(text) for text in pages.values()):
+        raise BadInput(f"{folder} has no page with a generated table; run this in the playground's source")
+    updated = {path: BLOCK.sub(_block, text) for path, text in pages.items()}
+    return {path: text for path, text in updated.items() if text != pages[path]}
+
+
+def _block(found: re.Match[str]) -> str:
+    begin, name, end = found.groups()
+    if name not in TABLES:
+        raise BadInput(f'there is no generated table "{name}"{nearest(name, TABLES)}')
+    return f"{begin}\n{TABLES[name]()}\n{end}"
+
+
+def table(columns: Iterable[str], rows: Iterable[Iterable[str]]) -> str:
+    """A table in Markdown. For GitHub an unescaped `|` ends a cell, even in code."""
+    heads = tuple(columns)
+    cells = [[cell.replace("|", r"\|") for cell in row] for row in rows]
+    return "".join(f"| {' | '.join(row)} |\n" for row in (heads, ["---"] * len(heads), *cells))
+
+
+# ---------------------------------------------------------------- the command language
+
+
+def language(what: str) -> str:
+    """The rows from which help and completion are made as well."""
+    forms: dict[str, Iterable[Form | Question]] = {
+        "command": COMMANDS,
+        "selector": SELECTORS,
+        "step": STEPS,
+        "question": QUESTIONS,
+    }
+    return table((what, "", "example"), ((f"`{each.form}`", each.help, f"`{each.example}`") for each in forms[what]))
+
+
+def reserved_words() -> str:
+    """The words that must be quoted where they could be read either way."""
+    return table(("word", "is a keyword in"), ((f"`{word}`", f"`{line}`") for word, line in RESERVED.items()))
+
+
+def terms() -> str:
+    """The terms that lessons explain: the general ones, and a section for each system with terms of its own."""
+    rows = {name: [(*each, "") for each in system_of(name).glossary.items()] for name in BUILT_IN}
+    sections = (f"## The {name}\n\n{table(('term', 'meaning', 'not'), own)}" for name, own in rows.items() if own)
+    return "\n".join((general_terms(), *sections))
+
+
+# ---------------------------------------------------------------- settings
+
+
+def settings() -> str:
+    """A section for each system, with the settings of its servers and of its clients."""
+    shown: dict[type[Record], str] = {}
+    return "\n".join(_settings_of(name, shown) for name in BUILT_IN)
+
+
+def _settings_of(system: str, shown: dict[type[Record], str]) -> str:
+    """`shown` has the records that an earlier system has listed: Raft and Paxos have the same client settings."""
+    found, parts = system_of(system), [f"## {system}\n"]
+    for where, record, ranges in (
+        (f"[cluster.{system}]", found.settings, found.ranges),
+        (f"[cluster.{system}.client]", found.client_settings, found.client_ranges),
+    ):
+        if record in shown:
+            parts.append(f"`{where}` has the settings of `{shown[record]}`.\n")
+        else:
+            shown[record] = where
+            parts.append(table((f"`{where}`", "default", "values", ""), _rows(record, ranges)))
+    return "\n".join(parts)
+
+
+def _rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, str, str, str]]:
+    kinds, texts = get_type_hints(record, include_extras=True), docstrings(record)
+    for each in msgspec.structs.fields(record):
+        kind = kinds[each.name]
+        yield f"`{each.name}`", _default(each.default, kind), _values(ranges, each.name, kind), texts[each.name]
+
+
+def docstrings(record: type[Record]) -> Mapping[str, str]:
+    """The docstring below each field. Python does not keep them, so they are read from the source."""
+    (definition,) = ast.parse(inspect.getsource(record)).body
+    assert isinstance(definition, ast.ClassDef), f"{record} is not a class."
+    return {
+        field.target.id: " ".join(text.value.value.split())
+        for field, text in pairwise(definition.body)
+        if isinstance(field, ast.AnnAssign) and isinstance(field.target, ast.Name)
+        if isinstance(text, ast.Expr) and isinstance(text.value, ast.Constant) and isinstance(text.value.value, str)
+    }
+
+
+def _default(default: Any, kind: Any) -> str:
+    """The default, as a scenario would write it."""
+    if default in (None, ()):
+        return "none"
+    if kind == Microseconds and default:
+        return f'`"{write_duration(default)}"`'
+    return f"`{msgspec.json.encode(default).decode()}`"
+
+
+def _values(ranges: Ranges, name: str, kind: Any) -> str:
+    """The choices, or the bounds of the range if they are not the usual ones."""
+    if get_origin(kind) is Literal:
+        return ", ".join(f"`{msgspec.json.encode(each).decode()}`" for each in get_args(kind))
+    if kind not in (int, float, Microseconds):
+        return ""
+    is_time = kind == Microseconds
+    allowed, usual = range_of(ranges, name, is_time), TIME if is_time else COUNT
+    ends = (("from", allowed.least, usual.least), ("to", allowed.most, usual.most))
+    return " ".join(f"{word} {_amount(end, is_time)}" for word, end, expected in ends if end != expected)
+
+
+def _amount(number: float, is_time: bool) -> str:
+    return write_duration(int(number)) if number and is_time else str(number)
+
+
+# ---------------------------------------------------------------- checks
+
+
+def checks() -> str:
+    """A section for each system."""
+    return "\n".join(f"## {system}\n\n{table(('check', 'holds if'), _promises(system))}" for system in BUILT_IN)
+
+
+def _promises(system: str) -> Iterable[tuple[str, str]]:
+    promises: dict[str, str] = import_module(f"playground.systems.{system}.checks").PROMISES
+    promises = promises | ({INVARIANTS: PROMISE} if INVARIANTS in system_of(system).checks else {})
+    return ((f"`{name}`", promise) for name, promise in promises.items())
+
+
+# ---------------------------------------------------------------- storms
+
+
+def storms() -> str:
+    """What a storm is made of, by the systems that can suffer it."""
+    own: dict[tuple[str, ...], list[str]] = {}
+    for name in BUILT_IN:
+        storm = system_of(name).storm(service_of(name), (), ("c1",))
+        own.setdefault(storm.kinds if storm is not None else (), []).append(name)
+    rows: list[tuple[str, Iterable[str]]] = [("all", OF_ALL), ("systems with a leader", OF_LEADERS)]
+    rows += [(", ".join(systems), kinds) for kinds, systems in own.items() if kinds]
+    return table(("for", "kinds of faults"), ((who, ", ".join(f"`{kind}`" for kind in kinds)) for who, kinds in rows))
+
+
+def served(package: str) -> str:
+    """The requests that a gateway answers, from the module `adapter` in this package below `playground.systems`."""
+    return table(("for", "served"), import_module(f"playground.systems.{package}.adapter").served())
+
+
+# ---------------------------------------------------------------- protocols
+
+
+def protocol(package: str) -> str:
+    """What real clients are served, from the module `served` in this package below `playground.systems`."""
+    served = import_module(f"playground.systems.{package}.served")
+    return table(served.COLUMNS, served.rows())
+
+
+TABLES: Mapping[str, Callable[[], str]] = {
+    "commands": lambda: language("command"),
+    "selectors": lambda: language("selector"),
+    "steps": lambda: language("step"),
+    "questions": lambda: language("question"),
+    "reserved words": reserved_words,
+    "settings": settings,
+    "terms": terms,
+    "checks": checks,
+    "storms": storms,
+    "limits": lambda: table(("what", "at most", "beyond it"), limits()),
+    "Kafka requests": lambda: served("broker.kafka"),
+    "Redis commands": lambda: protocol("store.redis"),
+    "ZooKeeper requests": lambda: protocol("keeper.zookeeper"),
+    "stable API": lambda: described(STABLE),
+    "provisional API": lambda: described(PROVISIONAL),
+}
+"""By the name in the comment above the table."""

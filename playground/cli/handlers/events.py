@@ -1,0 +1,71 @@
+"""The event log on the command line. It is imported only when somebody wants to see events."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from nodes.observation import Observer
+from nodes.world import World
+from playground.checks.verdict import CheckResult
+from playground.io.output_file import Output
+from playground.io.terminal import say, tell
+from playground.runs.traffic import Traffic
+from playground.session.events.happening import Happening
+from playground.session.events.lines import json_lines, text_lines
+from playground.session.events.run_log import RunLog, together, violations
+from playground.session.events.selection import Selection, around
+from playground.session.session import Session
+from playground.session.spec import Spec
+
+if TYPE_CHECKING:
+    from playground.cli.handlers.run import EventOptions
+
+from playground.debug.event_report import first_violation
+
+
+class Recorder:
+    """The event log of a run, and what it sends if that is `measured`. Attach `observers` before time 0."""
+
+    def __init__(self, spec: Spec, measured: bool = False) -> None:
+        self.log = RunLog(spec.services)
+        self.traffic = Traffic(spec.services) if measured else None
+        self.observers: tuple[Observer, ...] = (self.log, *((self.traffic.observe,) if self.traffic else ()))
+        self._world: World | None = None
+
+    def follow(self, session: Session) -> None:
+        """Log the commands of this session, whose world has the observers."""
+        self.log.commands, self.log.world, self._world = session.interventions, session.world, session.world
+
+    def numbers(self) -> dict[str, Any]:
+        """What only a measured run can count, for its report as JSON."""
+        if self.traffic is None or self._world is None:
+            return {}
+        elections = {name: service.elections for name, service in self.log.services.items()}
+        return {"elections": elections, "disk_syncs": self._world.syncs, **self.traffic.facts()}
+
+
+def hand_out(
+    options: EventOptions, log: RunLog, checks: Sequence[CheckResult], spec: Spec, file: Output | None
+) -> None:
+    """Print and write the events that the options choose."""
+    end = log.lines[-1].at if log.lines else 0
+    first = first_violation(checks)
+    chosen_events(options, together(log.lines, violations(checks, end)), first[1].at if first else None, spec, file)
+
+
+def chosen_events(
+    options: EventOptions, lines: list[Happening], violated_at: int | None, spec: Spec, file: Output | None
+) -> None:
+    """Like `hand_out`, for lines that have the violations among them."""
+    if options.around is not None:
+        if violated_at is None:
+            tell("--around finds nothing: no check has found a violation that has a time")
+        lines = around(lines, violated_at, options.time()) if violated_at is not None else []
+    services = [each.name for each in spec.services]
+    selection = Selection((options.only or "").split(","), services, (*spec.nodes, *spec.clients))
+    lines = [each for each in lines if selection(each)]
+    if file is not None:
+        file.write(json_lines(lines))
+    if options.shown and lines:
+        say("\n".join(text_lines(lines, len(services))))

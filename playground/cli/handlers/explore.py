@@ -1,0 +1,98 @@
+"""The work of `playground explore MODEL`. Progress goes to standard error, if that is a terminal."""
+
+from __future__ import annotations
+
+import sys
+import time
+from dataclasses import replace
+
+import msgspec
+
+from playground.debug.stored.saving import origin_of
+from playground.debug.travel.sharing import as_scenario
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument
+from playground.io.memory import peak_memory
+from playground.io.output_file import Output
+from playground.io.signals import interrupts_noted
+from playground.io.terminal import say, say_json, tell
+from playground.search.model_checking.catalogue import SearchReport, model_named, progress_text
+from playground.search.model_checking.model import Model
+from playground.search.model_checking.search import Search
+from playground.session.language import read_duration
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.recording import save
+
+
+class Options(msgspec.Struct, frozen=True):
+    """The options of `playground explore`."""
+
+    states: int
+    memory: int
+    limit: int | None
+    crashes: int | None
+    timeouts: int | None
+    tick: str | None
+    plant: str | None
+    save: str | None
+    force: bool
+    json: bool
+
+
+def explore_model(name: str, options: Options) -> int:
+    """Search the model. Ctrl-C reports what was found so far. Returns the exit code."""
+    search = Search(_bounded(model_named(name), options), options.states)
+    output = Output("--save", options.save, options.force) if options.save is not None else None
+    with with_bug(options.plant):
+        began = time.process_time()
+        stop = _run(search, options)
+        found = SearchReport(name, search, time.process_time() - began, stop)
+        if options.json:
+            say_json(found.json())
+        else:
+            say(found.text())
+    if output is not None:
+        _save(search, output, f" --plant {options.plant}" if options.plant else "")
+    return found.code
+
+
+def _bounded(model: Model, options: Options) -> Model:
+    """The model with the bounds and the time that were asked for. Raises BadInput."""
+    tick = model.tick if options.tick is None else read_duration(options.tick)
+    if tick and not 1_000 <= tick <= 1_000_000:
+        raise BadInput(f"--tick must be between 1ms and 1s, or 0s for no time at all, not {options.tick}")
+    if options.crashes and not model.may_crash:
+        raise BadInput("the machines of this model keep nothing on a disk, so it has no --crashes")
+    crashes = model.crashes if options.crashes is None else options.crashes
+    timeouts = model.timeouts if options.timeouts is None else options.timeouts
+    return replace(model, tick=tick, crashes=crashes, timeouts=timeouts)
+
+
+def _run(search: Search, options: Options) -> str:
+    """Returns what has stopped the search, in case it has not come to its end."""
+    began, said, memory = time.process_time(), 0.0, peak_memory()
+    with interrupts_noted() as interrupted:
+        for progress in search.run():
+            seconds = time.process_time() - began
+            if sys.stderr.isatty() and seconds > said + 1:
+                said = seconds
+                tell(progress_text(progress, seconds))
+            if interrupted():
+                return "Ctrl-C"
+            if peak_memory() - memory > options.memory * 1_000_000:
+                return "--memory"
+            if options.limit and seconds > options.limit:
+                return "--limit"
+    return "--states"
+
+
+def _save(search: Search, output: Output, planting: str) -> None:
+    if search.recording is None:
+        tell("Nothing was saved: there is no violation in a cluster.")
+        return
+    if output.path.endswith(".toml"):
+        output.write(as_scenario(search.recording, f"A shortest way: {search.violation}").encode())
+    else:
+        output.write(save(search.recording, origin_of(search.recording)))
+        planting = ""  # A recording plants its bug itself.
+    tell(f"To see it in a cluster: playground open {as_argument(output.path)}{planting}")

@@ -1,0 +1,122 @@
+"""How a command opens a run. A stored one is replayed first, so that no command takes another run for the saved one."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import NamedTuple
+
+import click
+from msgspec.structs import replace
+
+from playground.debug.stored.comparing import Divergence, compare, is_known, with_advice
+from playground.debug.stored.telling import account, whole_account
+from playground.debug.travel.sharing import stored_or_scenario
+from playground.io.errors import ANOTHER_RUN, BadInput, NothingFails
+from playground.io.escaping import brief
+from playground.io.terminal import confirm, tell
+from playground.runs.scenario import Scenario
+from playground.session.language import read_duration
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.planted_bugs.mutation import planted_now
+from playground.session.recording import Recording, StoredRun
+
+TODAY = "What follows is today's run from the same seed and commands."
+
+
+class OpenRun(NamedTuple):
+    """A run to work on. `stored` is its file or line, unless it is a scenario or has another seed now."""
+
+    run: Recording | Scenario
+    stored: StoredRun | None = None
+    divergence: Divergence | None = None
+
+    @property
+    def plant(self) -> str | None:
+        """The planted bug of a recording."""
+        return (self.run.plant or None) if isinstance(self.run, Recording) else None
+
+    @property
+    def notice(self) -> str:
+        """The sentence about the divergence, for whatever outlasts the terminal; usually empty."""
+        return str(self.divergence or "")
+
+    def saved_run(self) -> tuple[str, ...]:
+        """The `whole_account` of a run that has diverged; usually empty."""
+        return whole_account(self.stored, self.divergence) if self.stored and self.divergence else ()
+
+    @property
+    def code(self) -> int:
+        """The exit code of a command that has nothing else to report."""
+        return ANOTHER_RUN if self.divergence else 0
+
+    @contextmanager
+    def playing(self) -> Iterator[None]:
+        """Plant the run's bug, and be `excusing`."""
+        with self.excusing(), with_bug(self.plant):
+            yield
+
+    @contextmanager
+    def excusing(self) -> Iterator[None]:
+        """What is impossible in another run than the saved one is not reported as the person's mistake."""
+        try:
+            yield
+        except BadInput as error:
+            if self.divergence is None:
+                if self.stored is not None and isinstance(error, NothingFails) and not self.plant:
+                    raise with_advice(error, self.stored) from None
+                raise
+            tell(f"playground: in today's run, which is not the saved one: {error}")
+            raise click.exceptions.Exit(ANOTHER_RUN) from None
+
+
+def opened(
+    argument: str, seed: int | None = None, until: str | None = None, label: str = "", follows: str = TODAY
+) -> OpenRun:
+    """The run that an argument names. Raises BadInput.
+
+    If it diverges by the time `until`, standard error gets the account of the saved run, after a `label` and before
+    the sentence `follows`.
+    """
+    found = stored_or_scenario(argument, confirm)
+    if isinstance(found, Scenario):
+        return OpenRun(found if seed is None else replace(found, seed=seed))
+    run = to_play(found)
+    if seed not in (None, run.seed):
+        return OpenRun(replace(run, seed=seed))
+    end = run.until if until is None else read_duration(until)
+    divergence = compare(found, end, ReplayProgress(min(end, run.until)))
+    if divergence is not None:
+        tell("\n".join(filter(None, (f"{label}{divergence}", *account(found, divergence), follows))))
+    return OpenRun(run, found, divergence)
+
+
+def to_play(stored: StoredRun) -> Recording:
+    """The recording with the bug that it will be played with: its own, or that of `--plant`. Raises BadInput."""
+    own, asked = stored.recording.plant, planted_now()
+    if own and asked and own != asked:
+        raise BadInput(
+            f'the run was saved with the planted bug "{brief(own)}", and plants it itself; leave out --plant'
+        )
+    return replace(stored.recording, plant=asked or (own if is_known(own) else ""))
+
+
+class ReplayProgress:
+    """Tells on standard error how far a replay has come, if it will take more than some seconds. Times are in us."""
+
+    QUIET, LONGEST_PAUSE = 2.0, 30.0
+
+    def __init__(self, until: int, hint: str = "Ctrl-C stops it", clock: Callable[[], float] = time.monotonic) -> None:
+        self._until, self._hint, self._clock = until, hint, clock
+        self._began, self._next = clock(), self.QUIET
+
+    def __call__(self, now: int) -> None:
+        taken = self._clock() - self._began
+        if taken < self._next or not now:
+            return
+        self._next = taken + min(taken, self.LONGEST_PAUSE)
+        left = taken * (self._until - now) / now
+        if left > 5 * self.QUIET:
+            rest = f"{left / 60:,.0f} min" if left > 90 else f"{left:.0f} s"
+            tell(f"Replayed {now / 1e6:,.0f} s of {self._until / 1e6:,.0f} s; about {rest} to go ({self._hint}).")

@@ -1,0 +1,41 @@
+"""Runs `playground placement`. Standard output has the table or the JSON and nothing else."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from time import perf_counter
+
+from rich.console import Console
+
+from playground.io.console import Report
+from playground.io.errors import BadInput
+from playground.io.output_file import outputs
+from playground.io.terminal import say_json
+from playground.search.placement.comparison import Answer, Question, answer, chosen
+from playground.search.placement.report import as_json, print_plots, print_table
+
+
+def compare(asked: Question, strategies: Sequence[str], plot: bool, json: str | None, force: bool) -> None:
+    """Compare the strategies and print the result."""
+    if plot and json == "-":
+        raise BadInput("--plot and --json - both write to standard output; use one of them")
+    written = outputs({"--json": json}, force) if json not in (None, "-") else {}
+    answers = [_ask(name, asked) for name in chosen(strategies)]
+    if json == "-":
+        say_json(as_json(asked, answers))
+        return
+    for each in written.values():
+        each.write(as_json(asked, answers).encode() + b"\n")
+    console = Report()
+    print_table(asked, answers, console)
+    if plot:
+        print_plots(asked, answers, console)
+
+
+def _ask(name: str, asked: Question) -> Answer:
+    """The result of one strategy. A terminal shows its name in the meantime."""
+    console = Console(stderr=True)
+    if not console.is_terminal:
+        return answer(name, asked, perf_counter)
+    with console.status(f"{name}: placing {asked.keys:,} keys"):
+        return answer(name, asked, perf_counter)

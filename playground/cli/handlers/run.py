@@ -1,0 +1,270 @@
+"""The command `playground run`. Standard output has the report and nothing else."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import time
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+from rich.console import Console
+
+from algorithms.units import SECOND
+from nodes.observation import Observer
+from playground.checks.histories.lines import write_histories
+from playground.checks.verdict import CheckResult
+from playground.cli.commands import planting
+from playground.debug.reports.cases import Suite, annotate, junit, suite_of
+from playground.io.console import Report
+from playground.io.errors import BadInput
+from playground.io.output_file import Output, outputs
+from playground.io.signals import interrupts_noted
+from playground.io.terminal import say, say_json, tell
+from playground.runs.report import print_report
+from playground.runs.run import Run, RunResult, as_json, run
+from playground.runs.scenario import Scenario, load
+from playground.session.failure import crash_handler
+from playground.session.language import read_duration
+from playground.session.own_code import hosting, is_hosted
+from playground.session.recording import save
+from playground.session.spec import Spec
+
+if TYPE_CHECKING:
+    from playground.cli.handlers.events import Recorder
+    from playground.debug.reports.page import Chapter
+    from playground.debug.stored.saving import Notes
+
+Move = Callable[[int], None]
+
+FILE = "--events-to"
+
+
+class EventOptions(msgspec.Struct, frozen=True):
+    """`shown` events are printed, and `file` gets them as JSON lines. `only` and `around` choose among them."""
+
+    shown: bool = False
+    file: str | None = None
+    only: str | None = None
+    around: str | None = None
+
+    @classmethod
+    def typed(cls, events: str | None, file: str | None, only: str | None, around: str | None) -> EventOptions:
+        """From the command line. Rule ids have dots and partitions have slashes, so neither alone makes a file."""
+        if events and re.search(r"^\.{0,2}[/\\]|\.(jsonl?|ndjson|log|txt)$", events):
+            if file is not None:
+                raise BadInput(f"--events and {FILE} both name a file; leave one out")
+            return cls(False, events, only, around)
+        return cls(events is not None, file, ",".join(filter(None, (events, only))) or only, around)
+
+    @property
+    def wanted(self) -> bool:
+        """Whether anybody wants to see events."""
+        return self.shown or self.file is not None
+
+    def check(self) -> None:
+        """Raise BadInput if the options make no sense together."""
+        for option, value in (("--only", self.only), ("--around", self.around)):
+            if value is not None and not self.wanted:
+                raise BadInput(f"{option} chooses among events; add --events, or {FILE} FILE")
+        if self.around is not None:
+            self.time()
+
+    def time(self) -> int:
+        """How far from the first violation an event may be, microseconds."""
+        time = read_duration(self.around or "")
+        if time < 0:
+            raise BadInput(f"--around takes a time on both sides of the first violation, such as 2s, not {self.around}")
+        return time
+
+
+NO_EVENTS = EventOptions()
+
+
+class Options(msgspec.Struct, frozen=True):
+    """The options of `playground run`."""
+
+    seed: int | None = None
+    json: str | None = None
+    history: str | None = None
+    save: str | None = None
+    verify: bool = False
+    given: str = ""
+    force: bool = False
+    verbose: bool = False
+    events: EventOptions = EventOptions()
+    junit: str | None = None
+    html: str | None = None
+    observers: tuple[Observer, ...] = ()
+
+
+class JointReports:
+    """The reports that all runs of a command share: annotations, a JUnit file and a page."""
+
+    def __init__(self, outputs: dict[str, Output], speak: Callable[[str], None]) -> None:
+        self._outputs, self._speak = outputs, speak
+        self._suites: list[Suite] = []
+        self._chapters: list[Chapter] = []
+
+    def add(self, running: Run, result: RunResult, wall_seconds: float) -> None:
+        """Write them anew with this run, so that they are there however the next one ends."""
+        self._suites.append(suite_of(result, wall_seconds))
+        for case in self._suites[-1].cases:
+            annotate(running.scenario, case, self._speak)
+        if output := self._outputs.get("--junit"):
+            output.write(junit(self._suites))
+        if output := self._outputs.get("--html"):
+            from playground.debug.reports.page import chapter, page
+
+            self._chapters.append(chapter(running, result))
+            output.write(page(self._chapters))
+
+
+def run_all(names: list[str], options: Options, profile: str | None = None) -> int:
+    """Run every scenario. Returns the gravest exit code."""
+    options.events.check()
+    scenarios = [load(name).with_profile(profile) for name in names]
+    outputs = _outputs(options, names)
+    if len(scenarios) > 1 and (options.json or options.history or options.save or options.given or options.events.file):
+        raise BadInput(f"--json, --history, --save, {FILE} and --input work with one scenario only")
+    if options.json == "-" and options.events.shown:
+        raise BadInput(f"--json - and --events both print; write the events to a file with {FILE} FILE")
+    codes, joint = [], JointReports(outputs, tell if options.json == "-" else say)
+    for scenario in scenarios:
+        codes.append(
+            _run_one(msgspec.structs.replace(scenario, typed=scenario.typed + planting()), options, outputs, joint)
+        )
+        if codes[-1] == 130:
+            break
+    return max(codes, key=(0, 3, 1, 130).index)
+
+
+def _outputs(options: Options, names: list[str]) -> dict[str, Output]:
+    """The files to write, by option. Raises BadInput before anything runs if one of them cannot be written."""
+    paths = {"--json": options.json, "--history": options.history, "--save": options.save, FILE: options.events.file}
+    paths |= {"--junit": options.junit, "--html": options.html}
+    asked = {option: path for option, path in paths.items() if path is not None and (option, path) != ("--json", "-")}
+    return outputs(asked, options.force, (*names, options.given))
+
+
+def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], joint: JointReports) -> int:
+    began = time.perf_counter()
+    recorder = _recorder(scenario.spec, options.json is not None) if options.events.wanted or options.json else None
+    notes = _notes(scenario, options.seed) if "--save" in outputs else None
+    observers = (*(recorder.observers if recorder else ()), *(notes.observers if notes else ()), *options.observers)
+    with crash_handler(scenario.spec, scenario.seed if options.seed is None else options.seed) as door:
+        running = Run(scenario, options.seed, options.given, observers)
+        door.recording = lambda: running.recording
+        if recorder is not None:
+            recorder.follow(running.session)
+        if notes is not None:
+            notes.follow(running.session)
+        interrupted = _play(running, scenario.name)
+        result = running.result(interrupted=interrupted)
+    counted: dict[str, Any] = {}
+    if recorder is not None:
+        from playground.cli.handlers.events import hand_out
+        from playground.debug.event_report import with_evidence
+
+        checks = with_evidence(result.checks, recorder.log, scenario.spec.clients)
+        result = msgspec.structs.replace(result, checks=checks)
+        hand_out(options.events, recorder.log, checks, scenario.spec, outputs.get(FILE))
+        counted = recorder.numbers()
+    took = time.perf_counter() - began
+    if notes is not None:
+        outputs["--save"].write(save(running.recording, notes.origin(running, result)) + b"\n")
+    _hand_out(running, result, took, options, outputs, counted)
+    if options.verify and not interrupted and not _verify(scenario, options, result):
+        differs = CheckResult("determinism", "fail", "a second run gave a different digest")
+        result = msgspec.structs.replace(result, verdict="fail", checks=(*result.checks, differs))
+    joint.add(running, result, took)
+    return 130 if interrupted else 3 if result.is_undecided else int(result.verdict != "pass")
+
+
+def _play(running: Run, name: str) -> bool:
+    """Run to the end, with a progress bar on a terminal. Returns True if Ctrl-C stopped the run.
+
+    A run stops between two turns, never inside one: half a turn would look like a broken rule.
+    """
+    with _bar(name) as move, interrupts_noted() as interrupted:
+        for now in running.go_on():
+            move(now)
+            if interrupted():
+                return True
+    return False
+
+
+@contextlib.contextmanager
+def _bar(name: str) -> Iterator[Move]:
+    console = Console(stderr=True)
+    if not console.is_terminal:
+        yield lambda now: None
+        return
+    from rich.progress import BarColumn, Progress, TextColumn, TimeElapsedColumn
+
+    columns = (TextColumn("{task.description}"), BarColumn(), TextColumn("{task.fields[virtual]}"), TimeElapsedColumn())
+    with Progress(*columns, console=console, transient=True) as progress:
+        task = progress.add_task(name, total=None, virtual="")
+        yield lambda now: progress.update(task, virtual=f"{now / SECOND:.1f} s of virtual time")
+
+
+def _hand_out(
+    running: Run,
+    result: RunResult,
+    wall_seconds: float,
+    options: Options,
+    outputs: dict[str, Output],
+    counted: dict[str, Any],
+) -> None:
+    if "--history" in outputs:
+        outputs["--history"].write(
+            "".join(f"{line}\n" for line in write_histories(running.histories, result.not_done)).encode()
+        )
+    if "--json" in outputs:
+        outputs["--json"].write(as_json(result, wall_seconds, counted) + b"\n")
+    if options.json == "-":
+        say_json(as_json(result, wall_seconds, counted).decode())
+    else:
+        failed = result.verdict == "fail" and not options.events.shown
+        print_report(result, wall_seconds, Report(), options.verbose, _story(running, result) if failed else ())
+
+
+def _recorder(spec: Spec, measured: bool = False) -> Recorder:
+    """Import what logs events only when somebody wants them."""
+    from playground.cli.handlers.events import Recorder
+
+    return Recorder(spec, measured)
+
+
+def _notes(scenario: Scenario, seed: int | None) -> Notes:
+    from playground.debug.stored.saving import Notes
+
+    return Notes(scenario.under(scenario.seed if seed is None else seed).spec)
+
+
+def _story(running: Run, result: RunResult) -> list[str]:
+    """The events that led to a failure."""
+    from playground.debug.event_report import what_led
+
+    return what_led(running.recording, result.checks, result.given)
+
+
+def _verify(scenario: Scenario, options: Options, first: RunResult) -> bool:
+    if is_hosted(scenario.spec):
+        hosting().forget()
+    digest = run(scenario, options.seed, lambda: lambda: True, options.given).digest
+    same = digest == first.digest
+    words = "the same digest" if same else f"a different digest: {digest}"
+    tell(f"  {'✓' if same else '✗'} determinism: a second run gave {words}")
+    return same
+
+
+# ---------------------------------------------------------------- replay
+
+
+def replay_file(path: str, until: str | None, events: EventOptions = NO_EVENTS) -> str:
+    """Repeat a recording. Returns its digest and the state of the servers."""
+    from playground.cli.handlers import replay
+
+    return replay.replay(path, replay.Options(until, events)).text

@@ -1,0 +1,147 @@
+"""The work of `playground shrink` and `playground museum shrink`."""
+
+from __future__ import annotations
+
+import re
+import textwrap
+import time
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from statistics import median
+from typing import NamedTuple
+
+from algorithms.machine import counted
+from playground.debug.travel.sharing import as_scenario, named
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument, visible
+from playground.io.output_file import Output
+from playground.io.signals import interrupts_noted
+from playground.io.terminal import say, tell
+from playground.runs.run import Run
+from playground.runs.scenario import Expectations, Scenario
+from playground.search.shrinking.attempt import EXCEPTION
+from playground.search.shrinking.edits import REQUESTS
+from playground.search.shrinking.shrinker import Shrinker
+from playground.session.failure import crash_handler
+from playground.session.planted_bugs.catalogue import planted_bug, with_bug
+from playground.session.recording import Recording
+
+OTHER_SEEDS = range(900_000, 900_020)
+"""Those under which a shrunk scenario is tried."""
+LATE, LAST = 0.55, 0.85
+"""Shares of the limit: after the first the draws are named, and after the second the other seeds are tried."""
+
+
+def shrinker_of(run: Recording | Scenario, check: str = "", plant: str | None = None) -> Shrinker:
+    """A scenario is played first, so that its steps and its storm become commands. Raises BadInput."""
+    if isinstance(run, Recording):
+        return Shrinker(run, Expectations().settle, check, plant)
+    with with_bug(plant):
+        running = Run(run)
+        try:
+            deque(running.go_on(), maxlen=0)
+            story = running.story
+        except BadInput:
+            raise
+        except Exception:  # The shrinker meets it again, as the failure to keep.
+            story = running.recording
+    expected = "" if plant else next(iter(run.expect.fails), "")
+    return Shrinker(story, run.expect.settle, check or expected, plant)
+
+
+def _shrink(shrinker: Shrinker, used: Callable[[], float], show: Callable[[str], object]) -> list[bool]:
+    """`used` returns the share of the limit that has passed. Returns whether the result fails under each other seed."""
+    for gain in shrinker.attempts(lambda: used() > LATE):
+        if gain:
+            show(visible(f"  {gain + ':':<24} {shrinker.summary}"))
+        if used() > LAST:
+            show("stopped early; this is the best so far")
+            break
+    return [shrinker.fails_under(each) for each in OTHER_SEEDS if used() < 1]
+
+
+def shrink_run(
+    run: Recording | Scenario, check: str, seconds: float, output: Output | None, plant: str | None = None
+) -> int:
+    """Shrink for about `seconds` at most, and write or print the scenario. Returns 130 after Ctrl-C."""
+    began = time.monotonic()
+    with crash_handler(run.spec, run.seed) as door:
+        shrinker = shrinker_of(run, check, plant)
+        door.recording = lambda: shrinker.best
+        tell(f"{shrinker.violation.name} fails with {shrinker.summary}")
+        with interrupts_noted() as interrupted:
+            tried = _shrink(shrinker, lambda: 1 if interrupted() else (time.monotonic() - began) / seconds, tell)
+            others = f"and under {sum(tried)} of {counted(len(tried), 'other')}" if tried else "and no other was tried"
+            _write(shrinker, f"It fails under its own seed, {others}.", output, plant)
+            return 130 if interrupted() else 0
+
+
+def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | None) -> None:
+    check, planting = shrinker.violation, f" --plant {plant}" if plant else ""
+    paragraphs = (str(check.violations[0]), seeds + f" It needs{planting}." * bool(plant))
+    story = "".join(f"{textwrap.fill(each, 116, break_on_hyphens=False)}\n" for each in paragraphs)
+    what = "ends in an exception" if check.name == EXCEPTION else f"breaks {check.name}"
+    text = _tidied(as_scenario(shrinker.best, f"A small run that {what}", shrinker.settle, story))
+    if REQUESTS.of(shrinker.best):
+        table = "" if "\n[expect]\n" in text else "\n[expect]\n"  # It is the last one.
+        text += f'{table}may_fail = ["steps"]  # Once the bug is gone, other requests may be refused.\n'
+    if output is None:
+        say(text.rstrip())
+    else:
+        output.write(text.encode())
+    tell(seeds)
+    if output is not None and check.name != EXCEPTION:
+        tell(f"To see why: playground open {as_argument(output.path)} --check {check.name}{planting}")
+
+
+def _tidied(toml: str) -> str:
+    """The same TOML as a person would write it: names on one line, and no needless backslashes in the steps."""
+    head, cluster, tables = toml.rpartition("\n[cluster]\n")
+    tables = re.sub(r'\[\n((?: +"\w+",\n)+)\]', lambda found: f"[{' '.join(found[1].split())[:-1]}]", tables)
+    return re.sub(r'(?<![\\"])\\"', '"', head) + cluster + tables
+
+
+# ---------------------------------------------------------------- the museum
+
+
+class ShrinkResult(NamedTuple):
+    """What came of shrinking the failure of a planted bug. Sizes count commands and operations together."""
+
+    seed: int
+    before: int
+    after: int
+    draws: int
+    tried: list[bool]
+    cpu_seconds: float
+
+    def __str__(self) -> str:
+        sizes = f"{self.before:5,} to {self.after:3,}, {counted(self.draws, 'draw')}"
+        return f"seed {self.seed:<3} {sizes}, {sum(self.tried)} of {len(self.tried)} seeds, {self.cpu_seconds:.0f} s"
+
+
+def shrunk(bug: str, seeds: int, seconds: float) -> ShrinkResult | None:
+    """Shrink the first swarm that the bug breaks, within `seconds` of processor time; None if it breaks none."""
+    for seed in range(1, seeds + 1):
+        began = time.process_time()
+        with suppress(BadInput):
+            shrinker = shrinker_of(named(f"{planted_bug(bug).storm}@{seed}:swarm"), plant=bug)
+            if shrinker.needs_bug:
+                break
+    else:
+        return None
+    before, tried = shrinker.size, _shrink(shrinker, lambda: (time.process_time() - began) / seconds, str)
+    return ShrinkResult(seed, before, shrinker.size, len(shrinker.best.spec.draws), tried, time.process_time() - began)
+
+
+def museum_lines(bugs: Sequence[str], results: Iterator[ShrinkResult | None]) -> Iterator[str]:
+    """A line for each bug as soon as it is known, and the medians."""
+    found = []
+    for bug, each in zip(bugs, results, strict=True):
+        yield f"{bug:<{max(map(len, bugs))}}  {each or 'no failure to shrink'}"
+        found += [each] if each else []
+    if found:
+        size, took = median(each.after for each in found), median(each.cpu_seconds for each in found)
+        free = sum(sum(each.tried) == len(OTHER_SEEDS) for each in found)
+        yield f"median of {counted(len(found), 'bug')}: {size:g} commands and operations, {took:.0f} CPU seconds"
+        yield f"{free} of {len(found)} fail under all {len(OTHER_SEEDS)} other seeds"

@@ -1,0 +1,192 @@
+"""What `playground sweep` does. However a sweep ends, the results so far are stored and reported."""
+
+from __future__ import annotations
+
+import math
+import os
+import re
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, nullcontext
+from importlib.util import find_spec
+from typing import NamedTuple
+
+from playground.cli.handlers.sweep_files import Files, as_case
+from playground.debug.reports.cases import annotate
+from playground.io.errors import BUG, BadInput
+from playground.io.escaping import brief
+from playground.io.ranges import WHOLE
+from playground.io.signals import interrupts_noted
+from playground.io.terminal import tell
+from playground.runs.run import refuse_unknown_checks
+from playground.runs.scenario import Scenario, load
+from playground.search.sweeps.batch import SeedResult
+from playground.search.sweeps.history import show_command, totals_text
+from playground.search.sweeps.progress import SweepProgress
+from playground.search.sweeps.store import Store, Summary, open_store, usual_path
+from playground.search.sweeps.sweep import Sweep
+from playground.search.sweeps.workers import Workers, cores, processes
+from playground.session.own_code import SECRET
+
+USUAL_SEEDS = 100
+UNITS = {"ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3_600, "d": 86_400}
+MOST_ANNOTATIONS = 10
+"""GitHub shows no more errors of one step."""
+INTERRUPTED = "interrupted"
+
+
+class Options(NamedTuple):
+    """The options of `playground sweep` that say what to run, as they were typed."""
+
+    seeds: str | None
+    first: int | None
+    profile: str | None
+    jobs: int | None
+    dask: str | None
+    until_failure: bool
+    time: str | None
+
+    @property
+    def is_endless(self) -> bool:
+        """Whether only the time or a failure ends the sweep."""
+        return self.seeds is None and (self.until_failure or self.time is not None)
+
+
+def read_seeds(text: str, first: int | None = None) -> range:
+    """`0..9999`, with both ends, or a number of seeds from `first` on (1 by default). Raises BadInput."""
+    found = re.fullmatch(r"(-?[0-9]{1,30})(?:\.\.(-?[0-9]{1,30}))?", text.strip())
+    start = 1 if first is None else first
+    if found and found[2] and first is not None:
+        raise BadInput(f"--seeds {found[0]} has its first seed; leave out --from")
+    seeds = found and (range(int(found[1]), int(found[2]) + 1) if found[2] else range(start, start + int(found[1])))
+    if not seeds:
+        raise BadInput(f'--seeds takes a number above 0, or a rising range such as 0..9999, not "{brief(text)}"')
+    if seeds[0] not in WHOLE:
+        raise BadInput(f"seeds are between {WHOLE.least} and {WHOLE.most}, and {seeds[0]} is not")
+    if seeds[-1] not in WHOLE:
+        raise BadInput(f"{seeds.stop - seeds.start} seeds from {seeds[0]} on exceed the largest seed, {WHOLE.most}")
+    return seeds
+
+
+def read_seconds(text: str) -> float:
+    """A length of wall time such as `90s`, `10m` or `1h30m`. Raises BadInput."""
+    part = r"([0-9]{1,9}(?:\.[0-9]{1,9})?) ?(ms|s|min|m|h|d) ?"
+    seconds: float = sum(float(number) * UNITS[unit] for number, unit in re.findall(part, text))
+    if not seconds or not re.fullmatch(f"(?:{part})+", text):
+        raise BadInput(f'--time takes a time above 0 with its unit, such as 90s, 10m or 2h, not "{brief(text)}"')
+    return seconds
+
+
+def sweep_all(names: Sequence[str], options: Options, path: str | None, files: Files) -> int:
+    """Sweep the scenarios into the store at `path`, and write the `files`. Returns the exit code."""
+    seeds = read_seeds(options.seeds if options.seeds is not None else str(USUAL_SEEDS), options.first)
+    seeds = range(seeds.start, int(WHOLE.most) + 1) if options.is_endless else seeds
+    limit = math.inf if options.time is None else read_seconds(options.time)
+    scenarios = [load(name).with_profile(options.profile) for name in dict.fromkeys(names)]
+    for each in scenarios:
+        refuse_unknown_checks(each)
+    total = math.inf if options.is_endless else (seeds.stop - seeds.start) * len(scenarios)
+    with _without_secret(), open_store(path, is_optional=path == usual_path()) as store:
+        trouble = None
+        with _hire(options, total) as workers:
+            store.begin(scenarios, str(workers))
+            follower = Follower(scenarios, store, SweepProgress(total, limit), files.speak)
+            try:
+                state = follower.follow(Sweep(scenarios, seeds, workers), workers, options.until_failure)
+            except BadInput as error:
+                state, trouble = "broken off", error
+            summary = store.end(state)
+        files.speak(totals_text(summary))
+        if store.path is not None:
+            files.speak(f"stored: {show_command(summary, store.path)}")
+        files.write(store, summary, scenarios)
+    if trouble is not None:
+        raise trouble
+    return _exit_code(summary)
+
+
+@contextmanager
+def _without_secret() -> Iterator[None]:
+    """Workers on this machine inherit the environment, and they may run a learner's code."""
+    secret = os.environ.pop(SECRET, None)
+    try:
+        yield
+    finally:
+        if secret is not None:
+            os.environ[SECRET] = secret
+
+
+def _hire(options: Options, runs: float) -> Workers:
+    jobs = options.jobs or int(min(cores(), runs))
+    if options.dask is None:
+        return processes(jobs)
+    if not re.fullmatch(r"local|((tcp|tls|wss?)://)?[\w.:\[\]-]+:[0-9]{1,5}", options.dask):
+        raise BadInput(f'--dask takes "local" or a scheduler such as tcp://host:8786, not "{brief(options.dask)}"')
+    if options.jobs and options.dask != "local":
+        raise BadInput("a sweep uses all workers of a scheduler; leave out --jobs")
+    if find_spec("distributed") is None:
+        raise BadInput("--dask needs Dask; install it with: pip install 'cluster-playground[dask]'")
+    from playground.search.sweeps.dask_workers import DaskWorkers
+
+    return DaskWorkers(options.dask, jobs)
+
+
+def _exit_code(summary: Summary) -> int:
+    if summary.state == INTERRUPTED:
+        return 130
+    if any(each.errors for each in summary.totals):
+        return BUG
+    return int(any(each.passed < each.runs or each.never for each in summary.totals)) if summary.totals else 3
+
+
+class Follower:
+    """Stores results as they come, and prints those that fail."""
+
+    def __init__(
+        self, scenarios: Sequence[Scenario], store: Store, progress: SweepProgress, speak: Callable[[str], None]
+    ) -> None:
+        self._scenarios = {each.typed: each for each in scenarios}
+        self._store, self._progress, self._speak = store, progress, speak
+        self._printed = 0
+
+    def follow(self, sweep: Sweep, workers: Workers, until_failure: bool) -> str:
+        """Returns how the sweep has ended."""
+        # Raised at any point, Ctrl-C could leave a future locked. But a run in this process has to be broken off.
+        ctrl_c = interrupts_noted() if workers.capacity > 1 else nullcontext(lambda: False)
+        try:
+            with ctrl_c as interrupted:
+                for results in sweep:
+                    self._take(results, workers)
+                    if state := INTERRUPTED if interrupted() else self._early_end(until_failure):
+                        return state
+        except KeyboardInterrupt:
+            return INTERRUPTED
+        finally:
+            self._progress.hide()
+        return "complete"
+
+    def _early_end(self, until_failure: bool) -> str:
+        progress = self._progress
+        if progress.done == progress.total:
+            return ""
+        if until_failure and progress.failed:
+            return "stopped at a failure"
+        return "stopped at its time limit" if progress.elapsed >= progress.limit else ""
+
+    def _take(self, results: list[SeedResult], workers: Workers) -> None:
+        self._store.add(results)
+        self._progress.count(results)
+        for each in results:
+            if each.verdict != "pass":
+                self._print(each)
+        for loss in workers.losses(is_last=self._progress.done == self._progress.total):
+            self._progress.hide()
+            tell(f"playground: {loss}; its seeds are run again")
+        self._progress.show()
+
+    def _print(self, failure: SeedResult) -> None:
+        self._progress.hide()
+        name = f"{failure.scenario}, " if len(self._scenarios) > 1 else ""
+        self._speak(f"✗ {name}seed {failure.seed}: {failure.complaint}\n  repeat: {failure.repeat}")
+        self._printed += 1
+        if self._printed <= MOST_ANNOTATIONS:
+            annotate(self._scenarios[failure.scenario], as_case(failure), self._speak)

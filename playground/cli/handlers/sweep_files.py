@@ -1,0 +1,100 @@
+"""The files that a sweep leaves: JSON, JUnit, a page, and its first failure as a small scenario.
+
+They are written from the store run by run, so their size takes no memory.
+"""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import redirect_stdout
+from itertools import chain, islice
+
+from msgspec.structs import replace
+
+from playground.debug.reports.cases import Case, Suite, annotate, junit
+from playground.io.errors import BadInput
+from playground.io.output_file import Output, outputs
+from playground.io.terminal import say, tell
+from playground.runs.scenario import Scenario
+from playground.search.sweeps.batch import SeedResult
+from playground.search.sweeps.history import facts
+from playground.search.sweeps.store import Store, Summary, Total
+
+MOST_ON_A_PAGE = 200
+"""Failures."""
+SHRINKING = 120
+"""Seconds at most."""
+
+
+class Files:
+    """`paths` are by option, None where it was not given. Raises BadInput at once if one cannot be written."""
+
+    def __init__(self, paths: Mapping[str, str | None], force: bool, inputs: tuple[str, ...]) -> None:
+        given = {option: path for option, path in paths.items() if path is not None}
+        self._prints_json = given.get("--json") == "-"
+        if self._prints_json:
+            del given["--json"]
+        self._outputs = outputs(given, force, inputs)
+        self.speak = tell if self._prints_json else say
+        """Prints what is meant for people."""
+
+    def write(self, store: Store, summary: Summary, scenarios: Sequence[Scenario]) -> None:
+        """Write them. Those that need no further run come first, in case somebody presses Ctrl-C again."""
+        if self._prints_json:
+            print_json(store, summary)
+        if output := self._outputs.get("--json"):
+            output.write(map(str.encode, _as_json(store, summary)))
+        if output := self._outputs.get("--junit"):
+            output.write(junit([_suite(each, store.runs(summary.id, each.scenario)) for each in summary.totals]))
+        failures = list(islice(store.runs(summary.id, failed=True), MOST_ON_A_PAGE))
+        named = {each.typed: each for each in scenarios}
+        for total in summary.totals:
+            for case in _never(total):
+                annotate(named[total.scenario], case, self.speak)
+        first = next((replace(named[each.scenario], seed=each.seed) for each in failures if each.digest), None)
+        if output := self._outputs.get("--html"):
+            from playground.debug.reports.page import sweep_page
+
+            output.write(sweep_page(facts(summary), failures, first))
+        if (output := self._outputs.get("--shrink")) and first is not None:
+            self._shrink(first, output)
+
+    def _shrink(self, scenario: Scenario, output: Output) -> None:
+        from playground.cli.handlers.shrink import shrink_run
+
+        try:
+            with redirect_stdout(sys.stderr if self._prints_json else sys.stdout):
+                shrink_run(scenario, "", SHRINKING, output)
+        except BadInput as error:
+            tell(f"playground: seed {scenario.seed} was not shrunk: {error}")
+
+
+def as_case(run: SeedResult) -> Case:
+    """A run for JUnit and for annotations."""
+    return Case(f"seed {run.seed}", run.verdict, run.complaint, run.repeat, run.cpu_seconds)
+
+
+def _never(total: Total) -> list[Case]:
+    repeat = f"playground sweep {total.scenario} --seeds {total.first_seed}..{total.last_seed}"
+    return [Case(step, "fail", gap, repeat) for step, gap in zip(total.never, total.gaps, strict=True)]
+
+
+def _suite(total: Total, runs: Iterator[SeedResult]) -> Suite:
+    tests, cases = total.runs + len(total.never), chain(map(as_case, runs), _never(total))
+    return Suite(total.scenario, tests, tests - total.passed - total.errors, total.errors, total.cpu_seconds, cases)
+
+
+def print_json(store: Store, summary: Summary, failed: bool = False) -> None:
+    """Print a sweep with its runs, or those that `failed`, as one object."""
+    for piece in _as_json(store, summary, failed):
+        sys.stdout.write(piece)
+
+
+def _as_json(store: Store, summary: Summary, failed: bool = False) -> Iterator[str]:
+    yield json.dumps(facts(summary) | {"runs": []}).removesuffix("]}")
+    for number, run in enumerate(store.runs(summary.id, failed=failed)):
+        lists = {"checks": run.checks.split(), "missed": run.missed.splitlines()}
+        yield ", " * bool(number) + json.dumps(run._asdict() | lists | {"repeat": run.repeat})
+    yield "]}\n"

@@ -1,0 +1,146 @@
+"""Why a message did not come. Most timeouts are explained by something that failed to happen."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
+
+from nodes import faults
+from nodes.agenda import is_of_kind
+from playground.debug.causes.graph import DOWN, PAUSED, Flight, Graph, Point
+
+ENDS = (faults.Kill, faults.PowerLoss, faults.Restart, faults.StopService)
+DELAYS = (faults.Slow, faults.Delay, faults.Hold, faults.Reorder, faults.Limit, faults.HoldMessage, faults.DelayMessage)
+HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)
+LOSSES: dict[str, tuple[type[faults.Fault], ...]] = {
+    "cut": (faults.Cut, faults.Mute, faults.Deafen),
+    "partitioned": (faults.Partition,),
+    "transit": (faults.Lose,),
+    "full": (faults.Limit,),
+    "dropped": (faults.DropMessage,),
+}
+"""The faults of the network that lose a packet, by the last word of the reason that the world gives."""
+
+
+class Absence(NamedTuple):
+    """A sentence about missing messages, the moment to look at, and the fault behind it if there is one."""
+
+    text: str
+    point: Point
+    fault: Point | None = None
+    flights: tuple[Flight, ...] = ()
+
+
+def setter(point: Point) -> tuple[Point | None, int]:
+    """The turn that set the point's timer going, and how often that had run out without a remark since."""
+    found, repeats = point.cause, 0
+    while found is not None and found.timer == point.timer and not found.notes:
+        found, repeats = found.cause, repeats + 1
+    return found, repeats
+
+
+def absences(graph: Graph, point: Point) -> Iterator[Absence]:
+    """For a timer that ran out: the messages that its machine was waiting for, and what became of them."""
+    origin, repeats = setter(point)
+    kinds = graph.resets.get((point.service, point.timer.partition(" ")[0]), {})
+    if not point.notes and (repeats or not kinds):
+        return  # It is a heartbeat or a pause, and waits for nothing.
+    if origin is not None and origin.received is not None and origin.received.kind in kinds:
+        peer = origin.received.sender.node
+        found = list(_silence(graph, point, peer, origin.received.sender, origin.received.kind))
+        if found:
+            yield from found
+            return
+    # A periodic check says whom it misses, and the timeout of a request misses those that were asked.
+    words = re.findall(r"\w+", " ".join(point.deeds))
+    asked = [each.target for each in point.cause.sent] if point.cause else []
+    for peer in [each for each in graph.nodes if each in words and each != point.node] or dict.fromkeys(asked):
+        last = point
+        for last in point.earlier():
+            if last.received and last.received.sender.node == peer:
+                last = last.received.sender
+                break
+        yield from _silence(graph, point, peer, last)
+
+
+def _silence(graph: Graph, point: Point, peer: str, last: Point, kind: str = "") -> Iterator[Absence]:
+    """What became of the messages of `peer` after its turn `last`; else of those that it was to answer."""
+    turns = [each for each in graph.points[last.number + 1 : point.number] if each.service == point.service]
+    missing = [
+        flight
+        for each in turns
+        for flight in each.sent
+        if flight.receiver is None or flight.receiver.number > point.number
+    ]
+    coming = [each for each in missing if (each.sender.node, each.target) == (peer, point.node)]
+    found = list(_fates(graph, [each for each in coming if kind in ("", each.kind)], point.at))
+    for since, until, state in graph.bands(peer, point.service):
+        if state in (DOWN, PAUSED) and since <= point.at and until > last.at:
+            fault = stopped_by(graph, peer, since, state)
+            text = f"{peer} sent {f'no further {kind}' if kind else 'nothing more'}: it was {state}"
+            found.append(Absence(text, fault or last, fault))
+            break
+    going = [each for each in missing if (each.sender.node, each.target) == (point.node, peer)]
+    yield from found or (each for each in _fates(graph, going, point.at) if each.fault)
+
+
+def _fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
+    """One sentence for all messages with the same fate."""
+    groups: dict[str, list[Flight]] = {}
+    for each in flights:
+        is_lost = each.loss and each.lost_at <= now
+        groups.setdefault(f"lost ({each.loss})" if is_lost else "still under way", []).append(each)
+    for fate, group in groups.items():
+        first = group[0]
+        numbers = " ".join(f"#{each.number}" for each in group[:3]) + (f" and {len(group) - 3} more" * (len(group) > 3))
+        kinds = ", ".join(dict.fromkeys(each.kind for each in group))
+        fault = lost_by(graph, first) if fate.startswith("lost") else delayed_by(graph, first, now)
+        text = f"{kinds} {numbers} from {first.sender.node} to {first.target}: {fate}"
+        yield Absence(text, first.sender, fault, tuple(group))
+
+
+# ---------------------------------------------------------------- the fault behind it
+
+
+def lost_by(graph: Graph, flight: Flight) -> Point | None:
+    """The fault that lost the message; None if it is older than the graph."""
+    kinds = LOSSES.get(flight.loss.rpartition(" ")[2])
+    if kinds is None:
+        return stopped_by(graph, flight.target, flight.lost_at, DOWN)
+    return _last(graph, flight.lost_at, lambda fault: _hits(fault, kinds, flight))
+
+
+def delayed_by(graph: Graph, flight: Flight, now: int) -> Point | None:
+    """The fault that has held up the message until `now`, on its link or at its target; None if there is none."""
+    for since, until, state in graph.bands(flight.target, flight.sender.service):
+        if state == PAUSED and since <= now and until > flight.at:
+            return stopped_by(graph, flight.target, since, PAUSED)
+    found = _last(graph, now, lambda fault: _hits(fault, DELAYS, flight))
+    healed = _last(graph, flight.at, lambda fault: _hits(fault, HEALS, flight))
+    return None if found and healed and healed.number > found.number else found
+
+
+def stopped_by(graph: Graph, node: str, at: int, state: str) -> Point | None:
+    """The fault because of which the node was `DOWN` or `PAUSED` at this instant."""
+    if state == PAUSED:
+        return _last(graph, at, lambda fault: fault == faults.Pause(node))
+    ended = _last(graph, at, lambda fault: isinstance(fault, ENDS) and fault.node == node)
+    crashes = (each for each in graph.faults if not each.faults and each.node == node and each.at <= at)
+    return max(filter(None, (ended, *crashes)), key=lambda each: each.number, default=None)
+
+
+def _last(graph: Graph, at: int, wanted: Callable[[faults.Fault], bool]) -> Point | None:
+    return next((each for each in reversed(graph.faults) if each.at <= at and any(map(wanted, each.faults))), None)
+
+
+def _hits(fault: faults.Fault, kinds: tuple[type[faults.Fault], ...], flight: Flight) -> bool:
+    if isinstance(fault, faults.OfKind):
+        return is_of_kind(flight.message, fault.kind) and _hits(fault.fault, kinds, flight)
+    if type(fault) not in kinds:
+        return False
+    if isinstance(fault, faults.LinkFault):
+        return (fault.source, fault.target) == (flight.sender.node, flight.target)
+    if isinstance(fault, faults.Mute | faults.Deafen):
+        return fault.node == (flight.sender.node if isinstance(fault, faults.Mute) else flight.target)
+    return not isinstance(fault, faults.MessageFault) or fault.number == flight.number

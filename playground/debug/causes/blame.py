@@ -1,0 +1,167 @@
+"""When did a violation become likely, and which commands does it need?
+
+From moments of the run, other futures are played, and the share that ends in the same violation is counted. Where that
+share jumps, something decisive happened. That is a correlation. Only the counterfactual, the same run without one
+command, shows a cause.
+"""
+
+from __future__ import annotations
+
+import pickle
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from heapq import merge
+from io import BytesIO
+from itertools import pairwise
+from math import sqrt
+from typing import Any, NamedTuple
+
+from msgspec.structs import replace
+
+from algorithms.machine import Record
+from nodes.dice import Dice
+from nodes.world import MachineFailed, World
+from playground.runs.chaos.schedule import Chaos, kinds_for, storm
+from playground.runs.run import Run
+from playground.runs.scenario import Expectations, Scenario
+from playground.runs.script import Line
+from playground.session.failure import crash_handler
+from playground.session.language import Ask, parse
+from playground.session.language.steps import At, StepAction, Wait
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.recording import Intervention, Recording
+
+FEW_TURNS = 20
+"""An interval of this many turns is not divided further."""
+BATCH = 12
+"""Futures from one moment. With fewer, the intervals of "never" and "mostly" would overlap."""
+Z = 1.96
+"""The quantile of the normal distribution for 95 %."""
+
+
+class Case(NamedTuple):
+    """A run without its settle phase, in which `check` fails, perhaps with the bug `plant`."""
+
+    run: Recording
+    settle: int
+    check: str
+    plant: str | None = None
+
+
+class Future(NamedTuple):
+    """The case up to and including the instant `at`, and from there with the dice of `luck`; 0 keeps the dice."""
+
+    case: Case
+    at: int
+    luck: int = 0
+    other_faults: bool = False
+
+
+class Odds(NamedTuple):
+    """`failed` of `futures` ended in the violation, from the instant `at` (us), which is after `turns` turns."""
+
+    turns: int
+    at: int
+    failed: int
+    futures: int
+
+    @property
+    def share(self) -> float:
+        return self.failed / self.futures
+
+    @property
+    def interval(self) -> tuple[float, float]:
+        """The 95 % score interval (Wilson 1927), which is sound for few trials and at 0 and 1."""
+        middle = self.failed + Z**2 / 2
+        spread = Z * sqrt(self.failed * (1 - self.share) + Z**2 / 4)
+        return max(0.0, (middle - spread) / (self.futures + Z**2)), min(1.0, (middle + spread) / (self.futures + Z**2))
+
+
+Player = Callable[[Sequence[Future]], Iterable[bool]]
+"""Maps `fails` over futures, in this process or in several."""
+
+
+def fails(future: Future) -> bool:
+    """Whether the case's check fails in this future. Commands that have become impossible are left out."""
+    (run, settle, check, plant), at = future.case, future.at
+    with with_bug(plant), crash_handler(run.spec, run.seed):
+        running = Run(Scenario("", "blame", "", "", 0, run.spec, (), None, Expectations(settle)), run.seed)
+        deque(running.follow([each for each in run.interventions if each.at <= at], max(0, at)), maxlen=0)
+        if future.luck:
+            _change_luck(running.session.world, future.luck)
+        running.continue_with((Line(0, Wait(max(0, run.until - max(0, at)))),), _commands(future))
+        try:
+            deque(running.go_on(), maxlen=0)
+        except MachineFailed:
+            if plant is None:
+                raise
+        return any(each.name == check and each.verdict == "fail" for each in running.result().checks)
+
+
+def _commands(future: Future) -> Iterator[Line]:
+    """What is done after the moment. Other faults are those of a storm; the requests of clients stay."""
+    run, now = future.case.run, max(0, future.at)
+    later = [At(each.at - now, (StepAction(parse(each.text)),)) for each in run.interventions if each.at > future.at]
+    if future.other_faults:
+        chaos = Chaos(0, max(0, run.until - now), kinds=kinds_for(run.spec))
+        gusts = (each.step for each in storm(chaos, future.luck, run.spec) if isinstance(each.step, At))
+        requests = [each for each in later if isinstance(each.deeds[0].command, Ask)]
+        later = list(merge(requests, gusts, key=lambda step: step.at))
+    return (Line(0, each) for each in later)
+
+
+def _change_luck(world: World, luck: int) -> None:
+    """Give every stream of random numbers another state. A pickler finds them all, also inside workloads."""
+
+    class Finder(pickle.Pickler):
+        def reducer_override(self, value: object) -> Any:
+            if isinstance(value, Dice):
+                value.branch(luck)
+            return (tuple, ()) if isinstance(value, Record) else NotImplemented
+
+    Finder(BytesIO()).dump(world)
+    world.reseed(f"{world.seed}/{luck}")
+
+
+def odds(case: Case, instants: Sequence[int], other_faults: bool, budget: int, play: Player) -> list[Odds]:
+    """The odds at some moments, in order of time, from at most `budget` futures. `instants` are those of all turns.
+
+    The interval with the steepest rise is halved until it is short. Its ends were chosen for having come out far apart,
+    so they are then measured again with new futures.
+    """
+    spent = 0
+
+    def measure(turns: int) -> Odds:
+        nonlocal spent
+        at = instants[turns - 1] if turns else -1
+        futures = [Future(case, at, spent + each, other_faults) for each in range(1, BATCH + 1)]
+        spent += BATCH
+        return Odds(turns, max(0, at), sum(play(futures)), BATCH)
+
+    found = [measure(0), measure(len(instants))]
+    while spent + 3 * BATCH <= budget:
+        before, after = steepest(found)
+        if after.turns - before.turns <= FEW_TURNS or after.share <= before.share:
+            break
+        found = sorted([*found, measure((before.turns + after.turns) // 2)])
+    ends = steepest(found)
+    return [measure(each.turns) if each in ends else each for each in found]
+
+
+def steepest(found: Sequence[Odds]) -> tuple[Odds, Odds]:
+    """The neighbours between which the share rises most."""
+    return max(pairwise(found), key=lambda pair: pair[1].share - pair[0].share)
+
+
+def jump(found: Sequence[Odds]) -> tuple[Odds, Odds] | None:
+    """The closest two moments whose intervals do not overlap; None if chance could explain every rise."""
+    pairs = [(one, other) for one in found for other in found if one < other and one.interval[1] < other.interval[0]]
+    return min(pairs, key=lambda pair: pair[1].turns - pair[0].turns, default=None)
+
+
+def causes(case: Case, play: Player) -> list[Intervention]:
+    """The commands without each of which, by itself and with the same dice, the check holds."""
+    given = case.run.interventions
+    others = (replace(case.run, interventions=given[:place] + given[place + 1 :]) for place in range(len(given)))
+    stays = play([Future(case._replace(run=each), -1) for each in others])
+    return [each for each, still_fails in zip(given, stays, strict=True) if not still_fails]

@@ -1,0 +1,250 @@
+"""A space-time diagram: a stretch of a graph, with nodes as rows and time to the right. And its three file formats."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from html import escape
+from itertools import count
+from typing import Any
+
+import msgspec
+
+from playground.debug.causes.graph import DOWN, PAUSED, Flight, Graph, Point, clocks
+from playground.io.escaping import visible
+
+SHIVIZ = r"(?<host>\S*) (?<clock>{.*})\n(?<event>.*)"
+"""The expression with which ShiViz reads a log. It expects it in a file's first line."""
+
+LOST_AFTER = 1_000
+"""A message that is lost as it leaves is drawn as if it had flown for this long (us)."""
+
+COLORS = ("#0072b2", "#009e73", "#cc79a7", "#b07800", "#56b4e9", "#555555")
+TROUBLE = "#d55e00"
+"""After Okabe and Ito's palette for colour-blind readers."""
+WIDTH, LEFT, TOP, ROW = 1_200, 70, 100, 64
+MOST_LINES = 3_000
+"""Messages in a picture. Beyond that it is a solid block anyway."""
+
+
+@dataclass(frozen=True)
+class Diagram:
+    """The instants `since` to `until` (us).
+
+    `only` has words that name services, nodes, kinds of message, or anything in a message, such as a key. Words of one
+    sort are alternatives, and a word that begins with a minus excludes. `notice` is a warning that the exports carry.
+    """
+
+    graph: Graph
+    since: int
+    until: int
+    only: str = ""
+    notice: str = ""
+
+    @cached_property
+    def _words(self) -> list[str]:
+        return self.only.replace(",", " ").split()
+
+    def _chosen(self, names: list[str]) -> list[str]:
+        wanted = [each for each in names if each in self._words] or names
+        return [each for each in wanted if f"-{each}" not in self._words]
+
+    @cached_property
+    def services(self) -> list[str]:
+        return self._chosen([each.name for each in self.graph.recording.spec.services])
+
+    @cached_property
+    def _nodes(self) -> list[str]:
+        return self._chosen(self.graph.nodes)
+
+    @cached_property
+    def rows(self) -> list[str]:
+        """The nodes that are drawn. One that is not asked for stays, as the other end of messages."""
+        return [each for each in self.graph.nodes if f"-{each}" not in self._words]
+
+    @cached_property
+    def _patterns(self) -> list[tuple[re.Pattern[str], bool]]:
+        """What a text must have (True) and must not have."""
+        names = (*self.graph.nodes, *(each.name for each in self.graph.recording.spec.services))
+        words: dict[bool, list[str]] = {}
+        for each in self._words:
+            if (word := each.removeprefix("-")) and word not in names:
+                words.setdefault(word == each, []).append(re.escape(word))
+        return [(re.compile(rf"(?<!\w)({'|'.join(each)})(?!\w)", re.I), must) for must, each in words.items()]
+
+    def _fits(self, *things: object) -> bool:
+        return all(bool(pattern.search(" ".join(map(str, things)))) == must for pattern, must in self._patterns)
+
+    def shows(self, thing: Point | Flight) -> bool:
+        """Whether `only` lets it through. A fault always passes."""
+        if isinstance(thing, Flight):
+            ends = (thing.sender.node, thing.target)
+            is_between = all(each in self.rows for each in ends) and any(each in self._nodes for each in ends)
+            return thing.sender.service in self.services and is_between and self._fits(thing.kind, thing.message)
+        if thing.turn is None:
+            return True
+        return thing.service in self.services and thing.node in self._nodes and self._fits(thing, thing.turn.event)
+
+    @cached_property
+    def points(self) -> list[Point]:
+        return [each for each in self.graph.between(self.since, self.until) if self.shows(each)]
+
+    @cached_property
+    def flights(self) -> list[Flight]:
+        """The messages that leave or arrive in this stretch, in the order in which they left."""
+        points = self.graph.between(self.since, self.until)
+        found = {flight.number: flight for each in points for flight in (*each.sent, each.received) if flight}
+        return [each for _, each in sorted(found.items()) if self.shows(each)]
+
+    def end_of(self, flight: Flight) -> tuple[int, float]:
+        """Where its line ends: an instant and a row from 0. One that has not arrived ends just short of its target."""
+        source, target = self.rows.index(flight.sender.node), self.rows.index(flight.target)
+        if flight.receiver is not None:
+            return flight.receiver.at, target
+        at = max(flight.lost_at, flight.at + LOST_AFTER) if flight.loss else self.graph.recording.until
+        return at, target + 0.4 * ((source > target) - (source < target))
+
+    def bands(self, node: str) -> Iterator[tuple[int, int, str]]:
+        """The states of the node's first service, cut to this stretch."""
+        for since, until, state in self.graph.bands(node, next(iter(self.services), "")):
+            if since <= self.until and until >= self.since:
+                yield max(since, self.since), min(until, self.until), state
+
+    def share(self, at: int) -> float:
+        """Where an instant is: 0 at the left edge, 1 at the right."""
+        return (at - self.since) / max(1, self.until - self.since)
+
+    def ticks(self, most: int) -> list[tuple[int, str]]:
+        """Up to `most` round instants, with their labels."""
+        steps = (digit * 10**power for power in count() for digit in (1, 2, 5))
+        step = next(each for each in steps if each * max(1, most) > self.until - self.since)
+        digits = max(0, 7 - len(str(step)))
+        return [(at, f"{at / 1e6:.{digits}f} s") for at in range(-(-self.since // step) * step, self.until + 1, step)]
+
+
+# ---------------------------------------------------------------- SVG
+
+
+def as_svg(diagram: Diagram) -> str:
+    """A picture that needs no other file. Every line and dot has its sentence as a tooltip."""
+    kinds = list(dict.fromkeys(each.kind for each in diagram.flights))
+    bottom = _y(len(diagram.rows) - 0.5)
+    height = bottom + 70 + 18 * (len(kinds) // 6)
+    parts = [f'<rect width="{WIDTH}" height="{height}" fill="#fff"/>']
+    for at, label in diagram.ticks(10):
+        x = _x(diagram, at)
+        parts += [f'<path d="M{x} {TOP - 30}V{bottom}" stroke="#eee"/>', _text(x - 16, bottom + 14, label)]
+    parts += _lanes(diagram)
+    parts += [_arrow(diagram, each, kinds.index(each.kind)) for each in diagram.flights[-MOST_LINES:]]
+    parts += _marks(diagram, bottom)
+    parts.append(f'<rect width="{LEFT - 6}" height="{bottom}" fill="#fff"/>')
+    parts += [_text(10, _y(row) + 4, node, "#000") for row, node in enumerate(diagram.rows)]
+    for place, kind in enumerate(kinds):
+        x, y = LEFT + place % 6 * 185, bottom + 42 + 18 * (place // 6)
+        parts += [f'<path d="M{x} {y - 4}h22" stroke-width="2" {_stroke(place)}/>', _text(x + 28, y, kind)]
+    if len(diagram.flights) > MOST_LINES:
+        parts.append(_text(LEFT, height - 6, f"Only the last {MOST_LINES:,} messages are drawn.", TROUBLE))
+    if diagram.notice:
+        parts.append(_text(10, 14, diagram.notice, TROUBLE))
+    head = f'<svg xmlns="http://www.w3.org/2000/svg" aria-label="Space-time diagram" viewBox="0 0 {WIDTH} {height}"'
+    return "\n".join([f'{head} role="img" font-family="sans-serif" font-size="12">', *parts, "</svg>\n"])
+
+
+def _x(diagram: Diagram, at: int) -> float:
+    return round(LEFT + diagram.share(at) * (WIDTH - LEFT - 40), 1)
+
+
+def _y(row: float) -> int:
+    return round(TOP + row * ROW)
+
+
+def _text(x: float, y: int, text: str, color: str = "#555") -> str:
+    return f'<text x="{x:.1f}" y="{y}" fill="{color}">{escape(visible(text))}</text>'
+
+
+def _tooltip(thing: Point | Flight) -> str:
+    return f"<title>{thing.at / 1e6:.6f} s {escape(visible(str(thing)))}</title>"
+
+
+def _stroke(kind: int) -> str:
+    dashes = ("none", "6 3", "2 3")[kind // len(COLORS) % 3]
+    return f'stroke="{COLORS[kind % len(COLORS)]}" stroke-dasharray="{dashes}"'
+
+
+def _lanes(diagram: Diagram) -> Iterator[str]:
+    for row, node in enumerate(diagram.rows):
+        for since, until, state in diagram.bands(node):
+            left, right = _x(diagram, since), _x(diagram, until)
+            color = TROUBLE if state in (DOWN, PAUSED) else "#e69f00" if state.startswith("lead") else "#ccd3dc"
+            dashes = ' stroke-dasharray="3 5"' * (color == TROUBLE)
+            yield f'<path d="M{left} {_y(row)}H{right}" stroke="{color}" stroke-width="5"{dashes}/>'
+            if right - left > 7 * len(state):
+                yield _text(left + 4, _y(row) - 8, state)
+
+
+def _arrow(diagram: Diagram, flight: Flight, kind: int) -> str:
+    at, row = diagram.end_of(flight)
+    x, y = _x(diagram, at), _y(row)
+    start = f"{_x(diagram, flight.at)} {_y(diagram.rows.index(flight.sender.node))}"
+    cross = f'<path d="M{x} {y}m-4 -4l8 8m0 -8l-8 8" stroke="{TROUBLE}" stroke-width="2"/>' if flight.loss else ""
+    return f'<g>{_tooltip(flight)}<path d="M{start}L{x} {y}" {_stroke(kind)}/>{cross}</g>'
+
+
+def _marks(diagram: Diagram, bottom: int) -> Iterator[str]:
+    """A dot for each turn with a remark, and a line through all rows for each fault."""
+    free = [0.0] * 4
+    for each in [each for each in diagram.points if each.turn is None or each.deeds][-MOST_LINES:]:
+        x = _x(diagram, each.at)
+        if each.turn is not None:
+            yield f'<circle cx="{x}" cy="{_y(diagram.rows.index(each.node))}" r="3.5">{_tooltip(each)}</circle>'
+            continue
+        line = free.index(min(free))
+        yield f'<path d="M{x} {8 + 15 * line}V{bottom}" stroke="{TROUBLE}" opacity=".6">{_tooltip(each)}</path>'
+        if free[line] <= x:
+            free[line] = x + 7 * len(each.command) + 8
+            yield _text(x + 4, 18 + 15 * line, each.command, TROUBLE)
+
+
+# ---------------------------------------------------------------- for other programs
+
+
+def as_shiviz(diagram: Diagram) -> str:
+    """A log with vector clocks. It has all turns of the chosen services, because ShiViz allows no gaps."""
+    points = [each for each in diagram.graph.between(diagram.since, diagram.until) if each.service in diagram.services]
+    lines, notice = [SHIVIZ, ""], f" ({visible(diagram.notice)})" if diagram.notice else ""
+    for point, _, vector in clocks(points):
+        suffix = f"/{point.service}" if len(diagram.services) > 1 else ""
+        clock = msgspec.json.encode({node + suffix: turns for node, turns in vector.items()}).decode()
+        lines += [f"{point.node}{suffix} {clock}", f"{point.at / 1e6:.6f} s {visible(str(point))}{notice}"]
+        notice = ""
+    return "\n".join(lines) + "\n"
+
+
+def as_perfetto(diagram: Diagram) -> str:
+    """Chrome's Trace Event Format: a process for each node, a thread for each service, and messages as flows."""
+    events: list[dict[str, Any]] = []
+    for pid, node in enumerate(diagram.rows, 1):
+        events.append({"ph": "M", "name": "process_name", "pid": pid, "args": {"name": node}})
+        for tid, service in enumerate(diagram.services, pid * 100):
+            events.append({"ph": "M", "name": "thread_name", "pid": pid, "tid": tid, "args": {"name": service}})
+    if diagram.notice:
+        events.append({"ph": "i", "s": "g", "name": diagram.notice, "ts": diagram.since, "pid": 1, "tid": 100})
+    places = {}
+    for each in diagram.points:
+        if each.turn is None:
+            events.append({"ph": "i", "s": "g", "name": each.command, "ts": each.at, "pid": 1, "tid": 100})
+            continue
+        pid = diagram.rows.index(each.node) + 1
+        places[each] = {"ts": each.at, "pid": pid, "tid": pid * 100 + diagram.services.index(each.service)}
+        name = each.received.kind if each.received else each.trigger
+        details = {"what": str(each), "sent": [str(flight) for flight in each.sent]}
+        takes = max(1, diagram.graph.recording.spec.service_time)
+        events.append({"ph": "X", "name": name, "dur": takes, **places[each], "args": details})
+    for flight in diagram.flights:
+        if flight.sender in places and flight.receiver in places:
+            flow = {"name": flight.kind, "cat": "message", "id": flight.number}
+            events.append({"ph": "s", **flow, **places[flight.sender]})
+            events.append({"ph": "f", "bp": "e", **flow, **places[flight.receiver]})
+    return msgspec.json.encode({"traceEvents": events}).decode() + "\n"

@@ -1,0 +1,86 @@
+"""The other messages that a decision rests on: the rest of a quorum, of an in-sync set, of a group.
+
+They are found by experiment. A machine is pure, so its last turns can be repeated without a message, to see whether it
+still decides the same. The alternative, that each rule names its evidence, would tell what its author believed: nothing
+for other people's machines, and the wrong thing for a rule with a bug, which is when one asks.
+"""
+
+from __future__ import annotations
+
+import pickle
+from collections import deque
+from collections.abc import Iterator, Sequence
+
+from algorithms.machine import Answer, Effect, Machine, Note, Send, WallClock
+from playground.debug.causes.graph import Point
+
+WINDOW = 120
+"""How many turns of the machine before the decision are searched."""
+REPEATS = 4
+"""The most messages of one sender that may say the same."""
+
+
+def evidence(point: Point) -> list[list[Point]]:
+    """The receipts of messages like the point's own, from other nodes, without which it would decide otherwise.
+
+    There is a list for each sender, oldest first. It has several only if any one of them would have been enough.
+    """
+    if point.turn is None or point.received is None or not decision(point.turn.effects):
+        return []
+    history = _since_a_state(point)
+    senders: dict[str, list[Point]] = {}
+    for each in history[1:][-WINDOW:]:
+        if each.received is not None and each.received.kind == point.received.kind:
+            senders.setdefault(each.received.sender.node, []).append(each)
+    senders.pop(point.received.sender.node, None)
+    if not senders:
+        return []
+    first = min(history.index(receipts[-REPEATS:][0]) for receipts in senders.values())
+    machine = pickle.loads(history[0].state)
+    deque(_repeat(machine, history[1:first]), maxlen=0)
+    state, found = pickle.dumps(machine), []
+    for receipts in senders.values():
+        tails = (receipts[-count:] for count in range(1, min(REPEATS, len(receipts)) + 1))
+        found.append(next((tail for tail in tails if _is_needed(tail, state, history[first:])), []))
+    return sorted(filter(None, found), key=lambda tail: -tail[0].number)
+
+
+def decision(effects: Sequence[Effect]) -> list[object]:
+    """What a turn decides: its notes and answers or, if it has none, which kind of message it sends to whom."""
+    said: list[object] = [each for each in effects if type(each) is Note or type(each) is Answer]
+    return said or [(each.target, type(each.message)) for each in effects if type(each) is Send]
+
+
+def _since_a_state(point: Point) -> list[Point]:
+    """The machine's turns up to the point, beginning with one that has a state; empty if none has."""
+    found = [point]
+    for each in point.earlier():
+        found.append(each)
+        if each.state and len(found) > WINDOW:
+            break
+    return found[::-1] if found[-1].state else []
+
+
+def _is_needed(withheld: list[Point], state: bytes, turns: list[Point]) -> bool:
+    """Whether the last turn needs them. What an earlier round needed is left to the explanation of that round."""
+    try:
+        changed = list(_repeat(pickle.loads(state), [each for each in turns if each not in withheld]))
+    except Exception:
+        # The later events no longer fit, such as a timer that was never set. That proves nothing about the decision.
+        return False
+    last = turns[-1]
+    request = last.cause and last.cause.cause
+    is_same_round = request is not None and request.node == last.node and request.number < withheld[0].number
+    is_direct = is_same_round or (request not in withheld and not any(each.notes for each in changed[:-1]))
+    return last in changed and is_direct
+
+
+def _repeat(machine: Machine, turns: list[Point]) -> Iterator[Point]:
+    """Give the machine the events of these turns. Yields those in which it decides otherwise than it did."""
+    for each in turns:
+        assert each.turn is not None, "A machine's history consists of turns."
+        now, wall_offset = each.clock
+        if isinstance(machine, WallClock):
+            machine.wall_offset = wall_offset
+        if decision(machine.handle(each.turn.event, now)) != decision(each.turn.effects):
+            yield each

@@ -1,0 +1,363 @@
+"""The happened-before relation of a run (Lamport 1978): turns, the messages between them, and faults.
+
+Nothing is recorded while a run is played. A run is deterministic, so the graph comes from playing it again when someone
+asks, and a run that nobody asks about pays nothing.
+"""
+
+from __future__ import annotations
+
+import pickle
+from bisect import bisect_left, bisect_right
+from collections import deque
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field
+from operator import attrgetter
+
+from algorithms.machine import (
+    Answer,
+    Asked,
+    CancelTimer,
+    Invoke,
+    Note,
+    Received,
+    Record,
+    Send,
+    SetTimer,
+    Started,
+    TimerFired,
+)
+from nodes.agenda import Arrival
+from nodes.faults import Fault
+from nodes.observation import Crashed, Injected, Observation, Turn, Watch
+from playground.debug.travel.keyframes import Keyframe
+from playground.io.escaping import brief
+from playground.io.job import checkpoint
+from playground.session.events.faults import fault_line
+from playground.session.plugin.registry import system_of
+from playground.session.recording import Recording
+from playground.session.session import Session
+
+TURNS_PER_STATE = 1_000
+"""A machine's state is kept after this many of its turns, so that `evidence` need not repeat its whole life."""
+
+DOWN, PAUSED = "down", "paused"
+
+instant = attrgetter("at")
+
+
+@dataclass(eq=False, slots=True, repr=False)
+class Point:
+    """A turn of a machine, or else a fault. `number` is its place in `Graph.points`, `at` is true time (us)."""
+
+    number: int
+    at: int
+    node: str
+    """Empty for a fault of the network."""
+    service: str = ""
+    turn: Turn | None = None
+    faults: tuple[Fault, ...] = ()
+    command: str = ""
+    """The intervention behind a fault or a request, or the words for a fault that had none."""
+    before: Point | None = None
+    """The previous turn of the same service on the same node."""
+    cause: Point | None = None
+    """The turn that sent its message or set its timer, or the fault that booted it."""
+    received: Flight | None = None
+    sent: list[Flight] = field(default_factory=list)
+    clock: tuple[int, int] = (0, 0)
+    """What the node's monotonic clock showed, and the offset of its wall clock."""
+    state: bytes = b""
+    """For a few turns: the pickled machine afterwards."""
+
+    @property
+    def notes(self) -> list[Note]:
+        return [each for each in self.turn.effects if type(each) is Note] if self.turn else []
+
+    @property
+    def timer(self) -> str:
+        """The name of the timer that ran out; empty for other points."""
+        return self.turn.event.name if self.turn and type(self.turn.event) is TimerFired else ""
+
+    @property
+    def trigger(self) -> str:
+        """The event in words."""
+        match self.turn and self.turn.event:
+            case Received(source, message):
+                what = f"{self.received.kind} #{self.received.number}" if self.received else type(message).__name__
+                return f"receives {what} from {source}"
+            case TimerFired(name):
+                return f'timer "{name}" runs out'
+            case Asked(_, command):
+                return f"is asked: {self.command or brief(str(command), 80)}"
+            case Started():
+                return "starts"
+            case _:
+                return self.command
+
+    @property
+    def deeds(self) -> list[str]:
+        """The notes of the turn, and the operations that it begins and ends."""
+        found = []
+        for each in self.turn.effects if self.turn else ():
+            if type(each) is Note:
+                found.append(each.text)
+            elif type(each) is Invoke:
+                found.append(f"begins {brief(str(each.command), 80)}")
+            elif type(each) is Answer:
+                found.append(f"answers {brief(str(each.result), 80)}")
+        return found
+
+    def __str__(self) -> str:
+        if self.turn is None:
+            return self.command
+        sends = ", ".join(dict.fromkeys(each.kind for each in self.sent))
+        what = "; ".join(self.deeds) or (sends and f"sends {sends}")
+        return f"{self.node}: {self.trigger}{' → ' if what else ''}{what}"
+
+    def earlier(self) -> Iterator[Point]:
+        """The earlier turns of its machine in the same life, newest first."""
+        point = self
+        while point.before is not None and point.turn is not None and type(point.turn.event) is not Started:
+            point = point.before
+            yield point
+
+
+@dataclass(eq=False, slots=True, repr=False)
+class Flight:
+    """A message on its way. `number` is the one that commands such as `drop #48` use."""
+
+    number: int
+    sender: Point
+    target: str
+    kind: str
+    message: Record
+    at: int
+    """When it left, which is after the sender's turn if it had to wait for the disk."""
+    receiver: Point | None = None
+    """The first turn that took it."""
+    loss: str = ""
+    """Why it was lost, at `lost_at`."""
+    lost_at: int = 0
+
+    def __str__(self) -> str:
+        fate = f", lost: {self.loss}" if self.loss else "" if self.receiver else ", under way"
+        return f"{self.kind} #{self.number} from {self.sender.node} to {self.target}{fate}"
+
+
+class Graph:
+    """The graph of a recording from the keyframe `start` on, or from the boot. It grows as `play` is iterated.
+
+    `begin` starts the session with the graph's observer. A caller that drives this session itself calls `look_at_all`
+    after faults, and sets `recording` at the end.
+    """
+
+    def __init__(
+        self, recording: Recording, start: Keyframe | None = None, begin: Callable[[Watch], Session] | None = None
+    ) -> None:
+        self.recording, self.start = recording, start
+        self.since = start.at if start else 0
+        self.points: list[Point] = []
+        self.faults: list[Point] = []
+        self.flights: dict[int, Flight] = {}
+        """By number, in the order in which they left."""
+        self.states: dict[tuple[str, str], list[tuple[int, str]]] = {}
+        """By node and service: each change of its role, `DOWN` and `PAUSED` included, with its time."""
+        self.resets: dict[tuple[str, str], dict[str, None]] = {}
+        """By service and first word of a timer: the kinds of message that have reset or cancelled it."""
+        self._systems = {each.name: system_of(each.kind) for each in recording.spec.services}
+        self._machines: dict[tuple[str, str], _Life] = {}
+        self._requests: dict[int, str] = {}
+        self._command, self._command_point = "", -1
+        self._is_booted = False
+        watch = Watch(self._observe, tap=self._tap)
+        if start is None:
+            self.session = begin(watch) if begin else Session(recording.spec, recording.seed, (watch,))
+        else:
+            self.session = start.restore()[0]
+            self.session.world.add_observer(watch)
+        self._is_booted = True
+        for each in self.points:
+            self._keep_state(each)
+        self.look_at_all()
+
+    @classmethod
+    def of(cls, recording: Recording, start: Keyframe | None = None) -> Graph:
+        """The whole graph, up to the recording's end."""
+        graph = cls(recording, start)
+        deque(graph.play(), maxlen=0)
+        return graph
+
+    def play(self) -> Iterator[Point]:
+        """Play the recording. Yields the newest point whenever the world has done all that belongs to it."""
+        for each in self.recording.interventions[len(self.session.interventions) :]:
+            yield from self._run(each.at)
+            self._command, self._command_point = each.text, len(self.points)
+            request_id = self.session.do(each.text, "the recording").request_id
+            self._command = ""
+            if request_id is not None:
+                self._requests[request_id] = each.text
+            if len(self.points) > self._command_point:
+                self.look_at_all()
+                yield self.points[self._command_point]
+        yield from self._run(self.recording.until)
+
+    def _run(self, until: int) -> Iterator[Point]:
+        world, points = self.session.world, self.points
+        while (at := world.next_at()) is not None and at <= until:
+            known, faults = len(points), len(self.faults)
+            checkpoint(at)
+            world.step()
+            if len(self.faults) > faults:
+                self.look_at_all()
+            if len(points) > known:
+                yield points[-1]
+        world.run_until(until)
+
+    # ------------------------------------------------------------ observing
+
+    def _observe(self, seen: Observation) -> None:
+        if type(seen) is Turn:
+            self._turn(seen)
+        elif type(seen) is Crashed:
+            self._fault(seen.at, seen.node, f"{seen.node} crashes: {seen.reason}")
+        elif type(seen) is Injected:
+            _, node, words = fault_line(seen.fault)
+            if not (self._command and self.faults and self.faults[-1].number >= self._command_point):
+                self._fault(seen.at, node, self._command or f"{node} {words}".strip())
+            self.faults[-1].faults += (seen.fault,)
+
+    def _fault(self, at: int, node: str, words: str) -> None:
+        self.faults.append(Point(len(self.points), at, node, command=words))
+        self.points.append(self.faults[-1])
+
+    def _turn(self, turn: Turn) -> None:
+        key, event = (turn.node, turn.service), turn.event
+        life = self._machines.get(key)
+        point = Point(len(self.points), turn.at, *key, turn, before=life.last if life else None)
+        self.points.append(point)
+        if life is None or type(event) is Started:
+            life = self._machines[key] = _Life(point)
+        if type(event) is Received:
+            flight = point.received = self.flights.get(self.session.world.taken)
+            if flight is not None:
+                point.cause, flight.receiver, flight.loss = flight.sender, flight.receiver or point, ""
+        elif type(event) is TimerFired:
+            point.cause = life.timers.pop(event.name, None)
+        elif type(event) is Asked:
+            point.command = self._requests.pop(event.request_id, "")
+        elif self.faults and self.faults[-1].at == turn.at:
+            point.cause = self.faults[-1]
+        self._effects(turn, point, life)
+        if self._is_booted:
+            clock = self.session.world.node(turn.node).clock
+            point.clock = clock.read(turn.at), clock.wall_offset
+            if life.turns % TURNS_PER_STATE == 0:
+                self._keep_state(point)
+        life.last, life.turns = point, life.turns + 1
+
+    def _effects(self, turn: Turn, point: Point, life: _Life) -> None:
+        for each in turn.effects:
+            if type(each) is Send:
+                life.unsent.append((each, point))
+            elif type(each) is SetTimer or type(each) is CancelTimer:
+                if life.timers.pop(each.name, None) and point.received:
+                    self.resets.setdefault((turn.service, each.name.partition(" ")[0]), {})[point.received.kind] = None
+                if type(each) is SetTimer:
+                    life.timers[each.name] = point
+            elif type(each) is Note and self._is_booted:
+                self._look(turn.node, turn.service)  # A view in every turn would double the time.
+
+    def _tap(self, packet: Arrival, what: Send | str) -> None:
+        if isinstance(what, str):
+            flight = self.flights.get(packet.number)
+            if flight is not None and flight.receiver is None:
+                flight.loss, flight.lost_at = what, self.session.world.now if self._is_booted else 0
+            return
+        life = self._machines.get((packet.source, packet.service))
+        unsent = life.unsent if life else []
+        place = next((place for place, (send, _) in enumerate(unsent) if send is what), None)
+        if place is not None:  # Otherwise its turn was before the keyframe.
+            sender, kind = unsent.pop(place)[1], self._systems[packet.service].message_name(packet.message)
+            sender.sent.append(Flight(packet.number, sender, packet.target, kind, packet.message, packet.sent))
+            self.flights[packet.number] = sender.sent[-1]
+
+    def _keep_state(self, point: Point) -> None:
+        with suppress(pickle.PicklingError, TypeError, AttributeError):  # Such a machine's decisions get no evidence.
+            point.state = pickle.dumps(self.session.world.machine(point.node, point.service))
+
+    def look_at_all(self) -> None:
+        """Note the present state of every machine."""
+        for node in self.nodes:
+            for service in self._systems:
+                self._look(node, service)
+
+    def _look(self, node: str, service: str) -> None:
+        world, changes = self.session.world, self.states.setdefault((node, service), [])
+        if world.machine(node, service) is None:
+            state = DOWN
+        elif world.node(node).paused:
+            state = PAUSED
+        else:
+            is_server = node not in self.recording.spec.clients
+            state = (is_server and self._systems[service].role(world, service, node)) or ""
+        if not changes or changes[-1][1] != state:
+            changes.append((world.now, state))
+
+    # ------------------------------------------------------------ looking
+
+    @property
+    def nodes(self) -> list[str]:
+        """The servers, then the clients."""
+        return sorted(self.session.world.names, key=self.recording.spec.clients.__contains__)
+
+    def between(self, since: int, until: int) -> list[Point]:
+        """The points of these instants, both included."""
+        return self.points[bisect_left(self.points, since, key=instant) : bisect_right(self.points, until, key=instant)]
+
+    def bands(self, node: str, service: str) -> Iterator[tuple[int, int, str]]:
+        """From when until when the machine was in which state."""
+        changes = self.states.get((node, service), [])
+        ends = [*(at for at, _ in changes[1:]), self.recording.until]
+        return ((at, end, state) for (at, state), end in zip(changes, ends, strict=False))
+
+    def past(self, point: Point, since: int = 0) -> set[Point]:
+        """The point, and those from the instant `since` on that happened before it in Lamport's sense."""
+        found = {point}
+        for each in reversed(self.between(since, point.at)):
+            if each in found:
+                found.update(filter(None, (each.before, each.cause)))
+        return found
+
+    def future(self, point: Point, until: int) -> set[Point]:
+        """The point, and those up to the instant `until` that it happened before."""
+        found = {point}
+        for each in self.between(point.at, until):
+            if each.before in found or each.cause in found:
+                found.add(each)
+        return found
+
+
+@dataclass(slots=True)
+class _Life:
+    """What the graph must remember of a running machine."""
+
+    last: Point
+    turns: int = 0
+    timers: dict[str, Point] = field(default_factory=dict)
+    unsent: list[tuple[Send, Point]] = field(default_factory=list)
+
+
+def clocks(points: list[Point]) -> Iterator[tuple[Point, int, dict[str, int]]]:
+    """Each turn among the points with its Lamport clock and its vector clock by node, both counted from 1.
+
+    Services exchange no messages, so each has clocks of its own.
+    """
+    known: dict[Point | None, tuple[int, dict[str, int]]] = {}
+    for each in points:
+        if each.turn is not None:
+            (ours, own), (theirs, other) = (known.get(earlier, (0, {})) for earlier in (each.before, each.cause))
+            vector = {node: max(own.get(node, 0), other.get(node, 0)) for node in own | other}
+            vector[each.node] = vector.get(each.node, 0) + 1
+            known[each] = max(ours, theirs) + 1, vector
+            yield each, *known[each]

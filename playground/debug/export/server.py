@@ -1,0 +1,63 @@
+"""Serves the live screen to browsers on this computer, through textual-serve. Each tab gets a process of its own."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shlex
+import socket
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+from aiohttp import web
+from textual_serve.server import Server
+
+from playground.io.errors import BadInput
+
+LOOPBACK = "127.0.0.1"
+
+
+class ScreenServer(Server):
+    """Runs `playground ARGUMENTS` for each tab, and calls `announce` with its address once it accepts connections.
+
+    Port 0 is any free one. Raises BadInput if the port cannot be used.
+    """
+
+    def __init__(self, arguments: list[str], port: int, announce: Callable[[str], object]) -> None:
+        try:
+            self._socket = socket.create_server((LOOPBACK, port))
+        except OSError as error:
+            reason = os.strerror(error.errno or 0)
+            raise BadInput(f"port {port} cannot be used: {reason}; --port 0 takes a free one") from None
+        words = [sys.executable, "-P", "-m", "playground", *arguments]
+        command = subprocess.list2cmdline(words) if sys.platform == "win32" else shlex.join(words)
+        port, templates = self._socket.getsockname()[1], Path(__file__).parent
+        super().__init__(command, LOOPBACK, port, "Cluster playground", templates_path=templates)
+        self._announce = announce
+        self._tabs: list[asyncio.BaseTransport] = []
+
+    def serve(self, debug: bool = False) -> None:
+        """Serve until Ctrl-C or SIGTERM, on the socket that is already open and without a line for each request."""
+        web.run_app(self._make_app(), sock=self._socket, print=None, shutdown_timeout=5)
+
+    async def on_startup(self, app: web.Application) -> None:
+        """Announce the address."""
+        self._announce(self.public_url)
+
+    async def on_shutdown(self, app: web.Application) -> None:
+        """Hang up on the open tabs, which ends their processes."""
+        for tab in self._tabs:
+            tab.close()
+
+    async def handle_websocket(self, request: web.Request) -> web.WebSocketResponse:
+        """Refuse the pages of other sites: a browser lets them connect, and the console reads and writes files."""
+        own = self.public_url, self.public_url.replace(LOOPBACK, "localhost")
+        if request.headers.get("Origin") not in own or (tab := request.transport) is None:
+            raise web.HTTPForbidden
+        self._tabs.append(tab)
+        try:
+            return await super().handle_websocket(request)
+        finally:
+            self._tabs.remove(tab)

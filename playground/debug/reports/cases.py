@@ -1,0 +1,105 @@
+"""Results as build servers want them: the test cases of a JUnit file, and the annotations of GitHub Actions."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from html import escape
+from typing import NamedTuple
+
+from playground.checks.verdict import CheckResult
+from playground.io.escaping import visible_lines
+from playground.io.terminal import WorkflowCommand
+from playground.runs.run import RunResult
+from playground.runs.scenario import Scenario
+
+
+class Case(NamedTuple):
+    """A check of a run, or a seed of a sweep. `verdict` is `pass`, `fail`, or anything else for an error."""
+
+    name: str
+    verdict: str
+    complaint: str
+    repeat: str
+    seconds: float = 0.0
+
+    @property
+    def text(self) -> str:
+        """What is wrong, and how to see it again."""
+        return f"{self.complaint}\nrepeat: {self.repeat}"
+
+
+class Suite(NamedTuple):
+    """The cases of one scenario. The numbers are given, because the cases may be read only once."""
+
+    name: str
+    tests: int
+    failures: int
+    errors: int
+    seconds: float
+    cases: Iterable[Case]
+
+
+def complaint_of(check: CheckResult) -> str:
+    """What a check has found, in one line: its first finding in place of a drawing."""
+    first, _, drawing = check.detail.partition("\n")
+    return f"{check.name}: {check.findings[0] if drawing and check.findings else first}"
+
+
+def suite_of(result: RunResult, seconds: float) -> Suite:
+    """A run, with a case for each check. A check that could not decide is an error."""
+    cases = [Case(each.name, each.verdict, each.detail, result.repeat) for each in result.checks]
+    verdicts = [each.verdict for each in cases]
+    return Suite(result.scenario, len(cases), verdicts.count("fail"), verdicts.count("unknown"), seconds, cases)
+
+
+# ---------------------------------------------------------------- JUnit
+
+
+def junit(suites: Sequence[Suite]) -> Iterator[bytes]:
+    """The file piece by piece, in the dialect of pytest, which Jenkins, GitLab and GitHub's actions read."""
+    yield f'<?xml version="1.0" encoding="utf-8"?>\n<testsuites name="playground" {_numbers(suites)}>\n'.encode()
+    for suite in suites:
+        yield f'<testsuite name="{_xml(suite.name)}" {_numbers([suite])} skipped="0">\n'.encode()
+        yield from (_element(suite.name, each).encode() for each in suite.cases)
+        yield b"</testsuite>\n"
+    yield b"</testsuites>\n"
+
+
+def _numbers(suites: Sequence[Suite]) -> str:
+    counts = (f'{name}="{sum(getattr(each, name) for each in suites)}"' for name in ("tests", "failures", "errors"))
+    return f'{" ".join(counts)} time="{sum(each.seconds for each in suites):.3f}"'
+
+
+def _element(suite: str, case: Case) -> str:
+    opening = f'<testcase classname="{_xml(suite)}" name="{_xml(case.name)}" time="{case.seconds:.3f}"'
+    if case.verdict == "pass":
+        return f"{opening}/>\n"
+    tag, message = "failure" if case.verdict == "fail" else "error", case.complaint.partition("\n")[0]
+    return f'{opening}><{tag} message="{_xml(message)}">{_xml(case.text)}</{tag}></testcase>\n'
+
+
+def _xml(text: str) -> str:
+    """XML has no way at all to write control characters, U+FFFE and U+FFFF."""
+    return escape(re.sub("[\ufffe\uffff]", "\ufffd", visible_lines(text)))
+
+
+# ---------------------------------------------------------------- GitHub Actions
+
+
+def annotate(scenario: Scenario, case: Case, speak: Callable[[str], None]) -> None:
+    """Under GitHub Actions, print the workflow command that shows a failure, at its file and line if it has them."""
+    if case.verdict == "pass" or os.environ.get("GITHUB_ACTIONS", "") in ("", "false"):
+        return
+    properties = {"title": f"{scenario.name}: {case.name}"}
+    if os.path.isfile(scenario.where):
+        line = re.search(rf"{re.escape(scenario.where)}, line (\d+)", case.complaint)
+        file = os.path.relpath(scenario.where, os.environ.get("GITHUB_WORKSPACE") or ".").replace(os.sep, "/")
+        properties = {"file": file, "line": line[1] if line else "1", **properties}
+    listed = ",".join(f"{name}={_quoted(value, ':,')}" for name, value in properties.items())
+    speak(WorkflowCommand(f"::error {listed}::{_quoted(case.text)}"))
+
+
+def _quoted(text: str, also: str = "") -> str:
+    return re.sub(f"[%\r\n{also}]", lambda found: f"%{ord(found[0]):02X}", text)

@@ -1,0 +1,162 @@
+"""Runs and sweeps as one HTML page that needs no other file, no network and no script."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import Counter, deque
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cache
+from typing import Any, NamedTuple
+
+import tomli_w
+from jinja2 import Environment, PackageLoader, StrictUndefined
+from msgspec.structs import replace
+
+from nodes.observation import Observer, Watch
+from playground.checks.histories.history import Operation
+from playground.checks.picture import operations_svg
+from playground.checks.verdict import Finding
+from playground.debug.causes.diagram import Diagram, as_svg
+from playground.debug.causes.graph import Graph
+from playground.debug.causes.why import of_violation
+from playground.debug.event_report import first_violation
+from playground.debug.stored.saving import origin_of
+from playground.debug.travel.sharing import as_line, played, settings_tables
+from playground.io.escaping import visible_lines
+from playground.runs.report import MARKS, summary_lines
+from playground.runs.run import Run, RunResult
+from playground.runs.scenario import Scenario
+from playground.session.events.explanation import explanation
+from playground.session.events.run_log import RunLog
+from playground.session.recording import Recording
+from playground.session.session import Session
+
+NEAR, FAR = 25, 90
+"""How many messages the diagram has on the less and on the more interesting side of its moment."""
+EARLIER = 8
+"""How many operations before a violation are drawn: about as many as fit without scrolling."""
+SLICES = 100
+"""Of the timeline, for counting operations."""
+MOST_COMMANDS = 2_000
+
+Observers = tuple[Observer | Watch, ...]
+
+
+class RunTrace:
+    """The graph and the event log of a run, whose session `begin` starts with the observers that it is given."""
+
+    def __init__(self, recording: Recording, begin: Callable[[Observers], Session]) -> None:
+        self.log = RunLog(recording.spec.services)
+        self.graph = Graph(recording, begin=lambda watch: begin((watch, self.log)))
+        self.log.commands, self.log.world = self.graph.session.interventions, self.graph.session.world
+
+    @classmethod
+    def again(cls, running: Run) -> RunTrace:
+        """Those of a run that nobody has observed, which is played again."""
+        recording = running.recording
+        found = cls(recording, lambda observers: Session(recording.spec, recording.seed, observers, running.given))
+        deque(found.graph.play(), maxlen=0)
+        return found
+
+
+class Chapter(NamedTuple):
+    """The part of a page that is about one run."""
+
+    name: str
+    verdict: str
+    html: str
+
+
+def chapter(
+    running: Run, result: RunResult, observed: RunTrace | None = None, repeat: str = "", is_replayable: bool = True
+) -> Chapter:
+    """Describe a run. `repeat` replaces the usual command. A run that `is_replayable` gets a line to share."""
+    observed, recording = observed or RunTrace.again(running), running.recording
+    graph, (check, finding) = observed.graph, first_violation(result.checks) or (None, Finding(""))
+    service = (check and check.service) or recording.spec.services[0].name
+    diagram = _diagram(graph, service, finding if check else None)
+    html = _render(
+        "run.html",
+        result=result,
+        story=running.scenario.story,
+        summary=summary_lines(replace(result, drawn=())),
+        check=check,
+        finding=finding,
+        reasons=of_violation(graph, check).reasons if check else (),
+        events=explanation(observed.log.lines, finding, check.service) if check else (),
+        service=service,
+        lanes={node: list(graph.bands(node, service)) for node in graph.nodes},
+        faults=graph.faults[:MOST_COMMANDS],
+        served=_served(running.histories[service], recording.until),
+        whole=Diagram(graph, 0, recording.until),
+        diagram=diagram,
+        messages=as_svg(diagram),
+        operations=list(_operations(running.histories, finding)),
+        commands=recording.interventions,
+        most_commands=MOST_COMMANDS,
+        settings=tomli_w.dumps(settings_tables(recording.spec)),
+        repeat=repeat or result.repeat,
+        line=as_line(recording, origin_of(recording, result, whole=False)) if is_replayable else "",
+    )
+    return Chapter(result.scenario, result.verdict, html)
+
+
+def _diagram(graph: Graph, service: str, finding: Finding | None) -> Diagram:
+    """The time that leads to the finding, or else the time that follows the first fault."""
+    end = graph.recording.until
+    if finding is None:
+        at = next((each.at for each in graph.faults if each.command != "calm"), 0)
+    else:
+        at = end if finding.at is None else finding.at
+    before, after = (NEAR, FAR) if finding is None or finding.lasting else (FAR, NEAR)
+    times = [0, *(each.at for each in graph.flights.values() if each.sender.service == service), end]
+    place = bisect_right(times, at)
+    return Diagram(graph, times[max(0, place - before)], times[min(place + after, len(times) - 1)], service)
+
+
+def _served(operations: Sequence[Operation], end: int) -> list[int]:
+    """How many operations succeeded in each slice of the run."""
+    counts = Counter((each.ended_at or 0) * SLICES // (end + 1) for each in operations if each.outcome == "ok")
+    return [counts[each] for each in range(SLICES)]
+
+
+def _operations(histories: Mapping[str, Sequence[Operation]], found: Finding) -> Iterator[tuple[str, str]]:
+    """Drawings with their captions: the proof of the finding, and the operations on each service near its moment."""
+    if proof := [each for each in found.evidence if isinstance(each, Operation)]:
+        culprit = next((each for each in proof if each.ended_at == found.at), None)
+        yield "Those that prove the violation", operations_svg(proof, proof, culprit)
+    for name, operations in histories.items():
+        first = max(0, bisect_right(operations, found.at or 0, key=lambda each: each.invoked_at or 0) - EARLIER)
+        if shown := operations[first : first + 5 * EARLIER]:
+            caption = (
+                f"On {name}: {len(shown)} of {len(operations):,}, from {(shown[0].invoked_at or 0) / 1e6:.3f} s on"
+            )
+            yield caption, operations_svg(shown)
+
+
+def page(chapters: Sequence[Chapter]) -> bytes:
+    """The page of these runs."""
+    title = ", ".join(f"{MARKS[each.verdict][0]} {each.name}" for each in chapters)
+    return _render("page.html", title=title, chapters=chapters).encode()
+
+
+def sweep_page(sweep: Mapping[str, Any], failures: Sequence[object], first: Scenario | None) -> bytes:
+    """The page of a sweep, with some of its `failures`, and a chapter on the run of `first`."""
+    running = played(first) if first is not None else None
+    chapters = [chapter(running, running.result())] if running is not None else []
+    title = f"Sweep of {', '.join(each['scenario'] for each in sweep['scenarios']) or 'nothing'}"
+    return _render("sweep.html", title=title, sweep=sweep, failures=failures, chapters=chapters).encode()
+
+
+def _render(template: str, **values: object) -> str:
+    return visible_lines(_templates().get_template(template).render(values, marks=MARKS))
+
+
+@cache
+def _templates() -> Environment:
+    loader = PackageLoader("playground.debug.reports")
+    found = Environment(loader=loader, autoescape=True, undefined=StrictUndefined, trim_blocks=True, lstrip_blocks=True)
+    found.filters["seconds"] = lambda microseconds: f"{microseconds / 1e6:.3f} s"
+    found.filters["percent"] = "{:.3%}".format
+    found.filters["number"] = "{:,}".format
+    return found

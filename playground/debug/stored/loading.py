@@ -1,0 +1,42 @@
+"""Opens a run beside one that is being shown, as the console's `load` and `compare` do."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from playground.debug.stored.comparing import compare
+from playground.debug.stored.telling import whole_account
+from playground.debug.travel.sharing import stored_or_scenario
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.runs.scenario import Scenario
+from playground.session.planted_bugs.mutation import planted_now
+from playground.session.recording import Recording
+from playground.session.session import replay
+
+NOT_SAVED = "not the saved run"
+
+
+class Playable(NamedTuple):
+    """`saved_run` has the lines of `whole_account` if the run has diverged, and is empty otherwise."""
+
+    run: Recording | Scenario
+    saved_run: tuple[str, ...] = ()
+
+
+def playable(argument: str) -> Playable:
+    """The run that an argument names, if all its commands can be carried out in this process. Raises BadInput."""
+    found = stored_or_scenario(argument)
+    if isinstance(found, Scenario):
+        return Playable(found)
+    run = found.recording
+    if run.plant not in ("", planted_now()):  # A planted bug is in the whole process, and so in the shown run too.
+        raise BadInput(f'this run has the planted bug "{brief(run.plant)}"; "playground open FILE" opens it with that')
+    divergence = compare(found)
+    if divergence is None:
+        return Playable(run)
+    try:
+        replay(run, run.interventions[-1].at if run.interventions else 0)
+    except BadInput:
+        raise BadInput(f'{divergence} It cannot take all commands; "playground replay FILE" tells more') from None
+    return Playable(run, whole_account(found, divergence))

@@ -1,0 +1,116 @@
+"""Writes down how a run went, for the file that stores it."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import deque
+from collections.abc import Sequence
+
+from nodes.observation import Observation, Observer
+from playground.checks.histories.lines import write_histories
+from playground.checks.verdict import CheckResult
+from playground.debug.reports.cases import complaint_of
+from playground.io.escaping import brief
+from playground.io.release import this_release
+from playground.runs.run import LIVENESS, STEPS, Run, RunResult, played_by_itself
+from playground.session.digest import Digest
+from playground.session.events.lines import json_lines
+from playground.session.events.run_log import RunLog, together, violations
+from playground.session.origin import MOST_CHECKPOINTS, PREFIX, Checkpoint, Origin, PackedLines, SavedCheck, Verdict
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.recording import Recording
+from playground.session.session import Session
+from playground.session.spec import Spec
+
+LONGEST_DETAIL = 500
+
+
+class Checkpoints:
+    """Takes digests at equal distances. The distance doubles as the run grows, so their number has a limit."""
+
+    def __init__(self) -> None:
+        self._digest = Digest()
+        self._taken: list[Checkpoint] = []
+        self._count, self._distance = 0, 4
+
+    def observe(self, observation: Observation) -> None:
+        self._digest.observe(observation)
+        self._count += 1
+        if self._count % self._distance == 0:
+            self._taken.append(Checkpoint(self._count, observation.at, self._digest.hexdigest()[:PREFIX]))
+            if len(self._taken) == MOST_CHECKPOINTS:
+                self._taken, self._distance = self._taken[1::2], self._distance * 2
+
+    def up_to(self, end: int) -> tuple[Checkpoint, ...]:
+        """All of them, for a run that has ended at the instant `end`."""
+        earlier = (each for each in self._taken if each.count < self._count)
+        return *earlier, Checkpoint(self._count, end, self._digest.hexdigest())
+
+
+class Notes:
+    """What is noted of a run while it goes on. Give it the `observers`, and then `follow` its session.
+
+    Unless `whole`, the history and the event log are left out, as they are in a share line.
+    """
+
+    def __init__(self, spec: Spec, whole: bool = True) -> None:
+        self._checkpoints = Checkpoints()
+        self._log = RunLog(spec.services) if whole else None
+        self.observers: tuple[Observer, ...] = (self._checkpoints.observe, *([self._log] if self._log else []))
+
+    def follow(self, session: Session) -> None:
+        """Let the event log name the commands of this session."""
+        if self._log is not None:
+            self._log.commands, self._log.world = session.interventions, session.world
+
+    def origin(self, running: Run, result: RunResult, checks: Sequence[CheckResult] | None = None) -> Origin:
+        """The origin of the run, which has ended. `checks` replace those of the result."""
+        checks = result.checks if checks is None else checks
+        end = running.session.world.now
+        running.session.run_until(end)  # A replay finishes the last instant, which Ctrl-C may have cut short.
+        history = events = None
+        if self._log is not None:
+            history = PackedLines.of(
+                [f"{each}\n".encode() for each in write_histories(running.histories, result.not_done)]
+            )
+            violated = violations(checks, end)
+            lines = together(self._log.lines, violated)
+            wanted = bisect_left(lines, violated[0].at, key=lambda each: each.at) if violated else len(lines)
+            events = PackedLines.of([json_lines([each]) for each in lines], wanted)
+        return Origin(this_release(), *verdict_of(checks), self._checkpoints.up_to(end), history, events)
+
+
+def origin_of(recording: Recording, result: RunResult | None = None, whole: bool = True) -> Origin:
+    """Replay a run of this release for its origin. The verdict is that of `result`, or else of the systems' checks.
+
+    A run that ends in an exception must still be saved, so its origin is only the release.
+    """
+    notes = Notes(recording.spec, whole)
+    try:
+        with with_bug(recording.plant):
+            running = played_by_itself(recording.spec, recording.seed, notes.observers)
+            notes.follow(running.session)
+            deque(running.follow(recording.interventions, recording.until), maxlen=0)
+            if result is not None:
+                return notes.origin(running, result)
+            result = running.result()
+            return notes.origin(running, result, of_the_systems(result.checks))
+    except Exception:
+        return Origin(this_release())
+
+
+def of_the_systems(checks: Sequence[CheckResult]) -> list[CheckResult]:
+    """The checks that apply to a recording, which ends where it was saved and has no steps."""
+    return [each for each in checks if each.name not in (LIVENESS, STEPS)]
+
+
+def verdict_of(checks: Sequence[CheckResult]) -> tuple[Verdict, tuple[SavedCheck, ...]]:
+    """The verdict of a run with these checks, and those among them that have something to report."""
+    telling = tuple(_saved(each) for each in checks if not each.held or each.verdict != "pass")
+    return "pass" if all(each.verdict == "pass" for each in checks) else "fail", telling
+
+
+def _saved(check: CheckResult) -> SavedCheck:
+    detail = brief(complaint_of(check).removeprefix(f"{check.name}: "), LONGEST_DETAIL)
+    at = check.findings[0].at if check.findings else None
+    return SavedCheck(check.name, check.verdict, check.held, check.expected, detail, at)

@@ -1,0 +1,140 @@
+"""A saved run in words, from its file alone: the verdict, the clients' history and the events.
+
+The file may be a stranger's, so its texts are escaped and none of them begins a line.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
+from typing import Any, TypeVar
+
+import msgspec
+
+from algorithms.machine import counted
+from playground.debug.stored.comparing import Divergence
+from playground.io.errors import BadInput
+from playground.io.escaping import brief, visible
+from playground.session.events.happening import Happening, Sort
+from playground.session.events.lines import text_lines
+from playground.session.origin import Natural, Origin, PackedLines, SavedCheck
+from playground.session.recording import StoredRun
+
+SHOWN, SCROLLED = 12, 2_000
+"""Lines of the history, and of the events, in a short account and in a whole one."""
+LONGEST_LINE = 500
+ENDS = {"invoke": "begins", "ok": "ok", "fail": "failed", "info": "outcome unknown"}
+
+T = TypeVar("T")
+
+
+class _Event(msgspec.Struct):
+    at: Natural
+    nodes: tuple[str, ...]
+    service: str
+    sort: str
+    what: str
+    why: str
+    rule: str
+    messages: tuple[int, ...]
+
+
+class _Entry(msgspec.Struct):
+    """A line of a history. `time` is in nanoseconds."""
+
+    process: Any
+    type: str
+    f: str
+    key: Any = ""
+    value: msgspec.Raw = msgspec.Raw(b"null")
+    time: Natural = 0
+
+
+def account(stored: StoredRun, divergence: Divergence, most: int = SHOWN) -> Iterator[str]:
+    """The lines that stand for a run that cannot be repeated.
+
+    Of the history and the events they have `most` each: those that lead to the first violation, or else those that
+    follow the divergence. Raises BadInput if the file is damaged.
+    """
+    origin = stored.origin
+    if not origin.verdict:
+        yield "The file holds only the cluster, the seed and the commands, so the saved run cannot be shown."
+        return
+    yield f"The saved run ({about(stored)}):"
+    yield from (f"  {line}" for line in verdict_lines(origin.verdict, origin.checks))
+    yield f"  saved digest {origin.digest}"
+    failed_at = min((each.at for each in origin.checks if each.at is not None), default=None)
+    moment, before = (divergence.earliest, 0) if failed_at is None else (failed_at, most)
+    if origin.history is not None:
+        entries = sorted(_decoded(origin.history, _Entry, "the saved history"), key=lambda each: each.time)
+        shown = _near(entries, [each.time // 1_000 for each in entries], moment, before, most)
+        yield _heading("history", len(shown), len(entries) + origin.history.omitted, "replay --history FILE writes")
+        yield from (f"  {_entry_text(each)}" for each in shown)
+    if origin.events is not None:
+        events = saved_events(origin)
+        chosen = _near(events, [each.at for each in events], moment, before, most)
+        yield _heading("events", len(chosen), len(events) + origin.events.omitted, "replay --events prints")
+        lines = text_lines(chosen, len(stored.recording.spec.services), rules=False)
+        yield from (f"  {brief(each, LONGEST_LINE)}" for each in lines)
+
+
+def whole_account(stored: StoredRun, divergence: Divergence) -> tuple[str, ...]:
+    """The sentence about the divergence, and an `account` for a page or a window that scrolls."""
+    return str(divergence), *account(stored, divergence, SCROLLED)
+
+
+def about(stored: StoredRun) -> str:
+    """Who saved the run, and with which planted bug."""
+    bug = stored.recording.plant
+    return f"playground {stored.origin.release}" + (f", with the planted bug {brief(bug)}" if bug else "")
+
+
+def verdict_lines(verdict: str, checks: Sequence[SavedCheck]) -> Iterator[str]:
+    """The verdict, and a line for each check that has something to report."""
+    yield f"verdict: {verdict}"
+    for each in checks:
+        expected = " (an expected failure)" if each.held is False and each.expected != "pass" else ""
+        yield f"{'?' if each.held is None else '✗'} {brief(each.name)}{expected}: {brief(each.detail, LONGEST_LINE)}"
+
+
+def saved_events(origin: Origin) -> list[Happening]:
+    """The event log that the file has kept. Raises BadInput if it is damaged."""
+    sorts = {each.value: each for each in Sort}
+    return [
+        Happening(
+            0,
+            each.at,
+            sorts.get(each.sort, Sort.NOTE),
+            visible(" ".join(each.nodes)),
+            visible(each.what),
+            visible(each.why),
+            service=visible(each.service),
+            rule=visible(each.rule),
+            messages=each.messages,
+        )
+        for each in (_decoded(origin.events, _Event, "the saved event log") if origin.events else ())
+    ]
+
+
+def _decoded(packed: PackedLines, kind: type[T], what: str) -> list[T]:
+    try:
+        return msgspec.json.Decoder(kind).decode_lines(packed.content(what))
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        raise BadInput(f"{what} is damaged") from None
+
+
+def _near(items: list[T], times: list[int], moment: int, before: int, most: int) -> list[T]:
+    first = max(0, min(bisect_right(times, moment) - before, len(items) - most))
+    return items[first : first + most]
+
+
+def _heading(what: str, shown: int, total: int, how: str) -> str:
+    part = counted(total, "line") if shown == total else f"{shown:,} of {total:,} lines; {how} the rest"
+    return f"  {what} ({part}):"
+
+
+def _entry_text(entry: _Entry) -> str:
+    value = bytes(entry.value).decode(errors="replace")
+    words = filter(None, (entry.f, str(entry.key), "" if value == "null" and entry.type != "ok" else value))
+    text = f"{entry.time / 1e9:>11.6f}  {entry.process}: {' '.join(words)} ({ENDS.get(entry.type, entry.type)})"
+    return brief(text, LONGEST_LINE)

@@ -1,0 +1,162 @@
+"""The histories of one cluster. A command in the past begins a branch, and the old future is kept."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from itertools import count
+
+from playground.debug.travel.keyframes import Keyframes
+from playground.io.errors import BadInput
+from playground.runs.scenario import Scenario
+from playground.runs.script import Script
+from playground.session.language.names import no_such
+from playground.session.recording import Intervention, Recording, changed
+from playground.session.session import Session
+from playground.session.spec import Spec
+
+
+@dataclass(eq=False)
+class Branch:
+    """One history, as far as it has been played."""
+
+    name: str
+    spec: Spec
+    parent: Branch | None = None
+    first: Intervention | None = None
+    """What it did differently from its parent."""
+    interventions: tuple[Intervention, ...] = ()
+    """All of them, from time 0 on."""
+    end: int = 0
+    """The latest instant that it has reached (us)."""
+    violation: str = ""
+    """The first one up to there."""
+    script: Script | None = None
+    """The steps of a scenario that are to come after `end`."""
+    steps_until: int | None = None
+    """The instant at which it left the scenario, if it has."""
+    typed: dict[int, str] = field(default_factory=dict)
+    """The commands that a person gave, with their selectors, by their places in `interventions`."""
+    keyframes: Keyframes = field(default_factory=Keyframes)
+    """Shared by all branches with the same settings."""
+    is_reported: bool = False
+    """Whether a violation of this history has been shown."""
+    recorded_spec: Spec | None = None
+    """That of its session at `end`."""
+
+    def extend_to(self, session: Session) -> None:
+        """Let the branch end where this session of it is now."""
+        self.interventions, self.end = tuple(session.interventions), session.world.now
+        self.recorded_spec = session.recorded_spec()
+
+    def recording(self, seed: int | str) -> Recording:
+        """The branch up to its end."""
+        return Recording(self.recorded_spec or self.spec, seed, self.interventions, self.end)
+
+    def __str__(self) -> str:
+        how = f"{self.first.text} at {self.first.at / 1e6:.3f} s, " if self.first is not None else ""
+        return f"{self.name}: {how}played to {self.end / 1e6:.3f} s, {self.violation or 'no violation'}"
+
+
+class Branches:
+    """A tree of branches, with the bookmarks that they share."""
+
+    def __init__(self, spec: Spec) -> None:
+        self.current = Branch("main", spec)
+        self.all = [self.current]
+        self.scenario: Scenario | None = None
+        """The one whose steps the first branch follows."""
+        self.bookmarks: dict[str, tuple[Branch, int]] = {}
+        """By name: a branch and an instant (us)."""
+
+    @property
+    def names(self) -> list[str]:
+        return [each.name for each in self.all]
+
+    @property
+    def keyframes(self) -> Keyframes:
+        """Those of the current branch."""
+        return self.current.keyframes
+
+    def named(self, name: str) -> Branch:
+        """Raises BadInput if there is no such branch."""
+        if name not in self.names:
+            raise BadInput(no_such("branch", name, self.names, self.names))
+        return self.all[self.names.index(name)]
+
+    def _child(self, spec: Spec, first: Intervention) -> Branch:
+        name = next(f"b{number}" for number in count(len(self.all)) if f"b{number}" not in self.names)
+        return Branch(name, spec, self.current, first, steps_until=self.current.steps_until)
+
+    def fork(self, interventions: Sequence[Intervention]) -> None:
+        """Leave the current branch by the last of these interventions."""
+        old, first = self.current, interventions[-1]
+        new = self.current = self._child(old.spec, first)
+        self.all.append(new)
+        new.keyframes = old.keyframes
+        new.typed = {place: text for place, text in old.typed.items() if place < len(interventions) - 1}
+        new.steps_until = first.at if old.steps_until is None else min(first.at, old.steps_until)
+
+    def with_settings(self, session: Session, settings: Sequence[str], as_decided: bool) -> Branch:
+        """A new branch in which the current one is done again from time 0, under other settings. Raises BadInput.
+
+        Steps and selectors choose their nodes anew, unless `as_decided`. What has become impossible is left out.
+        """
+        old, spec = self.current, changed(self.current.spec, settings, "setting")
+        if _outline(spec) != _outline(old.spec):
+            raise BadInput("all branches have the same nodes, clients and services; `playground diff` can change those")
+        new = self._child(spec, Intervention(0, " ".join(settings)))
+        again, scenario = Session(spec, session.seed, given=session.given), None if as_decided else self.scenario
+        again.kept = session.kept
+        if scenario is not None:
+            new.script = Script(again, scenario.lines, scenario.where, scenario.storm(session.seed))
+        else:
+            new.steps_until = -1
+        for place, each in enumerate(old.interventions):
+            if scenario is None or place in old.typed:
+                _play_steps(new, again, each.at)
+                text = each.text if as_decided else old.typed.get(place, each.text)
+                with suppress(BadInput):
+                    again.do(text)
+                    new.typed[len(again.interventions) - 1] = text
+        _play_steps(new, again, old.end)
+        new.extend_to(again)
+        new.script = new.script if new.steps_until is None else None
+        self.all.append(new)
+        return new
+
+    def rename(self, name: str) -> None:
+        """Name the current branch. Raises BadInput if the name is taken."""
+        if name in self.names:
+            raise BadInput(f'there is a branch "{name}" already')
+        self.current.name = name
+
+    def delete(self, name: str) -> None:
+        """Forget a branch and its bookmarks. Those that came from it stay. Raises BadInput."""
+        gone = self.named(name)
+        if gone is self.current:
+            raise BadInput(f"{name} is the branch that you are in; switch to another one first")
+        self.all.remove(gone)
+        self.bookmarks = {mark: place for mark, place in self.bookmarks.items() if place[0] is not gone}
+        for each in self.all:
+            if each.parent is gone:
+                each.parent = gone.parent
+
+    def tree(self, parent: Branch | None = None, depth: int = 0) -> Iterator[tuple[int, Branch]]:
+        """Every branch with its depth, followed by those that came from it."""
+        for each in self.all:
+            if each.parent is parent:
+                yield depth, each
+                yield from self.tree(each, depth + 1)
+
+
+def _outline(spec: Spec) -> object:
+    return spec.nodes, spec.clients, [(each.name, each.kind) for each in spec.services]
+
+
+def _play_steps(branch: Branch, session: Session, until: int) -> None:
+    last = until if branch.steps_until is None else min(until, branch.steps_until)
+    if branch.script is not None:
+        branch.script.play_to(last, session.run_until)
+    session.run_until(until)

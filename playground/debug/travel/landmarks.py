@@ -1,0 +1,53 @@
+"""The instants that one can jump between: turns, messages, events, faults, violations and bookmarks."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from playground.debug.travel.branches import Branches
+
+if TYPE_CHECKING:
+    from playground.debug.causes.graph import Point
+
+POINTS: dict[str, Callable[[Point], object]] = {
+    "turn": lambda point: point.turn,
+    "message": lambda point: point.received,
+    "event": lambda point: point.notes or not point.turn,
+    "fault": lambda point: not point.turn,
+}
+UNITS = (*POINTS, "violation", "mark")
+
+NEAR = 1_000_000
+"""How far beyond a branch's end the search goes, and how far back it looks at first (us)."""
+
+
+def landmark(branches: Branches, seed: int | str, now: int, unit: str, forward: bool, service: str) -> int | None:
+    """The instant of the nearest of these `UNITS` in the current branch; None if there is none.
+
+    Of turns, only those of `service` count.
+    """
+    from playground.debug.causes.graph import Graph
+    from playground.debug.violations import judged  # The screen imports `UNITS` as it starts.
+
+    branch = branches.current
+    run = branch.recording(seed)
+    if unit == "mark":
+        found = [at for own, at in branches.bookmarks.values() if own is branch]
+    elif unit == "violation":
+        findings = (each for check in judged(run).result().checks for each in check.violations)
+        found = [each.at for each in findings if each.at is not None]
+    else:
+        next_step = branch.script.next_at() if branch.script is not None else None
+        end = now if not forward else max(run.until, now) + NEAR if next_step is None else next_step
+        found = []
+        for start in dict.fromkeys((branch.keyframes.before(now - NEAR, run.interventions), None)):
+            points = Graph(run.up_to(end), start).play()
+            instants = (each.at for each in points if each.service in ("", service) and POINTS[unit](each))
+            if forward:
+                return next((at for at in instants if at > now), next_step)
+            if found := [at for at in instants if at < now]:
+                break
+    if forward:
+        return min((at for at in found if at > now), default=None)
+    return max((at for at in found if at < now), default=None)

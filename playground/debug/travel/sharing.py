@@ -1,0 +1,158 @@
+"""A run in the forms in which people pass it on: one line, a scenario, or the name of either."""
+
+from __future__ import annotations
+
+import os
+import re
+import zlib
+from base64 import b64decode, urlsafe_b64encode
+from codecs import BOM_UTF8
+from collections import deque
+from collections.abc import Callable
+
+import msgspec
+import tomli_w
+
+from nodes.observation import Observer
+from playground.debug.stored.consent import must_be_allowed
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+from playground.io.input_file import RECORDING, read_bytes
+from playground.io.release import this_release
+from playground.io.unpacking import Damaged, room_for, unpack
+from playground.runs.run import Run
+from playground.runs.scenario import Expectations, Scenario, built_in, load
+from playground.session import recording
+from playground.session.failure import crash_handler
+from playground.session.language import read_duration, write_duration
+from playground.session.origin import Origin
+from playground.session.own_code import hosting, is_hosted
+from playground.session.recording import Recording, StoredRun, cluster_table, workload_table
+from playground.session.spec import Spec
+
+VERSION = 1
+LINE = re.compile(r"\s*playground([0-9]{1,6}):(.*)", re.DOTALL)
+WITH_SEED = re.compile(r"(.+)@(-?[0-9]{1,18})(?::([a-z][a-z0-9,=-]*))?")
+
+# ---------------------------------------------------------------- one line
+
+
+def as_line(run: Recording, origin: Origin | None = None) -> str:
+    """The compressed recording, in characters that neither a shell nor a URL needs to have quoted."""
+    packed = zlib.compress(msgspec.json.format(recording.save(run, origin and origin.short()), indent=-1), 9)
+    return f"playground{VERSION}:{urlsafe_b64encode(packed).decode().rstrip('=')}"
+
+
+def from_line(line: str) -> Recording:
+    """The recording in a line, without its origin. Raises BadInput."""
+    return read_line(line).recording
+
+
+def read_line(line: str) -> StoredRun:
+    """Read what `as_line` wrote, also after a mail program has wrapped it. Raises BadInput."""
+    found = LINE.fullmatch(line)
+    if found is None:
+        raise BadInput(f'a shared run begins with "playground{VERSION}:"')
+    if int(found[1]) != VERSION:
+        raise BadInput(f"the line has version {found[1]} of the format, and this playground reads version {VERSION}")
+    try:
+        content = unpack(lambda: b64decode(f"{found[2]}==", b"-_"), room_for(len(line), RECORDING), "the line")
+    except Damaged:
+        raise BadInput("the line is damaged or cut short; copy all of it again") from None
+    return recording.read(content, "the line", len(line))
+
+
+# ---------------------------------------------------------------- a scenario
+
+
+def as_scenario(run: Recording, title: str, settle: int = Expectations().settle, story: str = "") -> str:
+    """The TOML of a scenario that has the same history up to the run's end, and then settles within `settle` (us)."""
+    steps = [
+        f"at {write_duration(each.at)} {each.text}{' refused' if each.reason else ''}" for each in run.interventions
+    ]
+    if rest := run.until - (run.interventions[-1].at if steps else 0):
+        steps.append(f"wait {write_duration(rest)}")
+    tables = {
+        **settings_tables(run.spec),
+        "expect": {"settle": write_duration(settle)} if settle != Expectations().settle else {},
+    }
+    head = {
+        "title": title,
+        **({"story": story} if story else {}),
+        "seed": run.seed,
+        "steps": "".join(f"{step}\n" for step in steps),
+    }
+    text = tomli_w.dumps(head | {name: table for name, table in tables.items() if table}, multiline_strings=True)
+    planting = f", with --plant {visible(run.plant)}" if run.plant else ""
+    return text.replace("\nseed = ", f"\n# Written by playground {this_release()}{planting}.\nseed = ", 1)
+
+
+def settings_tables(spec: Spec) -> dict[str, dict[str, object]]:
+    """The tables [cluster] and [workload] of a scenario."""
+    spec = hosting().without_transcript(spec) if is_hosted(spec) else spec
+    return {"cluster": _without_empty(cluster_table(spec)), "workload": workload_table(spec)}
+
+
+def _without_empty(table: dict[str, object]) -> dict[str, object]:
+    return {key: _without_empty(each) if isinstance(each, dict) else each for key, each in table.items() if each != {}}
+
+
+# ---------------------------------------------------------------- the argument of a command
+
+
+Asking = Callable[[str], bool]
+
+
+def read_stored(argument: str, ask: Asking | None = None) -> StoredRun:
+    """A shared line, or a recording's file. Raises BadInput, also if it reads files and `ask` does not allow that."""
+    if LINE.fullmatch(argument):
+        return _allowed(read_line(argument), "the line", ask)
+    return _allowed(recording.read(read_bytes(argument, RECORDING), visible(argument)), visible(argument), ask)
+
+
+def _allowed(stored: StoredRun, where: str, ask: Asking | None) -> StoredRun:
+    must_be_allowed(stored.recording, where, ask)
+    return stored
+
+
+def stored_or_scenario(argument: str, ask: Asking | None = None) -> StoredRun | Scenario:
+    """What `read_stored` takes, or a scenario, perhaps as `NAME@SEED[:PROFILE]`. Raises BadInput."""
+    if LINE.fullmatch(argument):
+        return read_stored(argument, ask)
+    if argument not in built_in() and os.path.isfile(argument):
+        if read_bytes(argument, RECORDING).removeprefix(BOM_UTF8).lstrip().startswith(b"{"):
+            return read_stored(argument, ask)
+    elif found := WITH_SEED.fullmatch(argument):
+        return msgspec.structs.replace(load(found[1]).with_profile(found[3]), seed=int(found[2]))
+    return load(argument)
+
+
+def named(argument: str, seed: int | None = None) -> Recording | Scenario:
+    """The run that `stored_or_scenario` finds. A recording is not compared with its origin. Raises BadInput."""
+    found = stored_or_scenario(argument)
+    run = found.recording if isinstance(found, StoredRun) else found
+    return run if seed is None else msgspec.structs.replace(run, seed=seed)
+
+
+def played(scenario: Scenario, observers: tuple[Observer, ...] = ()) -> Run:
+    """The run of a scenario, at its end. Raises RunFailed."""
+    with crash_handler(scenario.spec, scenario.seed) as door:
+        running = Run(scenario, observers=observers)
+        door.recording = lambda: running.recording
+        deque(running.go_on(), maxlen=0)
+    return running
+
+
+def recorded(run: Recording | Scenario) -> Recording:
+    """The recording itself, or that of the scenario's run."""
+    return run if isinstance(run, Recording) else played(run).recording
+
+
+def moment_of(run: Recording | Scenario, at: str | None) -> Recording:
+    """The run up to the time `at`, or to its end. Raises BadInput."""
+    wanted = None if at is None else read_duration(at)
+    whole = recorded(run)
+    until = whole.until if wanted is None else wanted
+    if not 0 <= until <= whole.until:
+        raise BadInput(f"the run lasts from 0s to {write_duration(whole.until)}, so it has no moment {at}")
+    return whole.up_to(until)

@@ -1,0 +1,147 @@
+"""Converts times, latencies, shares and bandwidths from text to numbers and back without loss.
+
+Writing a number and reading it again gives the same number. Arithmetic uses Decimal, so that "0.1%" is exact.
+"""
+
+from __future__ import annotations
+
+import re
+from decimal import Decimal
+from typing import assert_never
+
+from nodes.faults import Constant, Exponential, Latency, Uniform
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.io.ranges import DRIFT, OFFSET, SIZE, WHOLE, Range
+
+DURATION_UNITS = {"us": 1, "ms": 1_000, "s": 1_000_000, "min": 60_000_000, "h": 3_600_000_000}
+SIZE_UNITS = {"B": 1, "kB": 1_000, "MB": 1_000_000, "GB": 1_000_000_000}
+
+LONGEST_NUMBER = 100
+"""The maximum number of digits of a whole number, leading zeros included. Python refuses to convert thousands of
+them."""
+
+_TIME = r"\d[\d.]*[a-z]+"
+_LATENCY = re.compile(
+    rf"(?P<constant>{_TIME})|(?P<shortest>{_TIME})\.\.(?P<longest>{_TIME})"
+    rf"|exponential\s+(?P<mean>{_TIME})(?:\s+from\s+(?P<floor>{_TIME}))?"
+)
+_AMOUNT = re.compile(r"([+-]?)(\d+(?:\.\d+)?)([a-zA-Z%]+)(?:/s)?", re.ASCII)
+_PLAIN_WHOLE = re.compile(r"0|-?[1-9][0-9]{0,17}")
+_SHARE = re.compile(r"\d+(\.\d+)?%", re.ASCII)
+
+
+def read_duration(text: str) -> int:
+    """Microseconds of "1.5s", "200ms", "-5us" or "2min". Raises BadInput for fractions of a microsecond."""
+    return _read(text, DURATION_UNITS, "a time", "200ms", OFFSET)
+
+
+def write_duration(duration: int) -> str:
+    """The shortest conventional notation: "1.5s", "200ms", "7us"."""
+    unit = "s" if abs(duration) >= 1_000_000 else "ms" if abs(duration) >= 1_000 else "us"
+    return f"{_plain(Decimal(duration) / DURATION_UNITS[unit])}{unit}"
+
+
+def duration(microseconds: float) -> str:
+    """`3 ms`, `250 us`, `1.5 s`: three digits and a suitable unit."""
+    for unit, size in (("s", 1e6), ("ms", 1e3)):
+        if microseconds >= size:
+            amount = microseconds / size
+            return f"{amount:.3g} {unit}" if amount < 1000 else f"{amount:,.0f} {unit}"
+    return f"{microseconds:.3g} us"
+
+
+def read_latency(text: str) -> Latency:
+    """Parse a link's latency: "3ms", "1ms..3ms" or "exponential 10ms from 2ms"."""
+    found = _LATENCY.fullmatch(text.strip())
+    if found is None:
+        raise BadInput(f'"{brief(text)}" is not a latency; write it like 3ms, 1ms..3ms or exponential 10ms from 2ms')
+    constant, shortest, longest, mean, floor = (read_duration(each) if each else 0 for each in found.groups())
+    if found["mean"]:
+        return Exponential(mean, floor)
+    return Uniform(min(shortest, longest), max(shortest, longest)) if found["longest"] else Constant(constant)
+
+
+def write_latency(latency: Latency) -> str:
+    """The inverse of `read_latency`."""
+    match latency:
+        case Constant(time):
+            return write_duration(time)
+        case Uniform(shortest, longest):
+            return f"{write_duration(shortest)}..{write_duration(longest)}"
+        case Exponential(mean, floor):
+            return f"exponential {write_duration(mean)}{f' from {write_duration(floor)}' if floor else ''}"
+        case _:
+            assert_never(latency)
+
+
+def read_size(text: str) -> int:
+    """Bytes of "64kB" (1 kB is 1,000 bytes), or bytes per second of "64kB/s"."""
+    return _read(text, SIZE_UNITS, "a size", "64kB", SIZE)
+
+
+def write_size(size: int) -> str:
+    """The size in the largest unit that leaves no fraction: "64kB"."""
+    unit = next(unit for unit in ("GB", "MB", "kB", "B") if size % SIZE_UNITS[unit] == 0)
+    return f"{size // SIZE_UNITS[unit]}{unit}" if size else "0B"
+
+
+def read_whole(text: str, allowed: Range = WHOLE) -> int:
+    """Parse a whole number that fits into 64 bits."""
+    if len(text) > LONGEST_NUMBER or int(text) not in allowed:
+        raise BadInput(f"{brief(text)} is out of range here; the range is {allowed.least} to {allowed.most}")
+    return int(text)
+
+
+def whole_in(text: str) -> int | None:
+    """The value of a canonical whole number (no leading zeros, at most 18 digits); None for any other text."""
+    return int(text) if _PLAIN_WHOLE.fullmatch(text) else None
+
+
+def read_drift(text: str) -> int:
+    """Parts per million of "+500ppm"."""
+    digits = text.removesuffix("ppm")
+    if len(digits) > LONGEST_NUMBER or int(digits) not in DRIFT:
+        raise BadInput(f"{brief(text)} is out of range; a drift is from {DRIFT.least}ppm to {DRIFT.most:+}ppm")
+    return int(digits)
+
+
+def read_share(text: str) -> float:
+    """The probability of "20%": 0.2. Raises BadInput above 100%."""
+    if not _SHARE.fullmatch(text.strip()):
+        raise BadInput(f'"{brief(text)}" is not a share; write it like 20%')
+    share = Decimal(text.strip().removesuffix("%")) / 100
+    if share > 1:
+        raise BadInput(f"{brief(text)} is more than 100%")
+    return float(share)
+
+
+def write_share(share: float) -> str:
+    """0.2 as "20%"."""
+    return f"{_plain(Decimal(repr(share)) * 100)}%"
+
+
+def _read(text: str, units: dict[str, int], what: str, example: str, allowed: Range) -> int:
+    found = _AMOUNT.fullmatch(text.strip())
+    if found is None or found[3] not in units:
+        raise BadInput(f'"{brief(text)}" is not {what}; write it with its unit ({", ".join(units)}), like {example}')
+    amount = Decimal(found[1] + found[2]) * units[found[3]]
+    if not allowed.least <= amount <= allowed.most:
+        unit = list(units)[-1]
+        raise BadInput(f"{brief(text)} is too much; the limit is {allowed.most // units[unit]}{unit}")
+    if amount != int(amount):
+        raise BadInput(f"{brief(text)} is finer than the smallest unit, {next(iter(units))}")
+    return int(amount)
+
+
+def _plain(number: Decimal) -> str:
+    """The number without an exponent or trailing zeros."""
+    text = f"{number:f}"
+    return text.rstrip("0").rstrip(".") if "." in text else text
+
+
+def write_bytes(size: int) -> str:
+    """A rounded size for display: "3.1 MB"."""
+    unit = next((unit for unit in ("GB", "MB", "kB") if size >= SIZE_UNITS[unit]), "B")
+    amount = size / SIZE_UNITS[unit]
+    return f"{amount:.1f} {unit}" if unit != "B" and amount < 100 else f"{amount:.0f} {unit}"

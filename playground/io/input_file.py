@@ -1,0 +1,114 @@
+"""Reads the files that people name: scenarios, recordings, histories, lessons, settings.
+
+Only files and pipes are read, and only up to a limit. Text is UTF-8, with or without a byte order mark. A file that
+cannot be read raises BadInput.
+"""
+
+from __future__ import annotations
+
+import os
+import select
+import stat
+import sys
+from codecs import BOM_UTF8
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import BinaryIO
+
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+
+KB, MB = 1_000, 1_000_000
+
+TEXT = 250 * KB
+"""Bytes of a scenario, a lesson or a file of settings."""
+RECORDING = 50 * MB
+HISTORY = 500 * MB
+HISTORY_LINE = 100 * MB
+"""A list of all events may be one line."""
+
+PATIENCE = 2.0
+"""Seconds that a pipe may stay without a writer."""
+
+
+def read_text(path: str | os.PathLike[str], most: int = TEXT) -> str:
+    """The text of a file. Raises BadInput."""
+    content = read_bytes(path, most)
+    try:
+        return content.decode("utf-8-sig").replace("\r\n", "\n")
+    except UnicodeDecodeError as error:
+        line = content.count(b"\n", 0, error.start) + 1
+        raise BadInput(f"{visible(str(path))} cannot be read: line {line} is not UTF-8 text") from None
+
+
+def read_bytes(path: str | os.PathLike[str], most: int) -> bytes:
+    """The bytes of a file. Raises BadInput."""
+    with opened(path) as file:
+        content = file.read(most + 1)
+    if len(content) > most:
+        raise BadInput(f"{visible(str(path))} is too large: the limit is {written(most)}")
+    return content
+
+
+def lines(file: BinaryIO, name: str, most: int = HISTORY, longest: int = HISTORY_LINE) -> Iterator[bytes]:
+    """The lines of a file. Raises BadInput after `most` bytes, or if a line is longer than `longest`."""
+    number = total = 0
+    while line := file.readline(longest + 1):
+        number, total = number + 1, total + len(line)
+        if len(line) > longest:
+            raise BadInput(f"{name}, line {number}: the line is too long; the limit is {written(longest)}")
+        if total > most:
+            raise BadInput(f"{name} is too large: the limit is {written(most)}")
+        yield line.removeprefix(BOM_UTF8) if number == 1 else line
+
+
+@contextmanager
+def opened(path: str | os.PathLike[str]) -> Iterator[BinaryIO]:
+    """Open a file or a pipe. Raises BadInput if the path is neither, or cannot be read."""
+    name = visible(str(path))
+    try:
+        with _open(path, name) as file:
+            yield file
+    except OSError as error:
+        raise BadInput(f"{name} cannot be read: {error.strerror or error}") from None
+
+
+def _open(path: str | os.PathLike[str], name: str) -> BinaryIO:
+    if "\0" in str(path):
+        raise BadInput(f"{name} cannot be read: it is not a path")
+    mode = os.stat(path).st_mode
+    if stat.S_ISDIR(mode):
+        raise BadInput(f"{name} cannot be read: it is a folder")
+    if not (stat.S_ISREG(mode) or stat.S_ISFIFO(mode)):
+        raise BadInput(f"{name} cannot be read: it is neither a file nor a pipe")
+    # Windows has no O_NONBLOCK, and needs none: there, opening a pipe does not wait for a writer.
+    return _open_pipe(path, name) if stat.S_ISFIFO(mode) and hasattr(os, "O_NONBLOCK") else open(path, "rb")
+
+
+def _open_pipe(path: str | os.PathLike[str], name: str) -> BinaryIO:
+    """Open a pipe that has a writer or unread data. A plain `open` would wait for a writer for ever."""
+    pipe = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+    if not select.select([pipe], [], [], PATIENCE)[0] and _has_no_writer(pipe):
+        os.close(pipe)
+        raise BadInput(f"{name} cannot be read: it is a pipe without a writer")
+    os.set_blocking(pipe, True)
+    return open(pipe, "rb")
+
+
+def _has_no_writer(empty_pipe: int) -> bool:
+    try:
+        return not os.read(empty_pipe, 1)
+    except BlockingIOError:
+        return False
+
+
+def standard_input() -> BinaryIO:
+    """Standard input as bytes. Raises BadInput if it is closed."""
+    if sys.stdin is None:
+        raise BadInput("standard input is closed")
+    return sys.stdin.buffer
+
+
+def written(size: int) -> str:
+    """A size with its unit."""
+    return f"{size // MB} MB" if size >= MB else f"{size // KB} kB"

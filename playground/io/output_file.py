@@ -1,0 +1,115 @@
+"""Writes the files that people name in options.
+
+A file is written completely or not at all: the content goes to a temporary file next to it, which then replaces it in
+one step. A file that the same option did not write is only overwritten with --force.
+"""
+
+from __future__ import annotations
+
+import os
+import stat
+import tempfile
+from collections.abc import Iterable
+from contextlib import suppress
+
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+
+BEGINNINGS = {
+    "--json": (b'{"scenario":', b'{"nodes":', b'{"museum":', b'{"sweep":'),
+    "--save": (b'{\n "type": "Recording",', b'title = "A shortest way'),
+    "--to": (b'title = "A small run',),
+    "--output": (b'<svg xmlns="http://www.w3.org/2000/svg" aria-label="Space', b"(?<host>", b'{"traceEvents":'),
+    "--shrink": (b'title = "A small run',),
+    "--junit": (b'<?xml version="1.0" encoding="utf-8"?>\n<testsuites name="playground"',),
+    "--heat-map": (b'<svg xmlns="http://www.w3.org/2000/svg" aria-label="Kill',),
+    "--history": (b'{"process":',),
+    "--gradescope": (b'{"score":',),
+    "--events-to": (b'{"at":',),
+    "--svg": (b'<svg class="history"',),
+    "--html": (b'<!doctype html>\n<html lang="en" data-made-by="playground"',),
+}
+"""The first bytes of the files that each option writes."""
+
+
+class Output:
+    """A file to be written at the end of a run. Raises BadInput at once if that would fail."""
+
+    def __init__(self, option: str, path: str, force: bool = False, inputs: tuple[str, ...] = ()) -> None:
+        self.option, self.path = option, path
+        name, folder = visible(path), os.path.dirname(path)
+        if path == "-":
+            raise BadInput(f"{option} writes to a file, and - is not one; use /dev/stdout for standard output")
+        for each in inputs:
+            if _same(each, path):
+                raise BadInput(f"{option} {name} would overwrite its own input")
+        try:
+            mode = os.stat(path).st_mode if path else 0
+            self.is_device = not stat.S_ISREG(mode)
+        except (OSError, ValueError):
+            mode, self.is_device = 0, False
+        if not path or stat.S_ISDIR(mode):
+            raise BadInput(f"{option} needs the path of a file{f', and {name} is a folder' if path else ''}")
+        if folder and not os.path.isdir(folder):
+            raise BadInput(f"{name} cannot be written: there is no folder {visible(folder)}")
+        if mode and not self.is_device and not force and not self._is_own():
+            raise BadInput(f"{name} exists and was not written by {option}; --force overwrites it")
+
+    def _is_own(self) -> bool:
+        """Whether the existing file is empty, or begins like the files that this option writes."""
+        with suppress(OSError), open(self.path, "rb") as file:
+            beginning = file.read(max(map(len, BEGINNINGS[self.option])))
+            return not beginning or beginning.startswith(BEGINNINGS[self.option])
+        return False
+
+    def write(self, content: bytes | Iterable[bytes]) -> None:
+        """Write the file, perhaps in pieces. Raises BadInput if that fails."""
+        try:
+            if self.is_device:  # A pipe or a device cannot be replaced by a file.
+                with open(self.path, "wb") as file:
+                    file.writelines((content,) if isinstance(content, bytes) else content)
+            else:
+                replace(self.path, content)
+        except (OSError, ValueError) as error:
+            reason = getattr(error, "strerror", None) or error
+            raise BadInput(f"{visible(self.path)} cannot be written: {reason}") from None
+
+
+def outputs(paths: dict[str, str], force: bool = False, inputs: tuple[str, ...] = ()) -> dict[str, Output]:
+    """The files that options name, by option. Raises BadInput if two options name the same file."""
+    made = {option: Output(option, path, force, inputs) for option, path in paths.items()}
+    places = {os.path.realpath(path): option for option, path in paths.items()}
+    for option, path in paths.items():
+        other = places[os.path.realpath(path)]
+        if other != option and not made[option].is_device:
+            raise BadInput(f"{option} and {other} would write to the same file, {visible(path)}")
+    return made
+
+
+def replace(path: str, content: bytes | Iterable[bytes]) -> None:
+    """Replace the file at `path` in one step, and keep its permissions."""
+    target = os.path.realpath(path)
+    number, beside = tempfile.mkstemp(prefix=".playground-", dir=os.path.dirname(target))
+    try:
+        with open(number, "wb") as file:
+            file.writelines((content,) if isinstance(content, bytes) else content)
+        os.chmod(beside, _rights(target))
+        os.replace(beside, target)
+    except BaseException:
+        with suppress(OSError):
+            os.unlink(beside)
+        raise
+
+
+def _rights(path: str) -> int:
+    with suppress(OSError):
+        return stat.S_IMODE(os.stat(path).st_mode)
+    mask = os.umask(0)
+    os.umask(mask)
+    return 0o666 & ~mask
+
+
+def _same(one: str, other: str) -> bool:
+    with suppress(OSError, ValueError):
+        return os.path.samefile(one, other)
+    return False

@@ -1,0 +1,64 @@
+"""Which playground this is. Stored runs carry it, so that a later one can say why it plays them otherwise."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Iterable
+from functools import cache
+from pathlib import Path
+
+import msgspec
+
+from nodes.dice import Dice
+from playground.io.escaping import brief
+
+VERSION = "0.2.0"
+PACKAGES = Path(__file__).parents[2]
+
+
+class Release(msgspec.Struct, frozen=True):
+    """A version, a hash of the simulator's code, and a sample of its random numbers.
+
+    The code changes with every commit, and most changes leave all runs alone. Another sample means that a seed no
+    longer gives the same run, which can be told without a digest.
+    """
+
+    version: str
+    code: str
+    random: str
+
+    def __str__(self) -> str:
+        return brief(f"{self.version}+{self.code}", 40)
+
+    def is_before(self, version: str) -> bool:
+        """Whether this release is older than the one with that version."""
+        return _numbers(self.version) < _numbers(version)
+
+
+# These two wrote no release into their files, and are known by their commits.
+RELEASE_F575810 = Release("0.1.0", "f575810", "")
+RELEASE_0BE8155 = Release("0.1.0", "0be8155", "fdad2719")
+
+
+def this_release() -> Release:
+    """The release that is running."""
+    return Release(VERSION, _code_hash(), f"{Dice(1, 'sample').below(1 << 32):08x}")
+
+
+@cache
+def _code_hash() -> str:
+    files = (path for name in ("algorithms", "nodes", "playground") for path in (PACKAGES / name).rglob("*.py"))
+    return hash_of_files(b"", sorted(files, key=Path.as_posix))[:8]
+
+
+def hash_of_files(first: bytes, files: Iterable[Path]) -> str:
+    """The SHA-256 of `first` and the files' contents, whatever their line endings."""
+    found = hashlib.sha256(first)
+    for path in files:
+        found.update(path.read_bytes().replace(b"\r\n", b"\n"))
+    return found.hexdigest()
+
+
+def _numbers(version: str) -> list[int]:
+    return [int(each) for each in re.findall(r"[0-9]{1,9}", version)[:3]]

@@ -1,0 +1,253 @@
+"""Reads the tables of a TOML file.
+
+A key that no code asks for is an error. Errors name the file, the line, and the nearest valid key or value. Times are
+texts with a unit ("150ms") and become microseconds.
+"""
+
+from __future__ import annotations
+
+import re
+import tomllib
+from base64 import b64decode
+from collections.abc import Callable, Iterable
+from typing import Any, Literal, TypeVar, get_args, get_origin, get_type_hints
+
+import msgspec
+
+from algorithms.machine import Microseconds, Record
+from playground.io.amounts import read_duration, read_share, read_size, write_duration
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief, visible, written
+from playground.io.ranges import TIME_OR_NONE, WHOLE, Range, Ranges, range_of
+
+Settings = TypeVar("Settings", bound=Record)
+
+
+DEEPEST = 50
+"""The most tables inside each other."""
+
+
+def read_toml(source: str, where: str) -> Table:
+    """The whole file as a table. Raises BadInput."""
+    _refuse_long_keys(source, where)
+    try:
+        return Table(tomllib.loads(source), where, source)
+    except tomllib.TOMLDecodeError as error:
+        raise BadInput(f"{where} is not valid TOML: {error}") from None
+    except RecursionError:
+        raise BadInput(f"{where} cannot be read: its tables or lists are nested too deeply") from None
+    except ValueError as error:  # Python refuses to read numbers with thousands of digits.
+        raise BadInput(f"{where} is not valid TOML: {error}") from None
+
+
+def _refuse_long_keys(source: str, where: str) -> None:
+    """Refuse `a.a.a...`, for which tomllib takes quadratic time."""
+    for number, line in enumerate(source.splitlines(), 1):
+        if line.count(".") > DEEPEST and len(re.findall(r"[\w\"'][ \t]*\.", line.partition("=")[0])) > DEEPEST:
+            raise BadInput(f"{where}, line {number}: a key has at most {DEEPEST} parts")
+
+
+class Table:
+    """One table. It remembers which keys were read, so that `finish` can report the others."""
+
+    def __init__(self, values: dict[str, Any], where: str, source: str = "", path: tuple[str, ...] = ()) -> None:
+        self.values, self.where, self.source, self.path = values, where, source, path
+        self._read: dict[str, None] = {}
+
+    # ------------------------------------------------------------ mistakes
+
+    def wrong(self, key: str, sentence: str) -> BadInput:
+        """An error at `key`, to be raised by the caller."""
+        line = self.line_of(key)
+        return BadInput(f"{self.where}{f', line {line}' if line else ''}: {sentence}")
+
+    def line_of(self, key: str) -> int:
+        """The line (1-based) of `key` in this table, or 0 if it cannot be found."""
+        inside = not self.path
+        for number, line in enumerate(self.source.splitlines(), 1):
+            header = re.match(r"\s*\[+\s*([^\]]+?)\s*\]+", line)
+            if header:
+                names = tuple(part.strip().strip("\"'") for part in header[1].split("."))
+                if names == (*self.path, key):
+                    return number
+                inside = names == self.path
+            elif inside and re.match(rf"\s*[\"']?{re.escape(key)}[\"']?\s*(=|\.)", line):
+                return number
+        return 0
+
+    def finish(self) -> None:
+        """Raise BadInput if there is a key that was not read."""
+        for key in self.values:
+            if key not in self._read:
+                name = ".".join((*self.path, key))
+                raise self.wrong(key, f'there is no setting "{brief(name)}"{nearest(key, self._read) or self._all()}')
+
+    def _all(self) -> str:
+        return f"; there are {', '.join(self._read)}"
+
+    # ------------------------------------------------------------ values
+
+    def has(self, key: str) -> bool:
+        """Whether the table has the key. Marks it as read."""
+        self._read[key] = None
+        return key in self.values
+
+    def _value(self, key: str, kind: type | tuple[type, ...], what: str, default: Any) -> Any:
+        if not self.has(key):
+            if default is None:
+                self._blame_misspelling(key)
+                raise BadInput(f'{self.where}: "{".".join((*self.path, key))}" is missing; it is {what}')
+            return default
+        value = self.values[key]
+        if not isinstance(value, kind) or (isinstance(value, bool) and kind is not bool):
+            raise self.wrong(key, f'"{key}" must be {what}, not {written(value)}')
+        return value
+
+    def within(self, key: str, number: float, allowed: Range, write: Callable[[Any], object] = str) -> None:
+        """Raise BadInput if the number at `key` is out of its range."""
+        if number not in allowed:
+            bound = ("at least", allowed.least) if number < allowed.least else ("at most", allowed.most)
+            raise self.wrong(key, f'"{key}" must be {bound[0]} {write(bound[1])}, not {brief(str(self.values[key]))}')
+
+    def _blame_misspelling(self, key: str) -> None:
+        """Raise BadInput for a misspelt key if there is one that resembles the missing one."""
+        strange = [each for each in self.values if each not in self._read and nearest(each, (key,))]
+        if strange:
+            raise self.wrong(strange[0], f'there is no setting "{visible(strange[0])}"{nearest(strange[0], (key,))}')
+
+    def text(self, key: str, default: str | None = None) -> str:
+        """A text. Without a default the key is required."""
+        return str(self._value(key, str, "a text in quotes", default))
+
+    def line(self, key: str, default: str | None = None) -> str:
+        """A text for people, escaped to one line."""
+        return visible(self.text(key, default))
+
+    def whole(self, key: str, default: int | None = None, allowed: Range = WHOLE) -> int:
+        """A whole number."""
+        found = int(self._value(key, int, "a whole number", default))
+        if key in self.values:
+            self.within(key, found, allowed)
+        return found
+
+    def flag(self, key: str, default: bool | None = None) -> bool:
+        """true or false."""
+        return bool(self._value(key, bool, "true or false", default))
+
+    def texts(self, key: str, default: tuple[str, ...] | None = None) -> tuple[str, ...]:
+        """A list of texts."""
+        found = self._value(key, list | tuple, 'a list of texts, like ["a", "b"]', default)  # type: ignore[arg-type]
+        if not all(isinstance(each, str) for each in found):
+            raise self.wrong(key, f'"{key}" must be a list of texts, like ["a", "b"]')
+        return tuple(found)
+
+    def one_of(self, key: str, known: Iterable[str], default: str | None = None) -> str:
+        """A text that must be one of `known`."""
+        found = self.text(key, default)
+        if found not in known:
+            raise self.wrong(key, f'"{key}" cannot be "{brief(found)}"{nearest(found, known) or _these(known)}')
+        return found
+
+    def all_of(self, key: str, known: Iterable[str], default: tuple[str, ...] | None = None) -> tuple[str, ...]:
+        """A list whose texts must be in `known`."""
+        found = self.texts(key, default)
+        for each in found:
+            if each not in known:
+                raise self.wrong(key, f'"{key}" cannot contain "{brief(each)}"{nearest(each, known) or _these(known)}')
+        return found
+
+    def amount(self, key: str, read: Callable[[str], Any], what: str, default: Any = None) -> Any:
+        """An amount, written as a text with its unit."""
+        found = self._value(key, str, what, default)
+        if not isinstance(found, str):
+            return found
+        try:
+            return read(found)
+        except BadInput as error:
+            raise self.wrong(key, f'"{key}": {error}') from None
+
+    def duration(self, key: str, default: int | None = None, allowed: Range = TIME_OR_NONE) -> int:
+        """A time in microseconds."""
+        found = int(self.amount(key, read_duration, 'a time with its unit, like "150ms"', default))
+        if key in self.values:
+            self.within(key, found, allowed, write_duration)
+        return found
+
+    def share(self, key: str, default: float | None = None) -> float:
+        """A probability, written as "20%"."""
+        return float(self.amount(key, read_share, 'a share, like "20%"', default))
+
+    # ------------------------------------------------------------ tables in it
+
+    def table(self, key: str) -> Table:
+        """The table `key`, or an empty one if it is missing."""
+        found = self._value(key, dict, f"a table, written as [{'.'.join((*self.path, key))}]", {})
+        return Table(found, self.where, self.source, (*self.path, key))
+
+    def settings(self, kind: type[Settings], ranges: Ranges, usual: Settings | None = None) -> Settings:
+        """The whole table as a record of settings, each within its range. Missing ones have the value in `usual`."""
+        hints = get_type_hints(kind, include_extras=True)
+        fields = msgspec.structs.fields(kind)
+        found = {each.name: self._setting(each.name, hints[each.name]) for each in fields if self.has(each.name)}
+        self.finish()
+        for key, value in found.items():
+            if isinstance(value, int | float) and not isinstance(value, bool):
+                is_time = hints[key] == Microseconds
+                self.within(key, value, range_of(ranges, key, is_time), write_duration if is_time else str)
+        return msgspec.structs.replace(usual or kind(), **found)
+
+    def _setting(self, key: str, kind: Any) -> Any:
+        if kind is bool:
+            return self.flag(key)
+        if get_origin(kind) is Literal:
+            return self._choice(key, get_args(kind))
+        if get_origin(kind) is tuple:
+            return self.texts(key)
+        if kind is float:
+            return self._fraction(key)
+        if kind == Microseconds:
+            return self._time(key)
+        if kind is int:
+            return self._number(key)
+        if kind is bytes:
+            return self._bytes(key)
+        return self.text(key)
+
+    def _choice(self, key: str, known: tuple[Any, ...]) -> Any:
+        """One of some texts, or of some numbers."""
+        if isinstance(known[0], str):
+            return self.one_of(key, known)
+        found = self.whole(key)
+        if found not in known:
+            raise self.wrong(key, f'"{key}" cannot be {found}{_these(map(str, known))}')
+        return found
+
+    def _fraction(self, key: str) -> float:
+        """A plain number, or a percentage."""
+        if isinstance(self.values[key], str):
+            return self.share(key)
+        return float(self._value(key, (int, float), 'a number, or a share like "20%"', 0.0))
+
+    def _time(self, key: str) -> int:
+        """A time with its unit, or 0. Other numbers need a unit, because their meaning would be a guess."""
+        return 0 if self.values[key] in (0, 0.0) and not isinstance(self.values[key], bool) else self.duration(key)
+
+    def _number(self, key: str) -> int:
+        """A count, or a size with its unit."""
+        found = self.values[key]
+        if isinstance(found, str) and found.endswith("B"):
+            return int(self.amount(key, read_size, "a size"))
+        return self.whole(key)
+
+    def _bytes(self, key: str) -> bytes:
+        """Bytes, written as base64."""
+        try:
+            return b64decode(self.text(key), validate=True)
+        except ValueError:
+            raise self.wrong(
+                key, f'"{key}" must be bytes as base64, like "AP8=", not {written(self.values[key])}'
+            ) from None
+
+
+def _these(known: Iterable[str]) -> str:
+    return f"; there are {', '.join(known)}"

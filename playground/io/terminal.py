@@ -1,0 +1,155 @@
+"""Writing to standard output and standard error.
+
+A reader that closes the pipe, a full disk under standard error, or a locale without check marks changes neither the
+work nor the exit code. Control characters in texts from outside are escaped, and so is what a build server would take
+for a command.
+"""
+
+from __future__ import annotations
+
+import codecs
+import json
+import os
+import re
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any, TextIO
+
+from playground.io.escaping import visible_json, visible_lines
+from playground.io.notices import listening
+
+IN_ASCII = {"✓": "v", "✗": "x", "│": "|", "├": "|", "┤": "|", "─": "-", "┄": "-", "█": "#", "●": "o", "…": "~"}
+IN_ASCII |= dict.fromkeys("┌┐└┘", "+")
+"""The symbols of reports, for a locale that has only ASCII; those of the screen are in `tui.drawing.glyphs`."""
+
+
+def _in_ascii(error: UnicodeError) -> tuple[str | bytes, int]:
+    """Replaces a character that the stream's encoding lacks: a known symbol by ASCII, any other by its escape."""
+    assert isinstance(error, UnicodeEncodeError), "Only what is written is replaced."
+    sign = IN_ASCII.get(error.object[error.start])
+    error.end = error.start + 1
+    return (sign, error.end) if sign else codecs.backslashreplace_errors(error)
+
+
+codecs.register_error("playground", _in_ascii)
+
+
+WORKFLOW_COMMAND = re.compile(r"^([^\S\n]*):(?=:)", re.MULTILINE)
+"""GitHub Actions obeys a line that begins with `::`, however far it is indented."""
+
+
+class WorkflowCommand(str):
+    """A line that the playground itself means as a command for GitHub Actions. `say` and `tell` let it through."""
+
+
+class Outlet:
+    """A standard stream that accepts text even after its reader has closed the pipe."""
+
+    def __init__(self, stream: TextIO | None, must_arrive: bool) -> None:
+        self._stream = stream or open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115 - open until the process ends
+        self._must_arrive = must_arrive
+        self._is_at_line_start = True
+        if hasattr(self._stream, "reconfigure"):
+            self._stream.reconfigure(errors="playground")
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._stream, name)
+
+    def write(self, text: str) -> int:
+        """The number of characters in `text`, whether they arrived or not."""
+        with self._spared():
+            self._stream.write(text if isinstance(text, WorkflowCommand) else self._defused(text))
+        _, line_end, last = text.rpartition("\n")
+        self._is_at_line_start = (self._is_at_line_start or bool(line_end)) and not last.strip()
+        return len(text)
+
+    def _defused(self, text: str) -> str:
+        """Texts from outside are escaped where they enter a sentence. This catches one that is a line by itself."""
+        if "::" in text:
+            before = "" if self._is_at_line_start else "."
+            text = WORKFLOW_COMMAND.sub(r"\1\\x3a", before + text)[len(before) :]
+        # The older form of these commands counts anywhere in a line. In JSON, the escape keeps the text's meaning.
+        return text.replace("##[", "##\\u005b") if "##[" in text and os.environ.get("GITHUB_ACTIONS") else text
+
+    def flush(self) -> None:
+        """Raises OSError only if the text must arrive."""
+        with self._spared():
+            self._stream.flush()
+
+    @contextmanager
+    def _spared(self) -> Iterator[None]:
+        """A closed pipe is not an error: its reader, such as `head`, has read enough."""
+        try:
+            yield
+        except OSError as error:
+            _discard(self._stream)
+            if self._must_arrive and not isinstance(error, BrokenPipeError):
+                raise
+
+
+def _discard(stream: TextIO) -> None:
+    """Send the rest of the stream's buffer to /dev/null, so that Python does not report an error when it exits."""
+    nowhere = os.open(os.devnull, os.O_WRONLY)
+    os.dup2(nowhere, stream.fileno())
+    os.close(nowhere)
+
+
+@contextmanager
+def outlets() -> Iterator[None]:
+    """Replace standard output and standard error by outlets inside the block. A full disk raises OSError."""
+    before = sys.stdout, sys.stderr
+    sys.stdout, sys.stderr = Outlet(before[0], True), Outlet(before[1], False)
+    errors, held = sys.stderr, list[str]()
+
+    def notice(sentence: str) -> None:
+        """While the screen is open it has taken over standard error, so the sentence waits until the end."""
+        (tell if sys.stderr is errors else held.append)(f"playground: {sentence}")
+
+    try:
+        with listening(notice):
+            yield
+        sys.stdout.flush()
+    finally:
+        for line in held:
+            tell(line)
+        sys.stderr.flush()
+        sys.stdout, sys.stderr = before
+
+
+def is_served() -> bool:
+    """Whether this process shows its screen in a browser, as a child of `playground web`."""
+    return os.environ.get("TEXTUAL_DRIVER", "").endswith(":WebDriver")
+
+
+def say(text: str) -> None:
+    """Print lines on standard output."""
+    _print(text, sys.stdout)
+
+
+def say_json(text: str) -> None:
+    """Print one JSON value on one line of standard output, in ASCII if the encoding requires it."""
+    try:
+        text.encode(sys.stdout.encoding or "utf-8")
+    except UnicodeEncodeError:
+        text = json.dumps(json.loads(text))
+    print(visible_json(text), flush=True)
+
+
+def tell(text: str) -> None:
+    """Print lines on standard error."""
+    _print(text, sys.stderr)
+
+
+def _print(text: str, stream: TextIO) -> None:
+    lines = f"{visible_lines(text)}\n"
+    stream.write(WorkflowCommand(lines) if isinstance(text, WorkflowCommand) else lines)
+    stream.flush()
+
+
+def confirm(sentence: str) -> bool:
+    """Ask whether to allow what the sentence says. Without a person at a terminal the answer is no."""
+    if not (sys.stdin is not None and sys.stdin.isatty() and sys.stderr.isatty()):
+        return False
+    print(f"playground: {visible_lines(sentence)}. Allow that? [y/N] ", end="", file=sys.stderr, flush=True)
+    return sys.stdin.readline().strip().lower() in ("y", "yes")

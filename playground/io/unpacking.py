@@ -1,0 +1,36 @@
+"""Decompresses what other people have compressed, up to a limit. A few kilobytes of zlib can mean gigabytes."""
+
+from __future__ import annotations
+
+import zlib
+from collections.abc import Callable
+
+from playground.io.errors import BadInput
+from playground.io.input_file import MB, written
+
+ALWAYS_ALLOWED = 4 * MB
+GROWTH = 100
+"""How many times its own size a file or line may become, through all its layers. Real runs stay below 25."""
+
+
+class Damaged(BadInput):
+    """Raised for compressed data that is incomplete or malformed."""
+
+
+def room_for(size: int, most: int) -> int:
+    """The bytes that any layer inside a file or line of `size` bytes may have, and never more than `most`."""
+    return min(most, max(ALWAYS_ALLOWED, GROWTH * size))
+
+
+def unpack(packed: Callable[[], bytes], most: int, what: str) -> bytes:
+    """Decompress what `packed` decodes. Raises BadInput beyond `most` bytes, and Damaged; both name `what`."""
+    stream = zlib.decompressobj()
+    try:
+        content = stream.decompress(packed(), most + 1)
+    except (ValueError, zlib.error):
+        raise Damaged(f"{what} is damaged") from None
+    if len(content) > most:
+        raise BadInput(f"{what} is too large: it unpacks to more than {written(most)}")
+    if not stream.eof:
+        raise Damaged(f"{what} is damaged")
+    return content

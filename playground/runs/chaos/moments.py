@@ -1,0 +1,85 @@
+"""The moments at which a fault does most harm.
+
+A moment is critical when a kind of message or of write appears after a pause. That is how an election, a snapshot, a
+hand-off or a rebalance looks from outside, so finding them needs no knowledge of any system.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from operator import attrgetter
+from typing import NamedTuple
+
+from algorithms.machine import Save
+from algorithms.units import MS
+from nodes.agenda import Wake
+from nodes.world import World
+from playground.session.session import Session
+
+LOOK = 2 * MS
+"""The least time between two looks."""
+PAUSE = 120 * MS
+"""After this long, a kind of message or of write counts as new. It is more than two heartbeats."""
+ROUTINE = 12
+"""What has been new more often than this is struck less and less: it is probably periodic."""
+
+
+class Moment(NamedTuple):
+    """The server at which something new happens; for a message also its kind, and the server at its other end."""
+
+    node: str = ""
+    message: str = ""
+    target: str = ""
+    rarity: float = 1.0
+
+
+class Moments:
+    """Finds them by looking at the packets under way and at the writes that are not synced."""
+
+    def __init__(self, clients: tuple[str, ...]) -> None:
+        self.messages: dict[str, None] = {}
+        """The kinds that were seen so far."""
+        self.latest = ""
+        """The kind of the latest message between two servers. Most such messages are replication traffic."""
+        self._clients = clients
+        self._seen_at: dict[str, int] = {}
+        self._times = Counter[str]()
+        self._written: dict[tuple[str, str], int] = {}
+        """By node and service: the number of writes that were looked at."""
+        self._turns = self._sent = 0
+
+    def next_look(self, world: World, now: int) -> int:
+        """When something can have changed, on the clock of the storm, which shows `now`."""
+        heap = world.agenda.heap
+        # Whether a task outside waits must not matter.
+        items = (heap if heap and type(heap[0][2]) is Wake else heap[:1]) + world.agenda.timers[:1]
+        due = min([at for at, _, item in items if type(item) is not Wake], default=world.now) - world.now + now
+        return (max(now, min(due - 1, now + PAUSE)) // LOOK + 1) * LOOK
+
+    def new(self, session: Session) -> list[Moment]:
+        """The moments since the last look."""
+        world, found = session.world, []
+        if (world.turns, world.messages) != (self._turns, self._sent):
+            for name, node, message, target in self._activity(session):
+                if world.now - self._seen_at.get(name, -PAUSE) >= PAUSE:
+                    self._times[name] += 1
+                    found.append(Moment(node, message, target, min(1.0, ROUTINE / self._times[name])))
+                self._seen_at[name] = world.now
+            self._turns, self._sent = world.turns, world.messages
+        return found
+
+    def _activity(self, session: Session) -> Iterator[tuple[str, str, str, str]]:
+        world, clients, sent = session.world, self._clients, self._sent
+        for each in sorted([each for each in world.agenda.packets() if each.number > sent], key=attrgetter("number")):
+            name = session.system(each.service).message_name(each.message)
+            self.messages[name] = None
+            if each.source not in clients and each.target not in clients:
+                self.latest = name
+                yield name, each.source, name, each.target
+        for node in world.nodes.values():
+            for service, file in node.disk.files.items():
+                if file.unsynced and (new := file.written - self._written.get((node.name, service), 0)) > 0:
+                    self._written[node.name, service] = file.written
+                    for write in () if node.name in clients else file.unsynced[-new:]:
+                        yield type(write.value if type(write) is Save else write).__name__, node.name, "", ""

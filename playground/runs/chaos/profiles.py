@@ -1,0 +1,259 @@
+"""What a seed draws before a storm begins: its kinds of fault, their rates, and the cluster itself.
+
+Faults hide one another: with every kind in every run, none lasts or repeats long enough to reach a deep state. So each
+seed leaves most kinds out (Groce and others, "Swarm Testing", ISSTA 2012), as TigerBeetle's simulator does.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from functools import reduce
+from typing import Any, TypeVar
+
+from msgspec.structs import replace
+
+from algorithms.machine import Record
+from algorithms.units import MS, SECOND
+from nodes.dice import Dice
+from playground.io.errors import BadInput
+from playground.runs.chaos.fault_kinds import FaultKind
+from playground.runs.chaos.schedule import UNIFORM, Chaos
+from playground.session.language import write_duration
+from playground.session.language.names import no_such
+from playground.session.plugin.registry import system_of
+from playground.session.recording import changed, cluster_table, workload_table
+from playground.session.spec import Spec
+
+T = TypeVar("T")
+
+RELATIVES = {
+    "mute": "one-way-cut", "deafen": "one-way-cut", "swizzle": "cut", "lose-kind": "lose", "slow-kind": "reorder",
+    "strobe": "skew", "full-disk": "failing-disk", "client-crash": "kill", "client-pause": "pause", "client-cut": "cut",
+    "hold": "reorder", "hold-kind": "reorder", "echo": "duplicate",
+}  # fmt: skip
+"""Kinds that `uniform` lacks. Each takes part if the scenario allows its relative."""
+
+PROFILES: dict[str, str] = {
+    "swarm": "",
+    "calm": "delay duplicate reorder slow-disk slow-kind hold-kind echo",
+    "leaders": "kill bounce power-loss pause halves isolate mute deafen",
+    "partitions": "halves bridge isolate cut one-way-cut mute deafen swizzle lose-kind hold",
+    "disks": "power-loss bounce slow-disk failing-disk lying-disk full-disk",
+    "clocks": "skew drift strobe pause halves",
+    "clients": "client-crash client-pause client-cut duplicate bounce",
+    "membership": "kill halves",
+    UNIFORM: "",
+}
+"""The kinds that each one draws from; none for all. `membership` adds those of the systems themselves."""
+
+OF_THE_LEADER = {
+    "kill-leader": "kill", "pause-leader": "pause", "leader-in-minority": "halves", "deaf-leader": "deafen",
+}  # fmt: skip
+"""Here the victim is a choice of its own."""
+
+VICTIMS = ("one", "leader", "minority", "majority", "all")
+CHOICES = (
+    "nodes", "clients", "network", "disk", "workload", "settings", "kinds", "victims", "gap", "longest", "aim", "core",
+    "duration",
+)  # fmt: skip
+"""What a scenario can keep from being drawn."""
+
+SEVERE = ("kill", "power-loss", "pause", "halves", "isolate", "mute", "deafen", "swizzle", "failing-disk", "full-disk")
+"""The kinds that put their victims out. They count against the budget."""
+EXTRA_REQUEST = "errand"
+"""The kind of `System.errands`. It takes part where the system's own kinds do."""
+LATE = ("hold", "hold-kind", "slow-kind", "echo", "lose-kind")
+"""The kinds that make servers disagree about how far things have come."""
+
+AT_THE_BUDGET = "as many servers were out as the system can do without"
+"""A sweep in which this holds in fewer than one run of ten is vacuous."""
+
+CALM = 0.1
+"""The share of a swarm's runs with nothing but late messages. Some races need a cluster that works at full speed."""
+VARIED = 0.25
+"""The share of its draws in which a run differs from the one that it is `like`."""
+LONGEST_CHAOS = 10 * SECOND
+"""Short runs try more different draws in the same time."""
+CORE_TIMEOUTS = 20
+"""Election timeouts within which a healthy core must serve a client."""
+
+
+class SwarmDraw(Record, frozen=True, tag="Climate"):
+    """The draws of one seed. Times are microseconds."""
+
+    kinds: tuple[str, ...]
+    victims: tuple[str, ...]
+    duration: int
+    gap: int
+    longest: int
+    budget: int
+    """Once this many servers are out, no further one is struck; 0 for no limit."""
+    aim: int
+    """The percentage of critical moments at which a fault strikes."""
+    core: int
+    """How long only a majority is healthy after the storm; 0 if that is not tried."""
+    settings: tuple[str, ...] = ()
+
+    def lines(self) -> Iterator[str]:
+        """For the report."""
+        yield f"{' '.join(self.kinds) or 'no faults'}; victims: {' '.join(self.victims)}"
+        yield (
+            f"for {write_duration(self.duration)}, a fault every {write_duration(self.gap)} and at {self.aim}% of "
+            f"critical moments, up to {write_duration(self.longest)} long; budget: {self.budget or 'none'}"
+        )
+        if self.settings:
+            yield " ".join(self.settings)
+
+
+def with_profile(chaos: Chaos, text: str) -> Chaos:
+    """Read a profile with its options, as in `swarm,unfair,fixed=aim,like=7`. Raises BadInput."""
+    name, *options = text.split(",")
+    if name not in PROFILES:
+        raise BadInput(no_such("profile", name, list(PROFILES), list(PROFILES)))
+    known = ["unfair", "like=SEED", *(f"fixed={each}" for each in CHOICES)]
+    for each in options:
+        if re.fullmatch(r"like=-?[0-9]{1,19}", each):
+            chaos = replace(chaos, like=(*chaos.like, int(each.removeprefix("like="))))
+        elif each in known[2:]:
+            chaos = replace(chaos, fixed=(*chaos.fixed, each.removeprefix("fixed=")))
+        elif each == "unfair":
+            chaos = replace(chaos, unfair=True)
+        else:
+            raise BadInput(no_such("option of a profile", each, known, known))
+    if name == UNIFORM and {*options} - {"unfair"}:
+        raise BadInput(f'the profile "{UNIFORM}" draws nothing that could be fixed or varied; "swarm" does')
+    return replace(chaos, profile=name)
+
+
+def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDraw, Spec]:
+    """The climate and the cluster of a seed. Nodes or clients that the `steps` name are kept as they are."""
+
+    def pick(choice: str, among: Sequence[T], fixed: T) -> T:
+        return fixed if choice in chaos.fixed else among[_dice(chaos, seed, choice).below(len(among))]
+
+    rows = (row for choice, row in _variations(spec, steps) if choice not in chaos.fixed)
+    kinds = _kinds(chaos, _dice(chaos, seed, "kinds"), any(system_of(each.kind).errands for each in spec.services))
+    unfair = [] if chaos.unfair else _unfair_settings(spec, kinds)
+    drawn = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)
+    spec, settings = _applied(spec, [[each for each in group if each not in unfair] for group in drawn])
+    core = pick("core", (_core_time(chaos, spec, kinds),), 0)
+    victims = ("one", "leader", "leader one", "leader minority", "leader one one majority", " ".join(VICTIMS))
+    climate = SwarmDraw(
+        kinds,
+        ("leader",) if chaos.profile == "leaders" else tuple(pick("victims", victims, "one").split()),
+        min(chaos.duration - core, chaos.duration if "duration" in chaos.fixed else LONGEST_CHAOS),
+        pick("gap", [each * MS for each in (10, 30, 60, 100, 100, 200, 300, 1_000)], chaos.gap),
+        pick("longest", [chaos.longest // each for each in (1, 1, 2, 2, 2, 4, 4, 8, 8, 100)], chaos.longest),
+        0 if chaos.unfair else budget_of(spec),
+        pick("aim", (3, 10, 20, 30, 50), 0),
+        core,
+        settings,
+    )
+    return climate, _ending_earlier(spec, chaos.duration - climate.duration - core, chaos.start + chaos.duration)
+
+
+def budget_of(spec: Spec) -> int:
+    """How many servers every service can do without, but at least one."""
+    minority = (len(spec.nodes) - 1) // 2
+    own = (system_of(each.kind).budget(each.settings) for each in spec.services)
+    return max(1, min([minority, *(each for each in own if each is not None)]))
+
+
+def _dice(chaos: Chaos, seed: int | str, *choice: str) -> Dice:
+    """Each choice has dice of its own, so fixing or varying one changes no other."""
+    lineage: tuple[int | str, ...] = (*chaos.like, seed)
+    varied = (each for each in lineage[:0:-1] if Dice(each, "varied", *choice).random() < VARIED)
+    return Dice(next(varied, lineage[0]), "swarm", *choice)
+
+
+def _unfair_settings(spec: Spec, kinds: tuple[str, ...]) -> list[str]:
+    pairs = ((each.name, *pair) for each in spec.services for pair in system_of(each.kind).unfair_with)
+    return [f"{service}.{setting}" for service, kind, setting in pairs if kind in kinds]
+
+
+def _applied(spec: Spec, drawn: list[list[str]]) -> tuple[Spec, tuple[str, ...]]:
+    """The cluster with those groups of settings that contradict no earlier one, and these settings."""
+    settings = tuple(each for group in drawn for each in group)
+    with suppress(BadInput):
+        return changed(spec, settings), settings
+    settings = ()
+    for group in filter(None, drawn):
+        with suppress(BadInput):
+            spec, settings = changed(spec, group), (*settings, *group)
+    return spec, settings
+
+
+def _kinds(chaos: Chaos, dice: Dice, has_errands: bool) -> tuple[str, ...]:
+    own = [each for each in chaos.kinds if each not in tuple(FaultKind)]
+    allowed = [OF_THE_LEADER.get(each, str(each)) for each in chaos.kinds if each not in own]
+    if "kinds" in chaos.fixed:
+        return tuple(dict.fromkeys((*allowed, *own)))
+    own += [EXTRA_REQUEST] if own and has_errands else []
+    allowed += [kind for kind, relative in RELATIVES.items() if relative in allowed]
+    wanted = [each for each in dict.fromkeys(allowed) if each in (PROFILES[chaos.profile].split() or allowed)]
+    # Most kinds only slow things down. One that unseats a leader gives the others something to disturb.
+    crashes, clients = ("kill", "bounce", "power-loss"), ("client-crash", "client-pause", "client-cut")
+    families = [
+        each for each, odds in ((SEVERE, 1), (crashes, 0.5), (LATE, 0.75), (clients, 0.4)) if dice.random() < odds
+    ]
+    pools = [[each for each in wanted if each in family] for family in families] + [wanted] * (1 + dice.below(3))
+    chosen = [each[dice.below(len(each))] for each in pools if each]
+    share = {"swarm": 0.7 * (dice.random() < 0.65), "membership": 1.0}.get(chaos.profile, 0.0)
+    chosen += [each for each in own if dice.random() < share]
+    if chaos.profile == "swarm" and dice.random() < CALM:
+        chosen = [each for each in wanted if each in ("echo", "slow-kind")] or chosen
+    return tuple(dict.fromkeys(chosen))
+
+
+def _core_time(chaos: Chaos, spec: Spec, kinds: tuple[str, ...]) -> int:
+    """0 unless any majority of the nodes is one of every service, and clients keep asking until the end."""
+    timeouts = [system_of(each.kind).election_timeout(each.settings) or 0 for each in spec.services]
+    works = [spec.work(each.name) for each in spec.services]
+    end, time = chaos.start + chaos.duration, CORE_TIMEOUTS * max(timeouts)
+    is_busy = all(each and each.start <= chaos.start and (each.until or end) >= end for each in works)
+    may_change = any(each.members for each in spec.services) or not {*kinds} <= {*FaultKind, *RELATIVES}
+    is_wanted = "kill" in chaos.kinds and chaos.profile != "calm" and not chaos.unfair
+    return time if is_wanted and is_busy and all(timeouts) and not may_change and 2 * time <= chaos.duration else 0
+
+
+def _variations(spec: Spec, steps: str) -> Iterator[tuple[str, tuple[str, ...]]]:
+    """Each of the `CHOICES` with alternatives, which are settings as `--set` takes them."""
+    cluster = cluster_table(spec)
+    named = re.findall(r"\w+", f"{steps} {workload_table(spec)} {cluster | {'nodes': 0, 'clients': 0}}")
+    if not any(each in named for each in spec.nodes):
+        yield "nodes", tuple(f"nodes={each}" for each in (3, 3, 3, 3, 5, 5, 5, 7))
+    if spec.clients and not any(each in named for each in spec.clients):
+        yield "clients", ("clients=2", "clients=3", "clients=5")
+    yield "network", ("", *(f"network.latency={each}" for each in ("100us..500us", "1ms..10ms", "1ms..20ms")))
+    yield "network", ("", "shuffle_ties=true")
+    yield "disk", ("", *(f"disk.sync={each}" for each in ("100us", "5ms", "10ms")))
+    for service in spec.services:
+        name, work = service.name, spec.work(service.name)
+        if work is not None:
+            shares = {each: getattr(work, each) for each in ("get", "put", "cas", "append", "create", "set", "delete")}
+            yield "workload", ("", *(f"workload.{name}.rate={each}" for each in (work.rate // 3 + 1, work.rate * 2)))
+            yield "workload", ("", *(f"workload.{name}.{each}" for each in ("keys=3", "keys=8", "skew=1")))
+            yield "workload", ("", *(f"workload.{name}.{each}={4 * share}" for each, share in shares.items() if share))
+        for alternatives in system_of(service.kind).variations:
+            if not any(_is_set(cluster[name], each) for each in " ".join(alternatives).split()):
+                yield (
+                    "settings",
+                    tuple(" ".join(f"{name}.{one}" for one in each.split()) for each in ("", *alternatives)),
+                )
+
+
+def _is_set(table: dict[str, Any], setting: str) -> bool:
+    """Whether the scenario has its own value for it."""
+    *path, key = setting.partition("=")[0].split(".")
+    return key in reduce(dict.__getitem__, path, table)
+
+
+def _ending_earlier(spec: Spec, by: int, end: int) -> Spec:
+    """Workloads that last until the storm's `end` are shortened with it."""
+    works = {each.name: spec.work(each.name) for each in spec.services}
+    ends = {
+        name: work.until - by for name, work in works.items() if work and work.until >= max(end, work.start + by + 1)
+    }
+    return changed(spec, [f"workload.{name}.until={write_duration(until)}" for name, until in ends.items()])

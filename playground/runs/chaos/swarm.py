@@ -1,0 +1,338 @@
+"""A storm that watches the cluster: it picks its victims by their roles, and strikes at critical moments.
+
+All that it does are plain commands with names, so a recording replays without it.
+
+The fault model is that of `storm`. A fault ends only what it began.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from heapq import heappop, heappush
+from itertools import count
+from typing import NamedTuple
+
+from algorithms.units import MS
+from nodes.dice import Dice
+from playground.runs.chaos.moments import Moment, Moments
+from playground.runs.chaos.profiles import EXTRA_REQUEST, SEVERE, SwarmDraw
+from playground.runs.chaos.schedule import Chaos, FaultGenerator, service_faults
+from playground.runs.script import Line, Watchful
+from playground.session.language import names_of, parse_step
+from playground.session.language.steps import At, Now, StepAction, StepActions
+from playground.session.language.values import Argument, Ask, Calm, Command, Named, OnLinks, OnNodes
+from playground.session.plugin.faults import FaultDraws
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
+
+LEADING = ("leader", "primary")
+"""The roles that count as the leader."""
+MILD_AT_ONCE = 3
+"""The most faults under way that put no server out."""
+BLACKOUT = 8
+"""A fault that exceeds the budget is mostly this many times shorter, because little happens during it."""
+
+ENDED_BY = {
+    "kill": ("kill", "restart"), "power-loss": ("power-loss", "restart"), "pause": ("pause", "resume"),
+    "failing-disk": ("disk fail", "restart"), "client-crash": ("kill", "restart"), "client-pause": ("pause", "resume"),
+    "lying-disk": ("disk lie", "disk honest"), "full-disk": ("disk full", "disk ok"),
+}  # fmt: skip
+"""The commands that begin and end the faults of nodes that take no argument."""
+
+Names = tuple[str, ...]
+
+
+class Blow(NamedTuple):
+    """A fault, and what ends it."""
+
+    begin: OnNodes | OnLinks
+    end: OnNodes | OnLinks | None = None
+
+
+class Strike(NamedTuple):
+    """Faults that began together. `out` are the servers that they put out, `message` the kind that they hold back."""
+
+    kind: str
+    until: int
+    out: Names = ()
+    blows: tuple[Blow, ...] = ()
+    message: str = ""
+
+
+class ExtraRequests:
+    """The `System.errands` of all services, as a `ServiceStorm`."""
+
+    kinds = (EXTRA_REQUEST,)
+
+    def __init__(self, spec: Spec) -> None:
+        texts = (text.format(service=each.name) for each in spec.services for text in system_of(each.kind).errands)
+        self._spec, self._texts = spec, tuple(texts)
+
+    def begin(self, weather: FaultDraws) -> None:
+        """Errands need no preparation."""
+
+    def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
+        step = parse_step(weather.any(self._texts), "an errand", 1, names_of(self._spec))
+        assert isinstance(step, Now), f"An errand begins at once, unlike {step}."
+        return step.deeds
+
+
+class Swarm(FaultGenerator, Watchful):
+    """The storm of a `climate`. `requests` are those of the scenario's steps."""
+
+    def __init__(self, chaos: Chaos, climate: SwarmDraw, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> None:
+        storms = (*service_faults(spec, requests), ExtraRequests(spec))
+        chaos = Chaos(chaos.start, climate.duration, climate.gap, climate.longest, climate.kinds)
+        super().__init__(chaos, Dice(seed, "chaos"), spec.nodes, spec.clients, "", storms)
+        if "lying-disk" not in climate.kinds:
+            self.liars = ()
+        self.climate = climate
+        if climate.budget and any(each in SEVERE for each in climate.kinds):
+            self.used_its_budget = False
+        self._plan: list[tuple[int, int, Moment | Blow]] = []
+        """A heap of the strikes to come, and of the ends of the faults under way."""
+        self._tickets = count()
+        self._strikes: list[Strike] = []
+        """Those under way, oldest first."""
+        self._moments = Moments(spec.clients)
+        self._has_leaders = any(role in LEADING for each in spec.services for role in system_of(each.kind).roles)
+
+    @property
+    def end(self) -> int:
+        """When the last fault ends, and the time of the core begins (us)."""
+        return self.chaos.start + self.chaos.duration
+
+    def __iter__(self) -> Iterator[Line]:
+        now, due = self.chaos.start, self.chaos.start + self.gap()
+        while now < self.end or self._plan:
+            yield Line(0, At(now, ()))  # The script asks for the next line when the world has reached this instant.
+            if now < self.end:
+                self._look(now)
+            if due <= now:
+                self._schedule(now, Moment())
+                due = now + self.gap()
+            while self._plan and self._plan[0][0] <= now:
+                what = heappop(self._plan)[2]
+                yield from self._lift(now, what) if isinstance(what, Blow) else self._strike(now, what)
+            now = min(due, self._moments.next_look(self.session.world, now), *(each[0] for each in self._plan[:1]))
+        yield Line(0, At(self.end, ()))
+        if self.climate.core:
+            yield from self._leave_a_core()
+
+    def _schedule(self, at: int, what: Moment | Blow) -> None:
+        heappush(self._plan, (min(at, self.end), next(self._tickets), what))
+
+    # ------------------------------------------------------------ when
+
+    def _look(self, now: int) -> None:
+        """Plan a strike for some of what is new: at once, or a few round trips later."""
+        for moment in self._moments.new(self.session):
+            for held in [each for each in self._strikes if each.message and each.message == moment.message]:
+                if self.climate.aim:  # The answers of the last round arrive in the next one.
+                    self._cut_short(now, held)
+            if self.sometimes(self.climate.aim / 100 * moment.rarity):
+                aimed = moment._replace(node=self.any((moment.node, moment.target or moment.node)))
+                self._schedule(now + self.any((0, 0, self._scaled(MS, 60 * MS))), aimed)
+
+    def _cut_short(self, now: int, strike: Strike) -> None:
+        self._strikes.remove(strike)
+        self._plan = sorted((now if what in strike.blows else at, ticket, what) for at, ticket, what in self._plan)
+
+    def _scaled(self, least: int, most: int) -> int:
+        """A time of which each order of magnitude is as likely as the next. Whole numbers make it portable."""
+        upper = most >> self.between(0, max(0, (most // max(1, least)).bit_length() - 1))
+        return self.between(upper // 2, upper)
+
+    # ------------------------------------------------------------ whom
+
+    def target(self, among: Sequence[str]) -> str:
+        """Often one that is out: operators remove dead nodes, and leaders hand over to those that have just died."""
+        out = [each for each in among if each in self._out()]
+        return self.any(out if out and self.sometimes(0.5) else among)
+
+    def _servers(self) -> Names:
+        return tuple(each for each in self.servers if each in self.session.world.nodes)
+
+    def _leading(self) -> str:
+        service = self.any(self.session.spec.services).name
+        system = self.session.system(service)
+        roles = (each for each in system.roles if each in LEADING)
+        return next((name for each in roles for name in system.in_role(self.session.world, service, each)), "")
+
+    def _victims(self, kind: str, moment: Moment) -> Names:
+        if kind.startswith("client-"):
+            return self.shuffled(self.clients)[: self.between(1, (len(self.clients) + 1) // 2)]
+        who, servers = self.any(self.climate.victims), self.shuffled(self._servers())
+        first = moment.node or (self._leading() if who == "leader" or self.sometimes(0.3) else "")
+        minority = max(1, (len(servers) - 1) // 2)
+        size = {"minority": minority, "majority": len(servers) // 2 + 1, "all": len(servers)}.get(who, 1)
+        ordered = sorted(servers, key=lambda each: each != first)
+        return tuple(ordered[: minority if kind in ("halves", "bridge") else size])
+
+    # ------------------------------------------------------------ what
+
+    def _strike(self, now: int, moment: Moment) -> Iterator[Line]:
+        if now >= self.end or not self.climate.kinds:
+            return
+        self._strikes = [each for each in self._strikes if each.until > now]
+        kinds = self.climate.kinds
+        is_in_a_write = moment.node and not moment.message and "power-loss" in kinds
+        kind = "power-loss" if is_in_a_write and self.sometimes(0.7) else self.any(kinds)
+        if not self._make_room(now, kind, moment):
+            return
+        victims, lasts = self._victims(kind, moment), self._scaled(self.climate.longest // 8, self.climate.longest)
+        out = victims if kind in SEVERE else ()
+        if 0 < self.climate.budget < len({*out, *self._out()}) and out and self.sometimes(0.7):
+            lasts //= BLACKOUT
+        lasts = min(lasts, self.end - now)
+        if kind in self._storms:
+            self._strikes.append(Strike(kind, now + lasts))
+            yield Line(0, At(now, self._storms[kind].deeds(kind, lasts, self)))
+            return
+        blows = self._of_each(kind, victims)
+        blows = self._between(kind, victims, moment) if blows is None else blows
+        if blows:
+            self._strikes.append(Strike(kind, now + lasts, out, tuple(blows), moment.message * (kind == "hold-kind")))
+        if 0 < self.climate.budget <= len(self._out()):
+            self.used_its_budget = True
+        for blow in blows:
+            yield _line(now, blow.begin)
+            if blow.end is not None:
+                self._schedule(now + (self.between(0, lasts) if kind in ("swizzle", "strobe") else lasts), blow)
+
+    def _out(self) -> set[str]:
+        return {name for each in self._strikes for name in each.out}
+
+    def _make_room(self, now: int, kind: str, moment: Moment) -> bool:
+        """Whether a fault of this kind may begin. At a critical moment the oldest one gives way to it.
+
+        So a deposed leader returns just when its successor is struck, and the cluster always has the means to go on.
+        """
+        if not self.climate.budget:
+            return True
+        if kind == "bounce" and self._has_leaders and not moment.node and not self._leading():
+            return False  # Every restart sets a timer back, and a slow election would never end.
+        if kind in self._storms or kind == "bounce":
+            return sum(each.kind == kind for each in self._strikes) <= bool(moment.node)
+        alike = [each for each in self._strikes if each.blows and bool(each.out) == (kind in SEVERE)]
+        if len(self._out()) < self.climate.budget if kind in SEVERE else len(alike) < MILD_AT_ONCE:
+            return True
+        if moment.node and moment.node not in self._out():
+            self._cut_short(now, alike[0])
+            return True
+        return False
+
+    def _under_way(self) -> Iterator[Blow]:
+        return (what for _, _, what in sorted(self._plan) if isinstance(what, Blow))
+
+    def _lift(self, now: int, blow: Blow) -> Iterator[Line]:
+        """End a fault. That restores a link or a disk altogether, so its other faults are begun again."""
+        assert blow.end is not None, "Only faults with an end are planned."
+        yield _line(now, blow.end)
+        if now < self.end:
+            restored, lasting = _parts(blow.end), (what for at, _, what in sorted(self._plan) if at > now)
+            for each in lasting:
+                if isinstance(each, Blow) and _parts(each.end) & restored:
+                    yield _line(now, each.begin)
+
+    def _of_each(self, kind: str, victims: Names) -> list[Blow] | None:
+        """The faults of single nodes; None if this kind is one of links."""
+        begin: tuple[Argument, ...] = ()
+        end: tuple[Argument, ...] = ()
+        verb, undo = ENDED_BY.get(kind, (kind, kind))
+        match kind:
+            case "bounce":
+                verb, undo = "restart", ""
+            case "slow-node":
+                begin, end = (self._scaled(100, 10 * MS),), (None,)
+            case "drift":
+                begin, end = (self.between(-100_000, 100_000),), (0,)
+            case "skew":
+                begin, undo = (self.milliseconds(-500, 500),), ""
+            case "strobe":
+                jumps = [_on("skew", each, (sign * 300 * MS,)) for each in victims for sign in (1, -1) * 3]
+                return [Blow(each, each) for each in jumps]
+            case "slow-disk":
+                verb, undo, begin = "disk slow", "disk ok", (self._scaled(10 * MS, 500 * MS),)
+            case "power-loss" | "lying-disk":
+                victims = tuple(each for each in victims if (each in self.liars) == (kind == "lying-disk"))
+            case _ if kind not in ENDED_BY:
+                return None
+        stopped = [each.end for each in self._under_way()]
+        free = [each for each in victims if _on("restart", each) not in stopped and _on("resume", each) not in stopped]
+        return [Blow(_on(verb, each, begin), _on(undo, each, end) if undo else None) for each in free]
+
+    def _between(self, kind: str, victims: Names, moment: Moment) -> list[Blow]:
+        if kind == "echo" and self.sometimes(0.5):
+            return self._echo_everywhere()
+        others = self.shuffled(tuple(each for each in self._servers() if each not in victims))
+        if kind in ("isolate", "swizzle") or not others:
+            return [blow for each in victims for blow in self._links(kind, (each,), self._servers(), moment)]
+        if kind == "halves" and self.sometimes(0.5):
+            clients = self.shuffled(self.clients)
+            victims, others = victims + clients[::2], others + clients[1::2]
+        elif kind == "bridge":
+            others = others[1:]
+        elif kind.endswith(("-kind", "echo")) and self.sometimes(0.6):
+            others += self.clients
+        elif kind not in ("halves", "mute", "deafen"):
+            others = others[: self.between(1, len(others))] + self.clients * self.sometimes(0.3)
+        return self._links(kind, victims, others, moment)
+
+    def _echo_everywhere(self) -> list[Blow]:
+        """One of two copies is nearly always on time, so a late one meets a cluster that has moved on."""
+        nodes, late = tuple(map(Named, (*self._servers(), *self.clients))), self._scaled(100 * MS, 800 * MS)
+        begins: dict[str, tuple[Argument, ...]] = {"duplicate": (1.0,), "reorder": (0.15, late)}
+        end = OnLinks("heal", nodes, nodes, False)
+        return [Blow(OnLinks(verb, nodes, nodes, False, given), end) for verb, given in begins.items()]
+
+    def _links(self, kind: str, ones: Names, others: Names, moment: Moment) -> list[Blow]:
+        others = tuple(each for each in others if each not in ones)
+        (fault, arguments), message = self._link_fault(kind), ""
+        if kind in ("lose-kind", "slow-kind", "hold-kind", "echo"):
+            message = moment.message or self.any(tuple(self._moments.messages) or ("",))
+            if not moment.message and self.sometimes(0.5):
+                message = self._moments.latest  # So replication falls behind while elections go on.
+        late = self._scaled(self.climate.longest // 16, self.climate.longest // 2 + MS)
+        faults: dict[str, list[tuple[str, tuple[Argument, ...]]]] = {
+            "slow-kind": [("slow", (late,))],
+            "hold": [("hold", ())],
+            "hold-kind": [("hold", ())],
+            "echo": [("duplicate", (1.0,)), ("reorder", (0.5, late))],
+        }
+        is_one_way = kind in ("one-way-cut", "mute", "deafen", "hold") or (fault != "cut" and self.sometimes(0.5))
+        if kind == "deafen" or (kind != "mute" and self.sometimes(0.5)):
+            ones, others = others, ones
+        ends = tuple(map(Named, sorted(ones))), tuple(map(Named, sorted(others))), not is_one_way
+        begins = faults.get(kind, [(fault, arguments)]) if ones and others else []
+        undo = "release" if kind.startswith("hold") else "heal"
+        return [Blow(OnLinks(verb, *ends, given, message), OnLinks(undo, *ends, (), message)) for verb, given in begins]
+
+    def _leave_a_core(self) -> Iterator[Line]:
+        """Heal a majority and break the others for good, so that progress cannot depend on their return."""
+        # Those that were out until now know least, so a core with them has most to do.
+        late, leader = self._out(), self._leading()
+        ordered = sorted(self.shuffled(self._servers()), key=lambda each: (each != leader, each in late))
+        outside = ordered[: (len(ordered) - 1) // 2]
+        self.core = tuple(each for each in self._servers() if each not in outside)
+        self.core_time = range(self.end, self.end + self.climate.core)
+        yield _line(self.end, Calm())
+        for each in outside:
+            yield _line(self.end, _on(self.any(("kill", "pause", "isolate", "mute", "deafen", "deafen")), each))
+        yield Line(0, At(self.end + self.climate.core, ()))
+
+
+def _line(at: int, command: Command) -> Line:
+    return Line(0, At(at, (StepAction(command),)))
+
+
+def _on(verb: str, node: str, arguments: tuple[Argument, ...] = ()) -> OnNodes:
+    return OnNodes(verb, (Named(node),), arguments)
+
+
+def _parts(end: OnNodes | OnLinks | None) -> set[object]:
+    """The links, or the parts of nodes, that a command restores."""
+    if isinstance(end, OnLinks):
+        pairs = [(source, target) for source in end.sources for target in end.targets]
+        return {*pairs, *(each[::-1] for each in pairs if end.both)}
+    return {(end.fault.split()[0], end.nodes)} if end is not None and end.fault != "skew" else set()

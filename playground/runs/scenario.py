@@ -1,0 +1,235 @@
+"""Reads scenarios, each from one TOML file: a cluster, what happens to it, and what is expected.
+
+The whole file is checked before anything runs. Whatever is not understood is refused with its file, line and column.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from algorithms.machine import Record
+from playground.checks.retired import successors
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import as_argument, visible, visible_lines
+from playground.io.input_file import read_text
+from playground.io.notices import inform
+from playground.io.ranges import PERIOD, STEPS
+from playground.io.tables import Table, read_toml
+from playground.runs.chaos.profiles import CHOICES, PROFILES, SwarmDraw, draw, with_profile
+from playground.runs.chaos.schedule import UNIFORM, Chaos, kinds_for, storm
+from playground.runs.chaos.swarm import Swarm
+from playground.runs.script import Line
+from playground.runs.titles import LABS, SUFFIX, built_in, source_of
+from playground.session.language import introduced, names_of, parse_step, write_step
+from playground.session.language.names import no_such
+from playground.session.language.steps import requests
+from playground.session.language.validity import checks_of
+from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
+from playground.session.spec import Spec, read_spec, with_workloads
+
+__all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
+
+
+class Expectations(Record, frozen=True):
+    """The expected verdict. Times are microseconds.
+
+    A scenario may demonstrate a weakness: the checks in `fails` must then fail for the reason `because`, and those in
+    `may_fail` may fail as well. After the last step all faults are healed, and the cluster must make progress within
+    `settle`.
+    """
+
+    settle: int = 5_000_000
+    fails: tuple[str, ...] = ()
+    may_fail: tuple[str, ...] = ()
+    because: str = ""
+
+
+class Scenario(Record, frozen=True):
+    """`name` is the scenario's name on the command line, `where` the name of its file in error messages.
+
+    `typed` is the argument with which `playground run` finds it: the name of a built-in scenario, or the path of a
+    file.
+    """
+
+    name: str
+    where: str
+    title: str
+    story: str
+    seed: int
+    spec: Spec
+    lines: tuple[Line, ...]
+    chaos: Chaos | None
+    expect: Expectations
+    compare: bool = False
+    """Whether the report has a table that compares all services."""
+    typed: str = ""
+    climate: SwarmDraw | None = None
+    """What `under` has drawn."""
+
+    def with_profile(self, profile: str | None) -> Scenario:
+        """The scenario with this profile, if one is given; it gets a storm if it has none. Raises BadInput."""
+        if profile is None:
+            return self
+        chaos = with_profile(self.chaos or Chaos(kinds=kinds_for(self.spec)), profile)
+        return replace(self, chaos=chaos, typed=f"{self.typed} --profile {profile}")
+
+    def under(self, seed: int | str) -> Scenario:
+        """The scenario with the cluster and the climate that this seed draws, if its profile draws any."""
+        if self.chaos is None or self.chaos.profile == UNIFORM or self.climate is not None:
+            return self
+        climate, spec = draw(self.chaos, self.spec, " ".join(write_step(each.step) for each in self.lines), seed)
+        return replace(self, spec=spec, climate=climate)
+
+    def storm(self, seed: int | str) -> Iterable[Line]:
+        """The storm generated from this seed; empty if the scenario has no chaos."""
+        if self.chaos is None:
+            return iter(())
+        asked = tuple(ask for line in self.lines for ask in requests(line.step))
+        if (climate := self.under(seed).climate) is not None:
+            return Swarm(self.chaos, climate, seed, self.spec, asked)
+        return storm(self.chaos, seed, self.spec, asked)
+
+
+# ---------------------------------------------------------------- finding them
+
+
+def load(name: str) -> Scenario:
+    """The built-in scenario of this name, the scenario in this file, or that which the class in this file asks for.
+
+    The current `NodeOptions` apply to it. Raises BadInput.
+    """
+    options = OPTIONS.get()
+    node, changes = options.node, options.changes
+    if name.endswith(".py"):
+        if node:
+            raise BadInput(f"{visible(name)} and --node both name the servers; leave one out")
+        declared, own = hosting().declared(name)
+        found = replace(_find(declared), name=visible(Path(name).name), typed=as_argument(name))
+        node, changes = name, f"{own},{changes}"
+    else:
+        found = _find(name)
+    if changes:
+        found = hosting().varied(found, changes)
+    spec = hosting().with_node(found.spec, node, lockstep=options.lockstep) if node else found.spec
+    return replace(found, spec=spec, typed=f"{found.typed}{options}")
+
+
+def _find(name: str) -> Scenario:
+    """A test of a built-in lab is called by its path among the labs."""
+    if re.fullmatch(r"[\w-]+(/[\w-]+)+", name) and os.path.isfile(test := LABS / f"{name}{SUFFIX}"):
+        return replace(read_scenario(read_text(test), name, test.name), typed=name)
+    if name in built_in():
+        found = read_scenario(source_of(name), name, name + SUFFIX)
+        return replace(found, typed=name)
+    if not os.path.exists(name):
+        raise BadInput(f'there is no scenario and no file "{visible(name)}"{nearest(name, built_in())}')
+    found = read_scenario(read_text(name), visible(Path(name).stem), visible(name))
+    if programs := programs_of(found.spec):
+        inform(f"{visible(name)} starts {listed(programs)}")
+    return replace(found, typed=as_argument(name))
+
+
+# ---------------------------------------------------------------- reading one
+
+
+def read_scenario(source: str, name: str, where: str) -> Scenario:
+    """Parse a scenario. Raises BadInput."""
+    root = read_toml(source, where)
+    title, story, seed = root.line("title"), visible_lines(root.text("story", "")), root.whole("seed", 1)
+    spec = read_spec(root.table("cluster"))
+    spec = hosting().with_defaults(spec) if is_hosted(spec) else spec
+    if root.has("workload"):
+        spec = with_workloads(spec, root.table("workload"))
+    lines = tuple(_lines(root, spec))
+    _refuse_draws_of_strangers(root, spec, lines)
+    chaos = _storm_of(root, spec) if root.has("chaos") else None
+    expect = _expectations(root.table("expect"), checks_of(spec))
+    compare = root.flag("compare", False)
+    root.finish()
+    return Scenario(name, where, title, story.strip(), seed, spec, lines, chaos, expect, compare)
+
+
+def _lines(root: Table, spec: Spec) -> Iterator[Line]:
+    """The steps. Each may use the names given by earlier `let` steps."""
+    names = names_of(spec)
+    for number, text in _written(root):
+        step = parse_step(text, root.where, number, names)
+        names = names.and_nodes(introduced(step))
+        yield Line(number, step)
+
+
+def _refuse_draws_of_strangers(root: Table, spec: Spec, lines: tuple[Line, ...]) -> None:
+    known = (*spec.nodes, *spec.clients, *(name for line in lines for name in introduced(line.step)))
+    for name in (name for each in spec.draws for name in (each.occasion.node, each.occasion.target)):
+        if name and name not in known:
+            raise root.table("cluster").wrong("draws", no_such("node", name, known, known))
+
+
+def _written(root: Table) -> Iterator[tuple[int, str]]:
+    """The lines of `steps` that are neither empty nor comments, with their numbers in the file."""
+    first = root.line_of("steps")
+    lines = root.text("steps", "").splitlines()
+    if len(lines) not in STEPS:
+        raise root.wrong("steps", f"a scenario has {STEPS.most} lines of steps at most, not {len(lines)}")
+    offset = _first_line(root, first)
+    for number, text in enumerate(lines, offset):
+        if text.split("#")[0].strip():
+            yield number, text
+
+
+def _first_line(root: Table, line: int) -> int:
+    """The line on which the text of `steps` begins: TOML drops a line break directly after three quotes."""
+    opening = root.source.splitlines()[line - 1] if line else ""
+    return line + 1 if opening.rstrip().endswith(('"""', "'''")) else line
+
+
+def read_chaos(table: Table, spec: Spec) -> Chaos:
+    """Read the times and kinds of a uniform storm. The caller finishes the table. Raises BadInput."""
+    usual, kinds = Chaos(), kinds_for(spec)
+    only = table.all_of("only", kinds, kinds)
+    without = table.all_of("without", kinds, ())
+    chaos = Chaos(
+        table.duration("start", usual.start),
+        table.duration("duration", usual.duration),
+        table.duration("gap", usual.gap, PERIOD),
+        table.duration("longest", usual.longest),
+        tuple(each for each in kinds if each in only and each not in without),
+        UNIFORM,
+    )
+    if not chaos.kinds:
+        raise table.wrong("without", "nothing is left that this storm could be made of")
+    return chaos
+
+
+def _storm_of(root: Table, spec: Spec) -> Chaos:
+    """The storm of a scenario. A file that has not asked for a profile keeps every value that it states."""
+    table, cluster = root.table("chaos"), root.table("cluster")
+    stated = tuple(each for each in CHOICES if any(each in place.values for place in (root, cluster, table)))
+    chaos = replace(
+        read_chaos(table, spec),
+        profile=table.one_of("profile", tuple(PROFILES), Chaos().profile),
+        fixed=table.all_of("fixed", CHOICES, ()),
+        unfair=table.flag("unfair", False),
+    )
+    table.finish()
+    if table.has("profile"):
+        return chaos
+    return replace(chaos, fixed=(*chaos.fixed, *stated, *(("kinds",) if table.has("only") else ())))
+
+
+def _expectations(table: Table, checks: tuple[str, ...]) -> Expectations:
+    expect = Expectations(
+        table.duration("settle", Expectations().settle),
+        successors(table.texts("fails", ()), checks),
+        successors(table.texts("may_fail", ()), checks),
+        visible(" ".join(table.text("because", "").split())),
+    )
+    if expect.fails and not expect.because:
+        raise table.wrong("fails", 'a scenario that expects a check to fail says why, in "because"')
+    table.finish()
+    return expect

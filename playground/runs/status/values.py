@@ -1,0 +1,73 @@
+"""What a monitor says of a run. Times are microseconds of true time."""
+
+from __future__ import annotations
+
+from enum import Enum
+
+from algorithms.machine import Record
+
+HEADLINE = 22
+SENTENCE = 70
+"""The most characters in a status's headline and sentence."""
+
+
+class Health(Enum):
+    """How well a service serves its clients."""
+
+    OK = "ok"
+    DEGRADED = "degraded"
+    """Some clients or some data are not served, or a copy or a vote is missing."""
+    DOWN = "down"
+    """No client is served."""
+
+    def is_worse_than(self, other: Health) -> bool:
+        return _ORDER.index(self) > _ORDER.index(other)
+
+
+_ORDER = tuple(Health)
+
+
+class Status(Record, frozen=True):
+    """How one service is doing now."""
+
+    health: Health
+    headline: str
+    """A few words for the border of a tile, such as "election, term 2"."""
+    sentence: str
+    """What is going on, such as "n2 needs one more vote."."""
+    episode: str = ""
+    """What the service is going through, such as "election" or "rebalance"; empty if it has nothing to work out."""
+    stalled: int = 0
+    """How long the present outage has lasted; 0 if there is none."""
+    due: int = 0
+    """The instant at which the timer runs out that the episode waits for; 0 if it waits for none."""
+    progress: float | None = None
+    """How much of the episode's data has moved, from 0 to 1; None unless data is moving."""
+
+
+class Line(Record, frozen=True):
+    """One sentence of what happened. `causes.why.of_event(graph, at, nodes, service)` explains it."""
+
+    at: int
+    service: str
+    """Empty for what the user or the scenario did."""
+    text: str
+    nodes: tuple[str, ...] = ()
+    """The nodes that it is about, beginning with the one that acted."""
+    health: Health = Health.OK
+    """Its tone: good news, a warning or bad news."""
+    is_outcome: bool = False
+    """Whether it ends an episode, so that the picture is worth a longer look."""
+
+
+class RequestCounts(Record, frozen=True, tag="Served"):
+    """The requests of clients in one slice of time.
+
+    `ok`, `slow` and `failed` count those that ended in it. `waiting` counts those that were open at its end and
+    turned out to be slow.
+    """
+
+    ok: int = 0
+    slow: int = 0
+    failed: int = 0
+    waiting: int = 0

@@ -1,0 +1,5 @@
+"""Tools that look for a failure in many runs, and make it small.
+
+`sweeps` tries many seeds, `model_checking` tries every order of events, and `shrinking` reduces a failure. `hunt`,
+`kill_matrix` and `coverage` measure how well this works. `placement` compares ways to place keys.
+"""

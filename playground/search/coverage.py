@@ -1,0 +1,192 @@
+"""What a number of runs has reached: rules under each kind of fault, roles, settings, and `sometimes` conditions.
+
+A green sweep says nothing about a rule that never ran, and little about one that only ran while all was well.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from functools import partial
+from typing import NamedTuple
+
+from algorithms.machine import Note, Rule, counted
+from nodes.dice import Dice
+from nodes.observation import Lost, Observation, Turn
+from nodes.world import World
+from playground.debug.reports.cases import complaint_of
+from playground.io.processes import spread
+from playground.runs.run import Run
+from playground.runs.scenario import Scenario
+from playground.session.failure import crash_handler
+from playground.session.plugin.registry import system_of
+
+CALM = "calm"
+TROUBLES = (CALM, "down", "pause", "disk", "clock", "cut", "loss", "delay", "twice")
+
+ROUND = 8
+"""Seeds that are played before the next ones learn from them. It is fixed, so the number of jobs does not matter."""
+
+
+class SeedCoverage(NamedTuple):
+    """Of one seed. `pairs` are of a rule's id and one of `TROUBLES`; `rules` are all that its machines could cite."""
+
+    seed: int
+    pairs: tuple[tuple[str, str], ...]
+    rules: tuple[str, ...]
+    others: tuple[str, ...]
+    missed: tuple[str, ...]
+    """Roles, settings and conditions, like `others`."""
+    failure: str = ""
+    """The first check that failed, and how to repeat the run."""
+
+
+def under_way(world: World) -> tuple[str, ...]:
+    """Those of `TROUBLES` that some node or link has now."""
+    nodes = world.nodes.values()
+    links = [each for node in nodes for link in node.links.values() for each in (link, *link.kinds.values())]
+    found = {
+        "down": any(len(each.machines) < len(each.factories) for each in nodes),
+        "pause": any(each.paused or each.service_time != each.usual_service_time for each in nodes),
+        "disk": any(disk.full or disk.lying or disk.latency != disk.usual_latency for disk in (n.disk for n in nodes)),
+        "clock": any(each.clock.ppm or each.clock.offset(world.now) for each in nodes),
+        "cut": any(each.blocked for each in links),
+        "loss": any(each.loss for each in links),
+        "delay": any(
+            each.extra or each.reorder or each.limit or each.held or each.latency != each.usual for each in links
+        ),
+        "twice": any(each.duplicate for each in links),
+    }
+    return tuple(name for name, is_there in found.items() if is_there) or (CALM,)
+
+
+class Pairs:
+    """Observes which rules are followed during which faults. It needs the `world` once that exists."""
+
+    def __init__(self) -> None:
+        self.world: World | None = None
+        self.pairs: set[tuple[str, str]] = set()
+        self._troubles: tuple[str, ...] = ()
+
+    def __call__(self, seen: Observation) -> None:
+        if type(seen) is Turn:
+            for each in seen.effects:
+                if type(each) is Note and each.rule:
+                    self._troubles = self._troubles or (under_way(self.world) if self.world else (CALM,))
+                    self.pairs.update((each.rule, trouble) for trouble in self._troubles)
+        elif type(seen) is not Lost:
+            self._troubles = ()
+
+
+def reached(scenario: Scenario, seed: int) -> SeedCoverage:
+    """Play one seed. Raises RunFailed."""
+    observer, services = Pairs(), scenario.spec.services
+    wanted = {f"a {role} of {each.name}": (each.name, role) for each in services for role in system_of(each.kind).roles}
+    with crash_handler(scenario.spec, seed) as door:
+        running = Run(scenario, seed, observers=(observer,))
+        door.recording, session, roles = lambda: running.recording, running.session, dict.fromkeys(wanted, False)
+        observer.world = session.world
+        for _ in running.go_on():
+            for name, (own, role) in wanted.items():
+                roles[name] = roles[name] or bool(session.system(own).in_role(session.world, own, role))
+    result = running.result()
+    facts = roles | dict(result.sometimes)
+    failed = (f"{complaint_of(each)}\n  repeat: {result.repeat}" for each in result.checks if each.verdict == "fail")
+    if (climate := running.scenario.climate) is not None:
+        for service in scenario.spec.services:
+            words = (word for row in system_of(service.kind).variations for each in row for word in each.split())
+            facts |= {f"{service.name}.{word}": False for word in words}
+        facts |= dict.fromkeys(climate.settings, True)
+    others, missed = (tuple(name for name, held in facts.items() if held is side) for side in (True, False))
+    rules = _rules({rule for rule, _ in observer.pairs})
+    return SeedCoverage(seed, tuple(sorted(observer.pairs)), rules, others, missed, next(failed, ""))
+
+
+class Corpus:
+    """Keeps the runs of a profile that have reached a new pair, and lets every other seed vary one of them."""
+
+    def __init__(self, profile: str) -> None:
+        self._profile = profile
+        self._pairs: set[tuple[str, str]] = set()
+        self._kept: list[str] = []
+
+    def profile_for(self, seed: int) -> str:
+        """Only the latest are varied: the first runs reach something new whatever they have drawn."""
+        latest = self._kept[-ROUND:]
+        return latest[Dice(seed, "corpus").below(len(latest))] if latest and seed % 2 else self._profile
+
+    def add(self, profile: str, seed: int, pairs: Iterable[tuple[str, str]]) -> None:
+        """Take what a run has reached."""
+        if new := {*pairs} - self._pairs:
+            self._pairs |= new
+            self._kept.append(f"{profile},like={seed}")
+
+
+def guided(scenario: Scenario, profile: str, seeds: range, jobs: int) -> Iterator[SeedCoverage]:
+    """Play seeds with the help of a `Corpus`. Raises BadInput and RunFailed."""
+    scenario.with_profile(f"{profile},like=0")
+    corpus = Corpus(profile)
+    for first in range(0, len(seeds), ROUND):
+        runs = [(corpus.profile_for(seed), seed) for seed in seeds[first : first + ROUND]]
+        for run, found in zip(runs, spread(partial(_varied, scenario), runs, jobs), strict=True):
+            corpus.add(*run, found.pairs)
+            yield found
+
+
+def _varied(scenario: Scenario, run: tuple[str, int]) -> SeedCoverage:
+    return reached(scenario.with_profile(run[0]), run[1])
+
+
+def _rules(cited: set[str]) -> tuple[str, ...]:
+    """The ids of all rules that are defined in a module from which one was cited."""
+    found = set(cited)
+    for module in list(sys.modules.values()):
+        own = {each.id for each in getattr(module, "__dict__", {}).values() if type(each) is Rule}
+        found |= own if own & cited else set()
+    return tuple(sorted(found))
+
+
+class Coverage:
+    """The sum over seeds."""
+
+    def __init__(self) -> None:
+        self.pairs: Counter[tuple[str, str]] = Counter()
+        """In how many runs each pair was reached."""
+        self.kept: list[int] = []
+        """The seeds that reached a pair first. Together they reach all."""
+        self.failures: list[str] = []
+        self._runs = 0
+        self._rules: set[str] = set()
+        self._others: dict[str, bool] = {}
+
+    def add(self, found: SeedCoverage) -> None:
+        if any(each not in self.pairs for each in found.pairs):
+            self.kept.append(found.seed)
+        if found.failure:
+            self.failures.append(f"✗ seed {found.seed}: {found.failure}")
+        self._runs += 1
+        self.pairs.update(found.pairs)
+        self._rules.update(found.rules)
+        self._others = dict.fromkeys(found.missed, False) | self._others | dict.fromkeys(found.others, True)
+
+    @property
+    def never(self) -> list[str]:
+        """Rules, roles, settings and conditions."""
+        rules = sorted(self._rules - {rule for rule, _ in self.pairs})
+        return rules + [name for name, held in self._others.items() if not held]
+
+    def lines(self) -> Iterator[str]:
+        """A table of the runs in which each rule was followed during each kind of fault, and what is missing."""
+        rules = sorted({rule for rule, _ in self.pairs})
+        width = max(map(len, (*rules, "rule")))
+        yield f"{'rule':<{width}}{''.join(f'{each:>6}' for each in TROUBLES)}"
+        for rule in rules:
+            yield f"{rule:<{width}}" + "".join(f"{self.pairs[rule, each] or '.':>6}" for each in TROUBLES)
+        pairs = f"{len(self.pairs)} of {len(self._rules) * len(TROUBLES)} pairs"
+        yield f"\n{counted(self._runs, 'run')} reached {len(rules)} of {len(self._rules)} rules, and {pairs}."
+        yield f"Seeds that reached something new: {' '.join(map(str, self.kept)) or 'none'}"
+        if self.never:
+            yield "Never reached:"
+            yield from (f"  {each}" for each in self.never)
+        yield from self.failures

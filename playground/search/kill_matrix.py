@@ -1,0 +1,122 @@
+"""The kill matrix: which storm catches which planted bug, and how soon."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterable, Sequence
+from html import escape
+
+from algorithms.machine import counted
+from playground.search.hunt import HuntResult
+
+SECONDS = (3, 10, 30)
+"""The processor times at which the shade of a bug that is caught changes."""
+SHADES = ("#08519c", "#3182bd", "#9ecae1", "#deebf7", "#fdd0a2")
+BLOCKS = "█▓▒░ "
+WHY_NOT = {"never reached": "it was never reached", "no effect": "it had no effect", "unnoticed": "no check complained"}
+FEW_SEEDS = 20
+"""Storms are compared by the share of bugs that they catch within so many seeds."""
+NAMES, COLUMN, ROW = 370, 170, 18
+
+
+def median_to_catch(costs: Iterable[tuple[float, bool]]) -> float | None:
+    """The median of (cost, whether the bug was caught then); None if half of the bugs outlast what was tried.
+
+    A hunt that was given up only shows that the cost is higher, and leaving it out would flatter the storm. This is the
+    estimator of Kaplan and Meier (1958).
+    """
+    ordered = sorted(costs, key=lambda each: (each[0], not each[1]))
+    surviving = 1.0
+    for place, (cost, caught) in enumerate(ordered):
+        surviving *= 1 - caught / (len(ordered) - place)
+        if surviving <= 0.5 + 1e-9:
+            return cost
+    return None
+
+
+def medians(found: Sequence[HuntResult]) -> str:
+    """The seeds and the time that half of these hunts have needed; empty if too few succeeded."""
+    seconds = median_to_catch((each.cpu_seconds, each.result == "caught") for each in found)
+    seeds = median_to_catch((each.seeds, each.result == "caught") for each in found)
+    return "" if seconds is None or seeds is None else f"half of them by seed number {seeds} and within {seconds} s"
+
+
+def summary(hunts: Sequence[HuntResult]) -> str:
+    """One sentence about the hunts with one method. Equivalent changes do not count."""
+    found = [each for each in hunts if each.result != "equivalent"]
+    caught = [each for each in found if each.result == "caught"]
+    soon, took = sum(each.seeds <= FEW_SEEDS for each in caught), sum(each.cpu_seconds for each in found)
+    what = "bugs caught" if len({each.name for each in found}) == len(found) else "hunts succeeded"
+    share = f", {soon} within {FEW_SEEDS} seeds" if soon < len(caught) else ""
+    median = f"; {medians(found)}" if found[1:] and medians(found) else ""
+    return f"{len(caught)} of {len(found)} {what}{share}, in {took:.0f} s of processor time{median}"
+
+
+def row(hunts: Sequence[HuntResult], width: int) -> str:
+    """What came of the hunts for one bug."""
+    first, caught = hunts[0], sum(each.result == "caught" for each in hunts)
+    name, took = f"{first.name:<{width}}", f"{first.cpu_seconds:.1f} s"
+    if first.result == "equivalent":
+        return f"= {name}  harmless here; `museum show` has the proof"
+    if len(hunts) > 1:
+        median = medians(hunts) or "too few for a median"
+        return f"{'✓' if caught else '✗'} {name}  caught in {caught} of {len(hunts)} hunts, {median}"
+    if caught:
+        more = f" and {len(first.checks) - 1} more" if len(first.checks) > 1 else ""
+        varied = f" of {first.profile}" if "like=" in first.profile else ""
+        return f"✓ {name}  {first.checks[0]}{more}, seed {first.seed}{varied}, {took}"
+    return f"✗ {name}  not caught in {counted(first.seeds, 'seed')}: {WHY_NOT[first.result]}, {took}"
+
+
+def _cells(found: Sequence[HuntResult]) -> dict[tuple[str, str], list[HuntResult]]:
+    """By system and bug: for each method its hunt, or the middle one of several."""
+    grouped: dict[tuple[str, str], dict[str, list[HuntResult]]] = {}
+    for each in found:
+        grouped.setdefault((each.system, each.name), {}).setdefault(each.method, []).append(each)
+    return {
+        bug: [sorted(hunts, key=lambda each: (_heat(each), each.cpu_seconds))[len(hunts) // 2] for hunts in by.values()]
+        for bug, by in grouped.items()
+    }
+
+
+def _heat(hunted: HuntResult) -> int:
+    """The place among the `SHADES`; the last is for a bug that was not caught."""
+    return bisect_left(SECONDS, hunted.cpu_seconds) if hunted.result == "caught" else len(SHADES) - 1
+
+
+def _words(hunted: HuntResult) -> str:
+    if hunted.result == "caught":
+        return f"run {hunted.seeds}, {hunted.cpu_seconds} s"
+    return f"{hunted.result} in {hunted.seeds}" if hunted.seeds else hunted.result
+
+
+def heat_lines(found: Sequence[HuntResult]) -> list[str]:
+    """The heat map for a terminal."""
+    methods = [*dict.fromkeys(each.method for each in found)]
+    rows = [("", *methods)]
+    rows += [
+        (bug, *(f"{BLOCKS[_heat(each)] * 2} {_words(each)}" for each in by)) for (_, bug), by in _cells(found).items()
+    ]
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return ["  ".join(map(str.ljust, each, widths)).rstrip() for each in rows]
+
+
+def heat_map(found: Sequence[HuntResult]) -> str:
+    """An SVG with a row for each bug and a column for each profile."""
+    bugs, profiles = _cells(found), [*dict.fromkeys(each.method for each in found)]
+    parts = [_text(NAMES + COLUMN * column, 0, name) for column, name in enumerate(profiles)]
+    for line, ((system, name), hunts) in enumerate(bugs.items(), 1):
+        parts += [_text(0, line, system), _text(110, line, name)]
+        for each in hunts:
+            x, heat = NAMES + COLUMN * profiles.index(each.method), _heat(each)
+            parts.append(
+                f'<rect x="{x}" y="{line * ROW}" width="{COLUMN - 2}" height="{ROW - 1}" fill="{SHADES[heat]}"/>'
+            )
+            parts.append(_text(x, line, _words(each), "#fff" if heat < 2 else "#000"))
+    size = f'width="{NAMES + COLUMN * len(profiles)}" height="{ROW * (len(bugs) + 1)}"'
+    head = f'<svg xmlns="http://www.w3.org/2000/svg" aria-label="Kill matrix" {size} font-family="sans-serif"'
+    return "\n".join([f'{head} font-size="12">', f'<rect {size} fill="#fff"/>', *parts, "</svg>\n"])
+
+
+def _text(x: int, row: int, text: str, color: str = "#000") -> str:
+    return f'<text x="{x + 4}" y="{row * ROW + 13}" fill="{color}">{escape(text)}</text>'

@@ -1,0 +1,169 @@
+"""`playground explore`: which models there are, and the search of one of them."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from importlib import import_module
+from typing import Any
+
+from algorithms.machine import Note, Received, Record, TimerFired, counted
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief
+from playground.search.model_checking.model import Model
+from playground.search.model_checking.search import Search, SearchProgress
+from playground.search.model_checking.space import CRASH_IN_TURN, TICK, TURN, Move, Space, State
+from playground.session.language import write_duration
+from playground.session.plugin.registry import names, system_of
+
+UNDECIDED = 3
+"""The exit code if the search ended at its limit."""
+
+
+def models() -> dict[str, Model]:
+    """The models of all systems, by name."""
+    return {name: model for system in names() for name, model in models_of(system).items()}
+
+
+def models_of(system: str) -> dict[str, Model]:
+    """The models of one system by name; empty if it has none."""
+    room = system_of(system).models
+    return import_module(room).models() if room else {}
+
+
+def model_named(name: str) -> Model:
+    """Raises BadInput if there is none."""
+    known = models()
+    if name not in known:
+        hint = nearest(name, known) or f"; there are {', '.join(known)}"
+        raise BadInput(f'there is no model "{name}"{hint}')
+    return known[name]
+
+
+def list_text() -> str:
+    """A line for each model."""
+    known = models()
+    width = max(map(len, known))
+    return "\n".join(f"{name:{width}}  {model.title}" for name, model in known.items())
+
+
+def progress_text(progress: SearchProgress, seconds: float) -> str:
+    """One line while a search goes on."""
+    return f"{progress.states:,} states, depth {progress.depth}, {progress.states / seconds:,.0f} states a second"
+
+
+class SearchReport:
+    """The result of a search, for people and as JSON."""
+
+    def __init__(self, name: str, search: Search, seconds: float, stop: str = "--states") -> None:
+        self.stop = stop
+        self.name = name
+        self.search = search
+        self.seconds = seconds
+        self.model = search.space.model
+
+    @property
+    def code(self) -> int:
+        """The exit code: 0 if the model did what it is there to show, 1 if not."""
+        if not self.search.violation and not self.search.complete:
+            return UNDECIDED
+        return int(bool(self.search.violation) != bool(self.model.fails))
+
+    def text(self) -> str:
+        """The verdict, and the shortest way to a violation."""
+        search = self.search
+        reached = f"{search.progress.states:,} states, {search.progress.depth} steps deep"
+        lines = [
+            f"{self.name}: {self.model.title}",
+            f"  {self._world()}",
+            f"  searched {reached} ({self.seconds:.1f} s)",
+        ]
+        if search.unrealised:
+            lines.append(f"  {counted(len(search.unrealised), 'violation')} did not count: {search.unrealised[0]}")
+        if search.violation:
+            because = f", as it must here: {self.model.fails}" if self.model.fails else ""
+            lines += [f"{'✓' if self.model.fails else '✗'} {search.violation}{because}", *self._steps()]
+            if search.recording is not None:
+                lines.append(f"  realised in a cluster, in {write_duration(search.recording.until)}")
+        elif search.complete:
+            mark = "✗" if self.model.fails else "✓"
+            missing = ", but there should be one" if self.model.fails else ""
+            lines.append(f"{mark} no violation{missing}; these are all states within the bounds of the model")
+        elif search.unrealised:
+            lines.append("? the model has violations, but none was realised in a cluster")
+        else:
+            lines.append(f"? no violation so far; {self.stop} has stopped the search")
+        return "\n".join(lines)
+
+    def _world(self) -> str:
+        model = self.model
+        time = f"discrete time, in ticks of {write_duration(model.tick)}" if model.tick else "untimed"
+        timeouts = "" if model.timeouts is None else f", timeouts: {model.timeouts}"
+        prelude = f"; it begins after {counted(len(model.prelude), 'given step')}" if model.prelude else ""
+        return f"{time}; crashes: {model.crashes}{timeouts}{prelude}"
+
+    def _steps(self) -> Iterator[str]:
+        for number, step in enumerate(steps(self.search), 1):
+            yield f"  {number:>2}  {step['node']} {step['event']}"
+            yield from (f"        {note}" for note in step["notes"])
+
+    def json(self) -> str:
+        """The same as one JSON value."""
+        search = self.search
+        value = {
+            "model": self.name,
+            "title": self.model.title,
+            "time": "discrete" if self.model.tick else "untimed",
+            "tick": self.model.tick,
+            "crashes": self.model.crashes,
+            "timeouts": self.model.timeouts,
+            "realised": search.recording is not None,
+            "unrealised": len(search.unrealised),
+            "states": search.progress.states,
+            "depth": search.progress.depth,
+            "complete": search.complete,
+            "violation": search.violation or None,
+            "expected": bool(self.model.fails),
+            "seconds": round(self.seconds, 3),
+            "steps": steps(search) if search.violation else [],
+        }
+        return json.dumps(value, ensure_ascii=False)
+
+
+def steps(search: Search) -> list[dict[str, Any]]:
+    """The way to the newest state: at each step the node, what happens to it, and what its machine says."""
+    return [
+        {"node": move.node, "event": _event(move), "notes": _notes(search.space, move, state)}
+        for move, state in search.path()
+    ]
+
+
+def _event(move: Move) -> str:
+    crashes = " and crashes before its disk has synced" if move.kind == CRASH_IN_TURN else ""
+    match move.event:
+        case Received(source, message):
+            return f"receives {brief(_message(message), 90)} from {source}{crashes}"
+        case TimerFired(name):
+            return f"has waited long enough: {name}{crashes}"
+        case _:
+            return "passes: one tick" if move.kind == TICK else "crashes and boots"
+
+
+def _message(message: Record) -> str:
+    fields = ", ".join(map(_value, (getattr(message, name) for name in message.__struct_fields__)))
+    return f"{type(message).__name__}({fields})"
+
+
+def _value(value: object) -> str:
+    if isinstance(value, tuple):
+        return f"[{', '.join(map(_value, value))}]"
+    if isinstance(value, Record) and type(value).__str__ is Record.__str__:
+        return _message(value)
+    return str(value)
+
+
+def _notes(space: Space, move: Move, state: State) -> list[str]:
+    if move.kind != TURN or move.event is None:
+        return []
+    _, _, effects = space.replay(space.number_of(state, move.node), move.event)
+    return [f"{note.text}{f' [{note.source}]' if note.source else ''}" for note in effects if isinstance(note, Note)]

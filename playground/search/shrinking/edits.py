@@ -1,0 +1,250 @@
+"""The ways in which a run can be made smaller. Each returns another recording, and plays nothing."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import lru_cache
+from typing import Any, NamedTuple
+
+from msgspec.structs import asdict, replace
+
+from algorithms.machine import Record
+from nodes.draws import Draw, typical
+from nodes.faults import Constant, Exponential, Uniform
+from playground.io.errors import BadInput
+from playground.session.language import Ask, Command, parse, write
+from playground.session.language.values import OnLinks, OnPoint
+from playground.session.recording import Intervention, Recording, cluster_table, spec_of, workload_table
+from playground.session.spec import Spec
+from playground.session.workload import WorkloadSpec
+
+CHANCES = ("lose", "duplicate", "reorder")
+"""The faults of links whose first argument is a probability."""
+STRUCTURE = ("nodes", "clients", "services", "kind", "quiet", "draws", "only")
+"""Keys of a scenario's tables that are no settings: without them a run would not be smaller."""
+
+
+@lru_cache(maxsize=20_000)
+def command_of(text: str) -> Command:
+    """`parse`, for texts that come back in every attempt."""
+    return parse(text, "the recording")
+
+
+def is_request(intervention: Intervention) -> bool:
+    """Whether a client is asked for something. All other commands are faults."""
+    return isinstance(command_of(intervention.text), Ask)
+
+
+def words(text: str) -> list[str]:
+    """The verbs, nodes, keys and values of a text."""
+    return re.findall(r"\b[A-Za-z]\w*(?:[-.]\w+)*", text)
+
+
+# ---------------------------------------------------------------- lists of things that can be left out
+
+
+class Items(NamedTuple):
+    """One kind of thing in a run."""
+
+    of: Callable[[Recording], Sequence[Any]]
+    without: Callable[[Recording, Iterable[Any]], Recording]
+
+
+def _places(run: Recording, requests: bool) -> list[int]:
+    return [place for place, each in enumerate(run.interventions) if is_request(each) == requests]
+
+
+def _without_places(run: Recording, places: Iterable[int]) -> Recording:
+    gone = set(places)
+    return replace(run, interventions=tuple(each for place, each in enumerate(run.interventions) if place not in gone))
+
+
+def _without_draws(run: Recording, draws: Iterable[Draw]) -> Recording:
+    gone = set(draws)
+    return with_spec(run, draws=tuple(each for each in run.spec.draws if each not in gone))
+
+
+def _listed(run: Recording) -> list[tuple[str, str]]:
+    return [(service, each) for service, work in workloads(run.spec).items() for each in work.only]
+
+
+def _skipping(run: Recording, operations: Iterable[tuple[str, str]]) -> Recording:
+    gone = set(operations)
+    for service, work in workloads(run.spec).items():
+        if work.only:
+            run = with_only(run, service, [each for each in work.only if (service, each) not in gone])
+    return run
+
+
+COMMANDS = Items(lambda run: range(len(run.interventions)), _without_places)
+FAULTS = Items(lambda run: _places(run, False), _without_places)
+REQUESTS = Items(lambda run: _places(run, True), _without_places)
+DRAWS = Items(lambda run: run.spec.draws, _without_draws)
+OPERATIONS = Items(_listed, _skipping)
+
+
+def with_command(run: Recording, place: int, text: str) -> Recording:
+    """The run with another command in this place."""
+    commands = list(run.interventions)
+    commands[place] = Intervention(commands[place].at, text)
+    return replace(run, interventions=tuple(commands))
+
+
+# ---------------------------------------------------------------- time
+
+
+def ended(run: Recording, at: int) -> Recording:
+    """The run up to this instant. Workloads end a second later, because a settle phase may wait for them."""
+    for service, work in workloads(run.spec).items():
+        run = _with_workload(run, service, replace(work, until=min(work.until, at + 1_000_000)))
+    return run.up_to(at)
+
+
+def without_time(run: Recording, since: int, until: int) -> Recording:
+    """Cut out a stretch of time (us). Its commands happen together where it was."""
+    return _retimed(run, lambda at: at if at <= since else max(since, at - (until - since)))
+
+
+def rounded(run: Recording, grid: int) -> Recording:
+    """The run with its times rounded up to multiples of `grid` (us)."""
+    return _retimed(run, lambda at: -(-at // grid) * grid)
+
+
+def _retimed(run: Recording, time: Callable[[int], int]) -> Recording:
+    moved = tuple(replace(each, at=time(each.at)) for each in run.interventions)
+    return replace(run, interventions=moved, until=time(run.until))
+
+
+# ---------------------------------------------------------------- the cluster
+
+
+def with_spec(run: Recording, **changes: Any) -> Recording:
+    """The run with these fields of its spec changed."""
+    return replace(run, spec=replace(run.spec, **changes))
+
+
+def workloads(spec: Spec) -> dict[str, WorkloadSpec]:
+    """By service."""
+    return {each.name: work for each in spec.services if (work := spec.work(each.name))}
+
+
+def with_only(run: Recording, service: str, only: Sequence[str]) -> Recording:
+    """The run in which the service's workload makes only these operations. With none, the workload goes."""
+    clients = tuple(sorted({each.partition(".")[0] for each in only}))
+    smaller = replace(workloads(run.spec)[service], only=tuple(only), clients=clients)
+    return _with_workload(run, service, smaller if only else None)
+
+
+def _with_workload(run: Recording, service: str, smaller: WorkloadSpec | None) -> Recording:
+    spec, work = run.spec, workloads(run.spec)[service]
+    first, *rest = (smaller if each is work else each for each in (spec.workload, *spec.workloads))
+    return with_spec(run, workload=first, workloads=tuple(filter(None, rest)))
+
+
+def renamed(text: str, names: Mapping[str, str]) -> str:
+    """The command with other nodes. An empty name leaves a node out; if the command needs it, the result is empty."""
+    if not any(each in names for each in words(text)):
+        return text
+    with suppress(BadInput, LookupError):
+        written = write(_renamed(command_of(text), names))
+        if write(command_of(written)) == written:  # A partition with one side left would be read as a short form.
+            return written
+    return ""
+
+
+def _renamed(value: Any, names: Mapping[str, str]) -> Any:
+    """Raises LookupError if nothing is left of the value."""
+    if isinstance(value, tuple):
+        kept = []
+        for each in value:
+            with suppress(LookupError):
+                kept.append(_renamed(each, names))
+        if value and not kept:
+            raise LookupError(value)
+        return tuple(kept)
+    if isinstance(value, Record):
+        return replace(value, **{field: _renamed(each, names) for field, each in asdict(value).items()})
+    if isinstance(value, str) and value in names:
+        if not names[value]:
+            raise LookupError(value)
+        return names[value]
+    return value
+
+
+def with_names(run: Recording, names: Mapping[str, str]) -> Recording:
+    """The run with every command `renamed`."""
+    commands = (Intervention(each.at, renamed(each.text, names)) for each in run.interventions)
+    return replace(run, interventions=tuple(each for each in commands if each.text))
+
+
+def without_names(run: Recording, names: Sequence[str]) -> Recording:
+    """The run without these nodes, clients or services; unchanged if there can be no such cluster."""
+    draws = (each for each in run.spec.draws if {*names} & {*asdict(each.occasion).values()})
+    operations = (each for each in _listed(run) if each[1].partition(".")[0] in names)
+    rest = with_names(_skipping(_without_draws(run, draws), operations), dict.fromkeys(names, ""))
+    with suppress(BadInput):
+        return replace(rest, spec=spec_of(_pruned(_tables(rest.spec), names), ""))
+    return run
+
+
+def _tables(spec: Spec) -> dict[str, Any]:
+    return {"cluster": cluster_table(spec), "workload": workload_table(spec)}
+
+
+def _pruned(value: Any, names: Sequence[str]) -> Any:
+    if isinstance(value, dict):
+        return {key: _pruned(each, names) for key, each in value.items() if key not in names}
+    return [each for each in value if each not in names] if isinstance(value, list | tuple) else value
+
+
+def settings(run: Recording) -> list[tuple[str, ...]]:
+    """The paths of the settings that a scenario of this run states."""
+    return list(_paths(_tables(run.spec)))
+
+
+def _paths(table: dict[str, Any]) -> Iterator[tuple[str, ...]]:
+    for key, value in table.items():
+        if isinstance(value, dict) and key != "preset":
+            yield from ((key, *rest) for rest in _paths(value))
+        elif key not in STRUCTURE:
+            yield (key,)
+
+
+def with_default(run: Recording, path: tuple[str, ...]) -> Recording:
+    """The run with the default of one of its `settings`; unchanged if the others do not allow that."""
+    table = tables = _tables(run.spec)
+    with suppress(BadInput, KeyError):
+        for key in path[:-1]:
+            table = table[key]
+        del table[path[-1]]
+        return replace(run, spec=spec_of(tables, ""))
+    return run
+
+
+# ---------------------------------------------------------------- chance
+
+
+def quietened(run: Recording, draws: Sequence[Draw] = (), certain: bool = False) -> Recording:
+    """The run in a quiet world with these draws.
+
+    Random latencies become their mean. Faults with a probability are left out, or with `certain` hit every packet.
+    """
+    fixed = ((each.at, _without_chance(command_of(each.text), certain)) for each in run.interventions)
+    commands = tuple(Intervention(at, write(command)) for at, command in fixed if command is not None)
+    return with_spec(replace(run, interventions=commands), quiet=True, draws=tuple(draws), shuffle_ties=False)
+
+
+def _without_chance(command: Any, certain: bool) -> Any:
+    match command:
+        case OnPoint():
+            fault = _without_chance(command.fault, certain)
+            return fault and replace(command, fault=fault)
+        case OnLinks(fault="delay", arguments=(Uniform() | Exponential() as latency,)):
+            return replace(command, arguments=(Constant(typical(latency)),))
+        case OnLinks(fault="lose" | "duplicate", arguments=(share,)) if certain:
+            return replace(command, arguments=(float(bool(share)),))
+        case OnLinks(fault=fault) if fault in CHANCES:
+            return None
+    return command

@@ -1,0 +1,122 @@
+"""What a worker does: it runs one scenario under a few seeds. The result of a seed does not depend on the others."""
+
+from __future__ import annotations
+
+import os
+import pickle
+import platform
+from functools import lru_cache
+from time import process_time
+from typing import Literal, NamedTuple
+
+import msgspec
+
+from playground.debug.reports.cases import complaint_of
+from playground.io.errors import BadInput, RunFailed
+from playground.io.escaping import visible_lines
+from playground.io.release import hash_of_files, this_release
+from playground.runs.run import Run
+from playground.runs.scenario import Scenario
+from playground.session.failure import crash_handler
+from playground.session.own_code import SECRET
+from playground.session.plugin.registry import system_of
+
+
+class SeedResult(NamedTuple):
+    """The result of one run. The verdict is `error` if a bug of the playground has ended it."""
+
+    scenario: str
+    """As `playground run` finds it: `Scenario.typed`."""
+    seed: int
+    verdict: Literal["pass", "fail", "error"]
+    digest: str = ""
+    checks: str = ""
+    """The names of those that did not pass, separated by spaces."""
+    complaint: str = ""
+    cpu_seconds: float = 0.0
+    python: str = ""
+    host: str = ""
+    missed: str = ""
+    """The `sometimes` steps that did not hold, a line each."""
+
+    @property
+    def repeat(self) -> str:
+        """The command that repeats the run."""
+        return f"playground run {self.scenario} --seed {self.seed}"
+
+
+def run_batch(packed: bytes, seeds: range, wanted: str) -> list[SeedResult]:
+    """Run a packed scenario. It travels with each batch, so that other machines need not have its file.
+
+    Raises BadInput if this worker does not have the `wanted` version; it may have joined after the sweep began.
+    """
+    if version() != wanted:
+        raise BadInput(f"a worker on {platform.node()} has the playground {version()}, and this is {wanted}")
+    scenario, variables = _unpacked(packed)
+    os.environ.update(variables)
+    return [run_seed(scenario, seed) for seed in seeds]
+
+
+def pack(scenario: Scenario) -> bytes:
+    """A scenario for `run_batch`, with the playground's environment variables, which say whose code it may run."""
+    variables = {name: value for name, value in os.environ.items() if name.startswith("PLAYGROUND_") and name != SECRET}
+    return pickle.dumps((scenario, identity(scenario), variables))
+
+
+@lru_cache(maxsize=256)
+def _unpacked(packed: bytes) -> tuple[Scenario, dict[str, str]]:
+    scenario, wanted, variables = pickle.loads(packed)
+    if identity(scenario) != wanted:
+        where = f"the worker on {platform.node()}, in {os.getcwd()},"
+        raise BadInput(f"{where} does not have the same programs for {scenario.typed}; copy their folder there")
+    return scenario, variables
+
+
+def forget_scenarios() -> None:
+    """Compare the files of each scenario with those of its sweep again."""
+    _unpacked.cache_clear()
+
+
+def run_seed(scenario: Scenario, seed: int) -> SeedResult:
+    """Run and judge one seed."""
+    began = process_time()
+    try:
+        found = _judged(scenario, seed)
+    except RunFailed as failure:
+        found = SeedResult(scenario.typed, seed, "error", complaint=f"{failure}\n  {failure.again}")
+    took = round(process_time() - began, 6)
+    return found._replace(cpu_seconds=took, python=platform.python_version(), host=platform.node())
+
+
+def _judged(scenario: Scenario, seed: int) -> SeedResult:
+    with crash_handler(scenario.spec, seed) as door:
+        running = Run(scenario, seed)
+        door.recording = lambda: running.recording
+        for _ in running.go_on():
+            pass
+        result = running.result()
+    failed = [each for each in result.checks if each.verdict != "pass"]
+    return SeedResult(
+        scenario.typed,
+        seed,
+        "fail" if failed else "pass",
+        result.digest,
+        " ".join(each.name for each in failed),
+        visible_lines("\n  ".join(map(complaint_of, failed))),
+        missed="\n".join(step for step, held in result.sometimes if not held),
+    )
+
+
+# ---------------------------------------------------------------- which runs are equal
+
+
+def version() -> str:
+    """The playground's version with a hash of its code, as in `0.2.0+3fa2c1d9`: a checkout changes between releases."""
+    return str(this_release())
+
+
+def identity(scenario: Scenario) -> str:
+    """A hash of everything in a scenario that decides its runs, with the files that its services run."""
+    decisive = scenario.spec, [each.step for each in scenario.lines], scenario.chaos, scenario.expect.settle
+    files = (path for each in scenario.spec.services for path in system_of(each.kind).files(each))
+    return hash_of_files(msgspec.json.encode(decisive), files)[:16]

@@ -1,0 +1,96 @@
+"""What `playground history` prints: the stored sweeps, the runs of one, and equal runs whose digests differ."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager
+from datetime import datetime
+from typing import Any
+
+from algorithms.machine import counted
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument, brief, visible
+from playground.search.sweeps.progress import span
+from playground.search.sweeps.store import Flake, Store, Summary, open_store, usual_path
+
+
+def existing(path: str | None) -> AbstractContextManager[Store]:
+    """The store that an option names, or the usual one. Looking at it creates no file."""
+    if path is None:
+        return open_store(usual_path() if os.path.exists(usual_path()) else None)
+    if not os.path.exists(path):
+        raise BadInput(f'there is no store "{visible(path)}"; "playground sweep" makes one')
+    return open_store(path)
+
+
+def show_command(summary: Summary, path: str) -> str:
+    """The command that lists the runs of a sweep in the store at `path`."""
+    return f"playground history show {summary.id}{f' --store {as_argument(path)}' * (path != usual_path())}"
+
+
+def facts(summary: Summary) -> dict[str, Any]:
+    """A sweep without its runs, for JSON."""
+    fields = summary._asdict()
+    number, totals = fields.pop("id"), fields.pop("totals")
+    return {"sweep": number, **fields, "scenarios": [each._asdict() | {"gaps": each.gaps} for each in totals]}
+
+
+def totals_text(summary: Summary) -> str:
+    """A line for each scenario, and one for the whole sweep."""
+    lines = [
+        f"{'✓' if each.passed == each.runs else '✗'} {each.scenario}: {each.passed:,} of {each.runs:,} seeds passed"
+        for each in summary.totals
+    ]
+    lines += [f"✗ {each.scenario}: {step}" for each in summary.totals for step in each.gaps]
+    runs, cpu = sum(each.runs for each in summary.totals), sum(each.cpu_seconds for each in summary.totals)
+    if runs >= 30 and all(each.passed == each.runs for each in summary.totals):
+        lines.append(f"with 95% confidence, fewer than 1 in {int(1 / (1 - 0.05 ** (1 / runs))):,} such runs fail")
+    took = f"{counted(runs, 'run')} in {span(summary.wall_seconds)} on {summary.workers}"
+    return "\n".join([*lines, f"{summary.state}: {took}, {span(cpu)} of processor time"])
+
+
+def sweeps_text(summaries: Sequence[Summary]) -> str:
+    """A table with a row for each sweep."""
+    if not summaries:
+        return 'no sweep is stored yet; "playground sweep NAME" runs one'
+    rows = [("sweep", "began", "scenario", "seeds", "runs", "failed", "CPU", "version", ""), *map(_row, summaries)]
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    return "\n".join("  ".join(map(str.ljust, row, widths)).rstrip() for row in rows)
+
+
+def _row(summary: Summary) -> tuple[str, ...]:
+    totals = summary.totals
+    return (
+        str(summary.id),
+        f"{datetime.fromisoformat(summary.began).astimezone():%Y-%m-%d %H:%M}",
+        brief(totals[0].scenario, 48) if len(totals) == 1 else counted(len(totals), "scenario"),
+        f"{min(each.first_seed for each in totals)}..{max(each.last_seed for each in totals)}" if totals else "",
+        f"{sum(each.runs for each in totals):,}",
+        f"{sum(each.runs - each.passed for each in totals):,}",
+        span(sum(each.cpu_seconds for each in totals)),
+        summary.version,
+        "" if summary.state == "complete" else summary.state,
+    )
+
+
+def run_lines(store: Store, summary: Summary, failed: bool) -> Iterator[str]:
+    """A line for each run, or for each that `failed`; then the totals."""
+    yield f"sweep {summary.id}, begun at {summary.began} by the playground {summary.version}"
+    for total in summary.totals:
+        width = max(len(str(seed)) for seed in (total.first_seed, total.last_seed, "seed"))
+        yield f"{total.scenario}\n  {'seed':>{width}}  verdict  {'digest':<16}  {'CPU':>9}  Python   host"
+        for each in store.runs(summary.id, total.scenario, failed):
+            where = f"{each.cpu_seconds:>7.3f} s  {each.python:<7}  {each.host}  {each.checks}"
+            yield f"  {each.seed:>{width}}  {each.verdict:<7}  {each.digest[:16]:<16}  {where}".rstrip()
+    yield totals_text(summary)
+
+
+def flaky_text(flakes: Sequence[Flake], repeated: int, across: int) -> str:
+    """Each flake, and how many runs were `repeated`, `across` of them under several versions of Python."""
+    if not repeated:
+        return "no run was made twice by the same version of the playground; sweep the same seeds again"
+    lines = ["\n  ".join((f"✗ {each.scenario}, seed {each.seed}", *each.runs)) for each in flakes]
+    differ = f"✗ {len(flakes):,}" if flakes else "✓ none"
+    pythons = f" ({across:,} compared across versions of Python)" if across else ""
+    return "\n".join([*lines, f"{differ} of {counted(repeated, 'repeated run')} had different digests{pythons}"])

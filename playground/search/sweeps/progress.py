@@ -1,0 +1,75 @@
+"""How far a sweep has come, on standard error: a live line on a terminal, elsewhere a line every half minute."""
+
+from __future__ import annotations
+
+import math
+import shutil
+import sys
+import time
+from collections.abc import Sequence
+
+from playground.io.terminal import tell
+from playground.search.sweeps.batch import SeedResult
+
+LOG_EVERY = 30.0
+"""Seconds."""
+BAR = 16
+"""Columns."""
+
+
+def span(seconds: float) -> str:
+    """A length of wall time, as exact as a person wants it."""
+    minutes, rest = divmod(round(seconds), 60)
+    if minutes >= 60:
+        return f"{minutes // 60:,} h {minutes % 60} min"
+    return f"{minutes} min {rest} s" if minutes else f"{seconds:.{int(seconds < 10)}f} s"
+
+
+class SweepProgress:
+    """Of a sweep that ends after `total` runs or after `limit` seconds. Either can be infinite.
+
+    Rich's live display is not used: it replaces the standard streams, and workers that are forked would inherit that.
+    """
+
+    def __init__(self, total: float, limit: float) -> None:
+        self.total, self.limit = total, limit
+        self.done = self.failed = 0
+        self._began = time.monotonic()
+        self._logged, self._width = 0.0, 0
+
+    @property
+    def elapsed(self) -> float:
+        """Seconds since the sweep began."""
+        return time.monotonic() - self._began
+
+    def count(self, results: Sequence[SeedResult]) -> None:
+        """Count results that have come in."""
+        self.done += len(results)
+        self.failed += sum(each.verdict != "pass" for each in results)
+
+    def words(self, elapsed: float) -> str:
+        """Runs, failures, rate and the estimated time to the end, after `elapsed` seconds."""
+        rate = self.done / elapsed if elapsed else 0.0
+        left = min((self.total - self.done) / rate if rate else math.inf, max(0.0, self.limit - elapsed))
+        of, end = f"/{self.total:,}" * (self.total < math.inf), f", {span(left)} left" if left < math.inf else ""
+        return f"{self.done:,}{of} seeds, {self.failed:,} failed, {rate:,.{1 if rate >= 1 else 2}f}/s{end}"
+
+    def show(self) -> None:
+        """Bring the line up to date."""
+        elapsed = self.elapsed
+        if sys.stderr.isatty():
+            full = round(BAR * min(1.0, max(self.done / self.total, elapsed / self.limit)))
+            bar = f"{'█' * full}{'─' * (BAR - full)} " if min(self.total, self.limit) < math.inf else ""
+            self._draw(f"{bar}{self.words(elapsed)}"[: shutil.get_terminal_size().columns - 1])
+        elif elapsed >= self._logged + LOG_EVERY:
+            self._logged = elapsed
+            tell(self.words(elapsed))
+
+    def hide(self) -> None:
+        """Clear the live line, before anything else is printed."""
+        if self._width:
+            self._draw("")
+
+    def _draw(self, line: str) -> None:
+        print(f"\r{line:<{self._width}}\r", end="", file=sys.stderr, flush=True)
+        self._width = len(line)

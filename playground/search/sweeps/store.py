@@ -1,0 +1,272 @@
+"""The results of all sweeps, in one SQLite file that several sweeps can write at the same time.
+
+A file that is damaged, belongs to another program or has a newer schema is never written. Every error is BadInput,
+unless the store is optional: then a sweep goes on with a temporary one, and warns.
+"""
+
+from __future__ import annotations
+
+import os
+import sqlite3
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing, contextmanager
+from datetime import UTC, datetime
+from itertools import starmap
+from typing import NamedTuple
+
+from playground.io.errors import BadInput
+from playground.io.escaping import visible
+from playground.io.folders import state_folder
+from playground.io.notices import warn
+from playground.runs.chaos.profiles import AT_THE_BUDGET
+from playground.runs.scenario import Scenario
+from playground.search.sweeps.batch import SeedResult, identity, version
+
+APPLICATION = int.from_bytes(b"CPlg", "big")
+VERSION = 1
+SCHEMA = f"""
+BEGIN IMMEDIATE;
+CREATE TABLE IF NOT EXISTS sweeps (
+    id INTEGER PRIMARY KEY, began TEXT NOT NULL, version TEXT NOT NULL, workers TEXT NOT NULL,
+    state TEXT NOT NULL DEFAULT 'unfinished', wall_seconds REAL NOT NULL DEFAULT 0
+);
+CREATE TABLE IF NOT EXISTS runs (
+    sweep INTEGER NOT NULL REFERENCES sweeps, identity TEXT NOT NULL, scenario TEXT NOT NULL, seed INTEGER NOT NULL,
+    verdict TEXT NOT NULL, digest TEXT NOT NULL, checks TEXT NOT NULL, complaint TEXT NOT NULL,
+    cpu_seconds REAL NOT NULL, python TEXT NOT NULL, host TEXT NOT NULL, missed TEXT NOT NULL,
+    PRIMARY KEY (sweep, scenario, seed)
+) WITHOUT ROWID;
+PRAGMA application_id = {APPLICATION};
+PRAGMA user_version = {VERSION};
+COMMIT;
+"""
+COLUMNS = ", ".join(SeedResult._fields)
+EQUAL_RUNS = "FROM runs JOIN sweeps ON id = sweep WHERE digest != '' GROUP BY version, identity, seed"
+
+LOCKED = 60.0
+"""Seconds to wait for another sweep that is writing."""
+FLUSH = 1.0
+"""Seconds between two writes. A sweep that is killed loses the results of this long."""
+
+
+class Total(NamedTuple):
+    """The runs of one scenario in a sweep."""
+
+    scenario: str
+    runs: int
+    passed: int
+    errors: int
+    first_seed: int
+    last_seed: int
+    cpu_seconds: float
+    never: list[str]
+    """The `sometimes` steps that held in none of them, and `AT_THE_BUDGET` if that held too seldom."""
+
+    @property
+    def gaps(self) -> list[str]:
+        """The same as sentences."""
+        vacuous = f"vacuous: in fewer than one run of ten {AT_THE_BUDGET}"
+        return [vacuous if each == AT_THE_BUDGET else f"held under no seed: {each}" for each in self.never]
+
+
+class Summary(NamedTuple):
+    """A sweep. `began` is in ISO 8601; `state` says how it ended, or is `unfinished`."""
+
+    id: int
+    began: str
+    version: str
+    workers: str
+    state: str
+    wall_seconds: float
+    totals: tuple[Total, ...]
+
+
+class Flake(NamedTuple):
+    """Equal runs with different digests. Each of `runs` names a digest with its sweep, Python and host."""
+
+    scenario: str
+    seed: int
+    runs: list[str]
+
+
+class Store:
+    """An open store; see `open_store`. `path` is None if its results will not be kept."""
+
+    def __init__(self, connection: sqlite3.Connection, path: str | None = None, is_optional: bool = False) -> None:
+        self._connection, self.path, self._is_optional = connection, path, is_optional
+        self._sweep = 0
+        self._identities: dict[str, str] = {}
+        self._unwritten: list[SeedResult] = []
+        self._written_at = self._began = time.monotonic()
+
+    # ------------------------------------------------------------ writing
+
+    def begin(self, scenarios: Sequence[Scenario], workers: str) -> None:
+        """Begin a sweep."""
+        self._identities = {each.typed: identity(each) for each in scenarios}
+        row = datetime.now(UTC).isoformat(timespec="seconds"), version(), workers
+        statement = "INSERT INTO sweeps (began, version, workers) VALUES (?, ?, ?)"
+        added = self._commit(lambda writing: writing.execute(statement, row))
+        self._sweep, self._began = added.lastrowid or 0, time.monotonic()
+
+    def add(self, results: Sequence[SeedResult]) -> None:
+        """Add results to that sweep."""
+        self._unwritten += results
+        if self._unwritten and time.monotonic() >= self._written_at + FLUSH:
+            self._write("unfinished")
+
+    def end(self, state: str) -> Summary:
+        """End that sweep."""
+        self._write(state)
+        return self.summary(self._sweep)
+
+    def _write(self, state: str) -> None:
+        rows = [(self._sweep, self._identities[each.scenario], *each) for each in self._unwritten]
+        progress = state, round(time.monotonic() - self._began, 3), self._sweep
+
+        def write(writing: sqlite3.Connection) -> sqlite3.Cursor:
+            # Ctrl-C may come between the commit and the end of this method, and then the rows are written again.
+            writing.executemany(f"INSERT OR IGNORE INTO runs VALUES (?, ?{', ?' * len(SeedResult._fields)})", rows)
+            return writing.execute("UPDATE sweeps SET state = ?, wall_seconds = ? WHERE id = ?", progress)
+
+        self._commit(write)
+        self._unwritten, self._written_at = [], time.monotonic()
+
+    def _commit(self, write: Callable[[sqlite3.Connection], sqlite3.Cursor]) -> sqlite3.Cursor:
+        """One transaction. An optional store that is read-only, locked or on a full disk is left for a copy."""
+        try:
+            with self._connection as writing:
+                return write(writing)
+        except sqlite3.OperationalError as error:
+            if self.path is None or not self._is_optional:
+                raise
+            _warn(self.path, error)
+        with closing(self._connection) as file:
+            self._connection, self.path = _connect(None), None
+            self._copy_this_sweep(file)
+        return self._commit(write)
+
+    def _copy_this_sweep(self, file: sqlite3.Connection) -> None:
+        if not self._sweep:
+            return
+        for table, column in (("sweeps", "id"), ("runs", "sweep")):
+            rows = file.execute(f"SELECT * FROM {table} WHERE {column} = ?", (self._sweep,))
+            self._connection.executemany(f"INSERT INTO {table} VALUES ({', '.join('?' * len(rows.description))})", rows)
+
+    def close(self) -> None:
+        """A temporary store vanishes."""
+        self._connection.close()
+
+    # ------------------------------------------------------------ reading
+
+    def latest(self, limit: int) -> list[Summary]:
+        """The last `limit` sweeps, the newest first."""
+        found = self._connection.execute("SELECT id FROM sweeps ORDER BY id DESC LIMIT ?", (limit,)).fetchall()
+        return list(starmap(self.summary, found))
+
+    def summary(self, sweep: int) -> Summary:
+        """The sweep with this number."""
+        row = self._connection.execute("SELECT * FROM sweeps WHERE id = ?", (sweep,)).fetchone()
+        if row is None:
+            raise BadInput(f'there is no sweep {sweep}; "playground history" lists them')
+        totals = self._connection.execute(
+            """SELECT scenario, count(*), sum(verdict = 'pass'), sum(verdict = 'error'), min(seed), max(seed),
+            round(sum(cpu_seconds), 3) FROM runs WHERE sweep = ? GROUP BY scenario""",
+            (sweep,),
+        )
+        return Summary._make((*row, tuple(Total._make((*each, self._never(sweep, each[0]))) for each in totals)))
+
+    def _never(self, sweep: int, scenario: str) -> list[str]:
+        query = "SELECT missed, count(*) FROM runs WHERE sweep = ? AND scenario = ? AND verdict != 'error' GROUP BY 1"
+        runs, missed = 0, Counter[str]()
+        for steps, count in self._connection.execute(query, (sweep, scenario)):
+            runs += count
+            missed.update(dict.fromkeys(steps.splitlines(), count))
+        used = runs - missed.pop(AT_THE_BUDGET, 0)
+        return [step for step in sorted(missed) if missed[step] == runs] + [AT_THE_BUDGET] * (used < runs // 10)
+
+    def runs(self, sweep: int, scenario: str | None = None, failed: bool = False) -> Iterator[SeedResult]:
+        """The runs of a sweep by scenario and seed; all, or those of one `scenario`, or those that `failed`."""
+        chosen = f"{' AND scenario = :scenario' * (scenario is not None)}{' AND verdict != :good' * failed}"
+        query = f"SELECT {COLUMNS} FROM runs WHERE sweep = :sweep{chosen} ORDER BY scenario, seed"
+        rows = self._connection.execute(query, {"sweep": sweep, "scenario": scenario, "good": "pass"})
+        return starmap(SeedResult, rows)
+
+    def repeated(self) -> tuple[int, int]:
+        """How many runs were made more than once, and how many of them under more than one version of Python."""
+        groups = f"SELECT count(DISTINCT python) AS pythons {EQUAL_RUNS} HAVING count(*) > 1"
+        runs, across = self._connection.execute(f"SELECT count(*), total(pythons > 1) FROM ({groups})").fetchone()
+        return runs, int(across)
+
+    def flakes(self) -> Iterator[Flake]:
+        """Runs of the same scenario, seed and version of the playground whose digests differ."""
+        run = "printf('%.16s in sweep %d, Python %s on %s', digest, sweep, python, host)"
+        query = f"SELECT scenario, seed, group_concat({run}, char(10)) {EQUAL_RUNS} HAVING count(DISTINCT digest) > 1"
+        return (Flake(name, seed, sorted(runs.split("\n"))) for name, seed, runs in self._connection.execute(query))
+
+
+def usual_path() -> str:
+    """Where the store is unless an option names another one."""
+    return str(state_folder() / "sweeps.sqlite")
+
+
+@contextmanager
+def open_store(path: str | None, is_optional: bool = False) -> Iterator[Store]:
+    """The store in this file, which is made if it is missing. For None, one that vanishes at the end of the block."""
+    try:
+        try:
+            connection = _connect(path)
+        except sqlite3.Error as error:
+            if path is None or not is_optional:
+                raise
+            _warn(path, error)
+            connection, path = _connect(None), None
+        with closing(Store(connection, path, is_optional)) as store:
+            yield store
+    except sqlite3.Error as error:
+        raise _unusable(path, error) from None
+
+
+def _connect(path: str | None) -> sqlite3.Connection:
+    """Raises sqlite3.Error for every reason why the file cannot be a store."""
+    try:
+        if path == usual_path():
+            state_folder().mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise sqlite3.OperationalError(error.strerror) from None
+    if path is not None and os.path.exists(path or ".") and not os.path.isfile(path):
+        raise sqlite3.OperationalError("it is not a file")
+    if path is not None and os.path.isfile(path) and os.path.getsize(path) == 1:  # SQLite takes it for an empty file.
+        raise sqlite3.DatabaseError("file is not a database")
+    connection = sqlite3.connect("" if path is None else os.path.abspath(path), timeout=LOCKED)
+    try:
+        _prepare(connection)
+    except sqlite3.Error:
+        connection.close()
+        raise
+    return connection
+
+
+def _prepare(connection: sqlite3.Connection) -> None:
+    """Create the tables in an empty file, or make sure that the file is a sound store."""
+    query = "SELECT *, (SELECT count(*) FROM sqlite_master) FROM pragma_application_id, pragma_user_version"
+    application, schema, tables = connection.execute(query).fetchone()
+    if not (application or schema or tables):
+        connection.executescript(SCHEMA)
+    elif application != APPLICATION:
+        raise sqlite3.DatabaseError("it is the database of another program")
+    elif schema > VERSION:
+        raise sqlite3.DatabaseError(f"a newer playground wrote it, with version {schema} of the schema")
+    elif connection.execute("PRAGMA quick_check(1)").fetchone() != ("ok",):
+        raise sqlite3.DatabaseError("it is damaged")
+
+
+def _unusable(path: str | None, reason: object) -> BadInput:
+    name = "a temporary file" if path is None else f'"{visible(path)}"'
+    return BadInput(f"{name} cannot be used as the store ({reason}), and is left as it is; --store names another")
+
+
+def _warn(path: str, reason: object) -> None:
+    warn(f'the results are not stored, because "{visible(path)}" cannot be used ({reason}); --store names another file')

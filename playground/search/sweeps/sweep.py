@@ -1,0 +1,100 @@
+"""Hands out the seeds of a sweep in batches, and collects their results in whatever order they come.
+
+Only a few batches exist at a time, so a sweep of any length takes the same memory.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator, Sequence
+from concurrent.futures import FIRST_COMPLETED, CancelledError, Future, wait
+from typing import NamedTuple
+
+from playground.io.errors import BadInput
+from playground.runs.scenario import Scenario
+from playground.search.sweeps.batch import SeedResult, pack, run_batch, version
+from playground.search.sweeps.workers import Workers
+
+BATCH = 0.5
+"""Processor seconds of a batch: long beside the cost of sending it, and short for a person who waits for a failure."""
+MOST_SEEDS = 50
+"""In one batch."""
+PULSE = 0.2
+"""The most seconds that a sweep waits without yielding."""
+SUSPECT = 2
+"""A seed that was under way at this many deaths runs alone, to see whether it is their cause."""
+
+
+class Lane:
+    """A scenario, and its seeds that have not been handed out."""
+
+    def __init__(self, scenario: Scenario, seeds: range) -> None:
+        self.typed, self.packed, self.seeds = scenario.typed, pack(scenario), seeds
+        self.size = 1
+        """How many seeds take the time of a batch."""
+
+    def take(self, capacity: int) -> range:
+        """The next seeds. Towards the end there are fewer of them, so that all workers finish together."""
+        size = max(1, min(self.size, (self.seeds.stop - self.seeds.start) // capacity))
+        taken, self.seeds = self.seeds[:size], self.seeds[size:]
+        return taken
+
+    def learn(self, results: Sequence[SeedResult]) -> None:
+        """Adjust the size to what these runs took."""
+        each = sum(result.cpu_seconds for result in results) / len(results)
+        self.size = round(BATCH / max(each, BATCH / MOST_SEEDS))
+
+
+class Batch(NamedTuple):
+    """Seeds for one worker, and how many workers have died while they were under way."""
+
+    lane: Lane
+    seeds: range
+    deaths: int = 0
+
+
+class Sweep:
+    """Iterating runs every scenario under every seed, low seeds first.
+
+    It yields the results that have come in, or an empty list after a `PULSE` without any, so that the caller can stop.
+    """
+
+    def __init__(self, scenarios: Sequence[Scenario], seeds: range, workers: Workers) -> None:
+        self._workers = workers
+        self._lanes = [Lane(each, seeds) for each in scenarios]
+        self._under_way: dict[Future[list[SeedResult]], Batch] = {}
+        self._again: deque[Batch] = deque()
+
+    def __iter__(self) -> Iterator[list[SeedResult]]:
+        while True:
+            while batch := self._next():
+                self._under_way[self._workers.submit(run_batch, batch.lane.packed, batch.seeds, version())] = batch
+            if not self._under_way:
+                return
+            wait(self._under_way, PULSE, FIRST_COMPLETED)
+            done = [each for each in self._under_way if each.done()]
+            yield from map(self._collect, done) if done else ([],)
+
+    def _next(self) -> Batch | None:
+        """The batch to hand out now, if any."""
+        capacity, under_way = self._workers.capacity, self._under_way.values()
+        if len(under_way) >= capacity or any(each.deaths == SUSPECT for each in under_way):
+            return None
+        if self._again:
+            return None if under_way and self._again[0].deaths == SUSPECT else self._again.popleft()
+        lane = min((each for each in self._lanes if each.seeds), key=lambda each: each.seeds.start, default=None)
+        return Batch(lane, lane.take(capacity)) if lane else None
+
+    def _collect(self, future: Future[list[SeedResult]]) -> list[SeedResult]:
+        lane, seeds, deaths = self._under_way.pop(future)
+        try:
+            results = future.result()
+        except self._workers.deaths:
+            if deaths == SUSPECT:
+                return [SeedResult(lane.typed, seeds[0], "error", complaint="every worker that ran this seed has died")]
+            self._again += (Batch(lane, range(seed, seed + 1), deaths + 1) for seed in seeds)
+            return []
+        except CancelledError:
+            raise BadInput("the cluster has dropped the sweep, perhaps because its scheduler has ended") from None
+        lane.learn(results)
+        return results

@@ -1,0 +1,179 @@
+"""A cluster for your own tests, under Trio and in virtual time.
+
+    async def main():
+        async with open_cluster(Spec(), seed=7) as cluster:
+            await cluster.until(lambda: cluster.leader("raft") is not None, within=2.0)
+            await cluster.kill(cluster.leader("raft"))
+            assert await cluster.call("raft", Put("x", 1)) == Ok(None)
+
+    run(main)
+
+Times are virtual seconds, as in Trio. Everything that a test does is recorded in the session, so a failing test can be
+saved and replayed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager, nullcontext
+from contextvars import ContextVar
+from functools import partial, wraps
+from typing import TypeVar, TypeVarTuple
+
+import trio
+
+from algorithms.machine import Machine, Record
+from algorithms.units import SECOND
+from nodes.host import Host, Pace, SteppingClock, open_host
+from nodes.observation import Observer
+from nodes.world import World
+from playground.io.errors import BadInput
+from playground.session.language import Ask
+from playground.session.language.names import no_such
+from playground.session.language.values import Reach
+from playground.session.session import Session
+from playground.session.spec import Spec
+
+T = TypeVar("T")
+Ts = TypeVarTuple("Ts")
+
+
+_NODE: ContextVar[str] = ContextVar("node")
+"""The node on which the calling task was spawned."""
+
+
+class Cluster:
+    """A running cluster, as tests use it. Nodes are named as in the spec (`n1`.., `c1`..)."""
+
+    host: Host
+
+    def __init__(self, session: Session) -> None:
+        self.session = session
+
+    @asynccontextmanager
+    async def opened(self) -> AsyncIterator[None]:
+        """Inside the block the cluster uses Trio's time, and tasks use its network if a service offers sockets."""
+        offers = ((self.session.system(each.name).sockets, each.name) for each in self.session.spec.services)
+        async with open_host(self.world) as self.host:
+            with next((offer(self.host, name, lambda: self.here) for offer, name in offers if offer), nullcontext()):
+                yield
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The names of the servers that the cluster began with."""
+        return self.session.spec.nodes
+
+    @property
+    def here(self) -> str:
+        """The node of the calling task. The test itself is on the first client."""
+        return _NODE.get(self.session.spec.clients[0])
+
+    @property
+    def world(self) -> World:
+        """The world, for inspection."""
+        return self.session.world
+
+    @property
+    def now(self) -> float:
+        """True virtual time in seconds."""
+        return self.world.now / SECOND
+
+    async def do(self, line: str) -> Record | None:
+        """Carry out one line of the command language. Returns the outcome of a request, and None for other commands."""
+        done = self.session.do(line, "do")
+        if done.request_id is None:
+            await trio.lowlevel.checkpoint()
+            return None
+        return await self._answer(done.request_id)
+
+    async def kill(self, *nodes: str) -> None:
+        """Kill the processes of these nodes."""
+        await self.do(f"kill {' '.join(nodes)}")
+
+    async def restart(self, *nodes: str) -> None:
+        """Boot these nodes."""
+        await self.do(f"restart {' '.join(nodes)}")
+
+    async def partition(self, *groups: tuple[str, ...]) -> None:
+        """Separate these groups; a node in two of them is a bridge."""
+        await self.do("partition " + " | ".join(" ".join(group) for group in groups))
+
+    async def cut(self, source: str, target: str) -> None:
+        """Drop all packets from `source` to `target`; the other direction is not affected."""
+        await self.do(f"cut {source} -> {target}")
+
+    async def heal(self) -> None:
+        """Restore every link to its initial state."""
+        await self.do("heal")
+
+    async def call(
+        self, service: str, command: Record, client: str | None = None, n: int = 0, r: int = 0, w: int = 0
+    ) -> Record:
+        """Send `command` through the client machine of `service` on `client` (the first client node if None).
+
+        `n`, `r` and `w` set the quorums of a request to a ring; 0 uses its settings. The result is `Ok`, `Failed` or
+        `Unknown`, and `Found` for reads from a ring. Raises BadInput if there is no such client or service.
+        """
+        done = self.session.do(Ask(command, client or self.session.spec.clients[0], service, Reach(n, r, w)))
+        assert done.request_id is not None, "A request has an id."
+        return await self._answer(done.request_id)
+
+    async def _answer(self, request_id: int) -> Record:
+        outcome = await self.host.answer(request_id)
+        self.session.answers.ended(request_id, outcome)
+        return outcome
+
+    async def sleep(self, seconds: float) -> None:
+        """Let virtual time pass."""
+        await self.host.sleep(round(seconds * SECOND))
+
+    async def until(self, condition: Callable[[], bool], within: float, what: str = "the condition") -> None:
+        """Wait until `condition()` holds, checking it every virtual millisecond. Raises TimeoutError after `within`
+        seconds."""
+        await self.host.until(condition, round(within * SECOND), what)
+
+    async def spawn(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
+        """Start a task in the current life of `node`: a crash cancels it."""
+        await self.host.spawn(node, self._on(node, partial(task, *args)))
+
+    async def install(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
+        """Start a task in every life of `node`, as a server is started at each boot."""
+        self.host.spawn_at_boot(node, self._on(node, partial(task, *args)))
+        await trio.lowlevel.checkpoint()
+
+    def _on(self, node: str, task: partial[Awaitable[object]]) -> Callable[[], Awaitable[None]]:
+        if node not in self.world.names:
+            raise BadInput(no_such("node", node, self.world.names, self.world.names))
+
+        @wraps(task.func)  # Trio names a task after its function.
+        async def placed() -> None:
+            _NODE.set(node)
+            await task()
+
+        return placed
+
+    def machine(self, node: str, service: str) -> Machine | None:
+        """The machine of `service` on `node`; None while the node is down."""
+        return self.world.machine(node, service)
+
+    def leader(self, service: str) -> str | None:
+        """The running leader with the highest term; None if there is none."""
+        return self.session.leader(service)
+
+
+@asynccontextmanager
+async def open_cluster(
+    spec: Spec | None = None, seed: int | str = 1, observers: tuple[Observer, ...] = ()
+) -> AsyncIterator[Cluster]:
+    """Start a cluster that uses Trio's time until the end of the block.
+
+    This requires a `SteppingClock`: use `run` below, or a pytest-trio fixture that returns one.
+    """
+    cluster = Cluster(Session(spec or Spec(), seed, observers))
+    async with cluster.opened():
+        yield cluster
+
+
+def run(main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:
+    """`trio.run` in virtual time, at full speed or at a `pace`."""
+    return trio.run(main, *args, clock=SteppingClock(pace=pace))

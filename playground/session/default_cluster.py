@@ -1,0 +1,73 @@
+"""The default cluster, opened when no scenario is named: several systems side by side on the same nodes.
+
+Each system's room decides whether it takes part and what its clients do (`System.demo_workload`, `System.showing`).
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from playground.session.plugin.registry import BUILT_IN, SIDE_BY_SIDE, names, system_of
+from playground.session.plugin.showing import Showing
+from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
+from playground.session.workload import WorkloadSpec
+
+APPLICATION = ("app1", "app2")
+"""The client machines of `showcase` that run the workloads. There are two, so each side of a partition can have one."""
+SLOW, START, LAST = 3, 200_000, 1_000
+"""For a system without a `Showing`: each client's requests per second, when they begin (us), and its place."""
+
+
+def side_by_side() -> Spec:
+    """One service of each participating system. The clients send no requests by themselves."""
+    candidates = (name for name in names() if name in SIDE_BY_SIDE or name not in BUILT_IN)
+    services = tuple(service_of(name) for name in candidates if system_of(name).demo_workload is not None)
+    return Spec(clients=("c1", "c2", "c3"), services=services)
+
+
+def working(spec: Spec | None = None, rate: int = 4) -> Spec:
+    """This cluster, or `spec`, with clients that send `rate` requests per second."""
+    spec = spec or side_by_side()
+    first, *others = (_workload(each, rate) for each in spec.services)
+    return replace(
+        spec,
+        services=tuple(_with_demo_settings(each) for each in spec.services),
+        workload=first and replace(first, service=""),
+        workloads=tuple(each for each in others if each is not None),
+    )
+
+
+def showcase() -> Spec:
+    """The cluster that `playground` opens: the same systems, with data, busy clients and timeouts made for watching."""
+    services = sorted(side_by_side().services, key=lambda each: _showing(each).place)
+    own_clients = dict.fromkeys(name for each in services for name in _showing(each).own_clients)
+    first, *others = (replace(_showing(each).workload, service=each.name, clients=APPLICATION) for each in services)
+    return Spec(
+        clients=(*APPLICATION, *own_clients),
+        services=tuple(map(_as_shown, services)),
+        workload=replace(first, service=""),
+        workloads=tuple(others),
+    )
+
+
+def _showing(service: ServiceSpec) -> Showing:
+    system = system_of(service.kind)
+    assert system.demo_workload is not None, f"{service.kind} takes no part in the default cluster."
+    workload = replace(system.demo_workload, rate=SLOW, start=START)
+    return system.showing or Showing(place=LAST, workload=workload, settings=system.demo_settings)
+
+
+def _as_shown(service: ServiceSpec) -> ServiceSpec:
+    showing = _showing(service)
+    client = replace(service.client, **showing.client)
+    special = tuple(ClientSpec(name, replace(client, **own)) for name, own in showing.own_clients.items())
+    return replace(service, settings=replace(service.settings, **showing.settings), client=client, special=special)
+
+
+def _workload(service: ServiceSpec, rate: int) -> WorkloadSpec | None:
+    workload = system_of(service.kind).demo_workload
+    return workload and replace(workload, service=service.name, rate=rate)
+
+
+def _with_demo_settings(service: ServiceSpec) -> ServiceSpec:
+    return replace(service, settings=replace(service.settings, **system_of(service.kind).demo_settings))

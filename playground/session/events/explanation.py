@@ -1,0 +1,92 @@
+"""The events that explain a violation: a few out of thousands."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Sequence
+
+from playground.checks.verdict import Finding
+from playground.session.events.happening import Happening, Sort
+from playground.session.events.log import merged
+
+LAST = 20
+"""How many events a report shows for the first violation."""
+
+EVIDENCE = 5
+"""The most events that support a finding."""
+
+ROUTINE = (Sort.COMMIT, Sort.CLIENT, Sort.LOST)
+"""Events that happen all the time, and seldom explain a failure."""
+
+FAULTS = (Sort.DOWN, Sort.UP, Sort.TROUBLE, Sort.HEALED)
+
+NAME = re.compile(r"[A-Za-z_][\w.-]*\d")
+"""A name with a number, such as a node, a key or a partition, in the sentence of a finding."""
+
+
+def explanation(
+    lines: Iterable[Happening], finding: Finding, service: str = "", limit: int = LAST
+) -> Sequence[Happening]:
+    """The last `limit` events before the finding, without routine and without other services than `service`.
+
+    Up to half of them are faults, however long ago, because most failures begin with one. A quarter is for events about
+    what the finding names. Of routine only the last commit is shown: what was committed must not be lost.
+
+    Where the violation only begins at its time, half of the events are the first ones after it. If it has no time, they
+    are the last ones before the run was judged.
+    """
+    story = _of_story(lines, finding.at or 0)
+    at = story[-1].at if finding.at is None and story else finding.at or 0
+    told = merged(each for each in story if not service or each.service in ("", service))
+    before = [each for each in reversed(told) if each.at <= at]
+    commit = next((each for each in before if each.sort is Sort.COMMIT), None)
+    before = [each for each in before if each.sort not in ROUTINE or each is commit]
+    names = [
+        re.compile(rf"(?<![\w-]){re.escape(each)}(?!\w)") for each in dict.fromkeys(NAME.findall(finding.sentence))
+    ]
+    if not finding.lasting:
+        return _chosen(before, names, limit)
+    after = [each for each in told if each.at > at and each.sort not in ROUTINE]
+    return *_chosen(before, names, limit // 2), *_chosen(after, names, limit - limit // 2)
+
+
+def _of_story(lines: Iterable[Happening], at: int) -> Sequence[Happening]:
+    """The lines before the last `calm`, with which a run ends all faults to be judged; all, if that is before `at`."""
+    lines = tuple(lines)
+    calm = next((each for each in reversed(lines) if each.source == "calm"), None)
+    return lines if calm is None or calm.at < at else lines[: lines.index(calm)]
+
+
+def _chosen(lines: Sequence[Happening], names: Sequence[re.Pattern[str]], limit: int) -> list[Happening]:
+    """`limit` of the lines, of which the first count most, in the order of time."""
+
+    def is_named(line: Happening) -> bool:
+        return not _is_fault(line) and any(name.search(line.text) for name in names)
+
+    shares: tuple[tuple[int, Callable[[Happening], bool]], ...] = (
+        (limit // 2, _is_fault),
+        (limit // 4, is_named),
+        (limit, lambda line: not _is_fault(line)),
+    )
+    chosen: dict[int, Happening] = {}
+    for share, wanted in shares:
+        fitting = [each for each in lines if each.number not in chosen and wanted(each)]
+        chosen |= {each.number: each for each in fitting[: min(share, limit - len(chosen))]}
+    return sorted(chosen.values(), key=_number)
+
+
+def _is_fault(line: Happening) -> bool:
+    return line.sort in FAULTS and not line.service
+
+
+def _number(line: Happening) -> int:
+    return line.number
+
+
+def evidence(
+    lines: Iterable[Happening], finding: Finding, service: str, clients: Sequence[str] = ()
+) -> Sequence[Happening]:
+    """The few events on the finding's servers that explain it; for a finding without servers, on any node."""
+    servers = [each for each in finding.nodes if each not in clients]
+    own = [each for each in lines if not servers or not each.node or each.node in servers]
+    return explanation(own, finding, service, EVIDENCE) if finding.at is not None else ()

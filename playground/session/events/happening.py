@@ -1,0 +1,69 @@
+"""The lines of the event log, and the reigns of leaders."""
+
+from __future__ import annotations
+
+from enum import Enum
+
+import msgspec
+
+
+class Sort(Enum):
+    """What kind of event it is."""
+
+    NOTE = "note"
+    ELECTION = "election"
+    LEADER = "leader"
+    COMMIT = "commit"
+    EPOCH = "epoch"
+    MOVE = "move"
+    SUSPICION = "suspicion"
+    CLIENT = "client"
+    COMMAND = "command"
+    """Something that was asked of a client from outside."""
+    DOWN = "down"
+    UP = "up"
+    TROUBLE = "trouble"
+    HEALED = "healed"
+    LOST = "lost"
+    WRONG = "wrong"
+
+
+QUIET = (Sort.NOTE, Sort.CLIENT, Sort.COMMAND, Sort.COMMIT, Sort.LOST)
+
+
+class Happening(msgspec.Struct, frozen=True):
+    """A line of the event log. `number` counts from 1 over the whole run.
+
+    `node` is empty, one name, or several names separated by spaces if the nodes said the same.
+    """
+
+    number: int
+    at: int
+    sort: Sort
+    node: str
+    text: str
+    source: str = ""
+    """The paper and section that the text refers to; for a fault, the command that caused it."""
+    more: int = 0
+    """The number of similar lines of the same node that were merged into this one."""
+    service: str = ""
+    """The service whose machine wrote it; empty if the line is about a whole node or the network."""
+    rule: str = ""
+    """The id of the rule that the machine followed, or of the check that failed."""
+    messages: tuple[int, ...] = ()
+    """The numbers of the messages that caused it, as commands such as `drop #48` name them."""
+
+    @property
+    def loud(self) -> bool:
+        """Whether the event is also marked on the timeline."""
+        return self.sort not in QUIET
+
+
+class Leadership(msgspec.Struct, frozen=True):
+    """The leader from `since` on, and its term. An empty name means that no leader is known."""
+
+    since: int
+    node: str
+    term: int
+    title: str = ""
+    """The number of the reign in words; empty for a plain term."""

@@ -1,0 +1,56 @@
+"""The event log as text for people, and as JSON lines for programs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+import msgspec
+
+from algorithms.machine import Record
+from playground.io.escaping import visible, visible_sentence
+from playground.session.events.happening import Happening, Sort
+from playground.session.events.log import merged
+
+
+class Event(Record, frozen=True):
+    """An event for programs. `at` is virtual time in microseconds, `why` the paper's section or the command."""
+
+    at: int
+    nodes: tuple[str, ...]
+    service: str
+    sort: str
+    what: str
+    why: str
+    rule: str
+    messages: tuple[int, ...]
+
+
+def event(line: Happening) -> Event:
+    """The line as a value for programs."""
+    nodes = tuple(line.node.split())
+    return Event(line.at, nodes, line.service, line.sort.value, line.text, line.source, line.rule, line.messages)
+
+
+def json_lines(lines: Iterable[Happening]) -> bytes:
+    """One JSON object for each line."""
+    objects = (msgspec.json.encode(msgspec.structs.asdict(event(each))) for each in lines)
+    return b"".join(each + b"\n" for each in objects)
+
+
+def text_lines(lines: Iterable[Happening], services: int = 1, rules: bool = True) -> Iterator[str]:
+    """A line of text for each event; nodes that say the same share one.
+
+    Of several services each line names its own. Without `rules` it has the section, but neither the id of the rule
+    nor the numbers of the messages.
+    """
+    return (_text(each, services > 1, rules) for each in merged(lines))
+
+
+def _text(line: Happening, named: bool, rules: bool) -> str:
+    who = " ".join(filter(None, (line.service if named else "", line.node)))
+    more = f" (and {line.more} more)" if line.more else ""
+    reasons = ", ".join(filter(None, (line.source, line.rule if rules else "")))
+    why = f"  [{visible(reasons)}]" if reasons else ""
+    numbers = "".join(f"  #{each}" for each in line.messages) if rules else ""
+    mark = "✗ " if line.sort is Sort.WRONG else ""
+    return f"{line.at / 1e6:>11.6f}  {mark}{who}{': ' if who else ''}{visible_sentence(line.text)}{more}{why}{numbers}"

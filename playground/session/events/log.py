@@ -1,0 +1,188 @@
+"""The event log: a line for each note of a machine, each fault and each kind of loss.
+
+`EventLog` is an observer: it changes nothing and takes about a microsecond per turn.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable, MutableSequence
+from typing import TYPE_CHECKING, assert_never
+
+from msgspec.structs import replace
+
+from algorithms.machine import Append, Asked, Note, Record, Save, Send, SetTimer
+from nodes.faults import Fault, Kill, LinkFault, PowerLoss, Restart, StopService
+from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
+from playground.session.events.faults import directions, fault_line, link_words
+from playground.session.events.happening import Happening, Sort
+from playground.session.plugin.registry import system_of
+
+if TYPE_CHECKING:
+    from playground.session.spec import ServiceSpec
+
+TOGETHER = 8
+TOGETHER_TIME = 50_000
+"""Nodes that say the same share a line, if it is one of the last `TOGETHER` lines and younger than this (microseconds).
+"""
+
+REQUESTS_TIME = 200_000
+"""Notes of one node about requests of clients share a line for this long (microseconds), since retries would hide the
+rest.
+"""
+
+
+class EventLog:
+    """Add it to a world before time 0, with `world.add_observer`. `services` are those of the cluster.
+
+    It keeps the last `limit` lines, or all of them.
+    """
+
+    def __init__(self, services: Iterable[ServiceSpec], limit: int | None = None) -> None:
+        self.systems = {each.name: system_of(each.kind) for each in services}
+        """The system of each service, by the service's name."""
+        self.services = {name: system.log() for name, system in self.systems.items()}
+        """What is remembered of each service, by its name."""
+        self.lines: deque[Happening] = deque(maxlen=limit)
+        self.total = 0
+        self.cause = ""
+        """The command that causes the faults of this instant, if it is known."""
+        self._told: dict[tuple[str, str, str], None] = {}
+        self._last_fault: Fault | None = None
+        self._links: list[LinkFault] = []
+        """The faults of links that share the line `_links_line`."""
+        self._links_line: Happening | None = None
+
+    def __call__(self, seen: Observation) -> None:
+        if type(seen) is Turn:
+            self._turn(seen)
+        else:
+            self._rare(seen)
+
+    def _rare(self, seen: Observation) -> None:
+        match seen:
+            case Turn():
+                self._turn(seen)
+            case Lost():
+                self._lose(seen)
+            case Injected(at, fault):
+                self._told.clear()
+                self._fault(at, fault)
+            case Crashed(at, node, reason):
+                self.say(at, Sort.DOWN, node, f"crashed itself: {reason}")
+                self._end_reign(at, node)
+            case Booted(at, node, life):
+                if life > 1 and not isinstance(self._last_fault, Restart):
+                    self.say(at, Sort.UP, node, f"begins life {life}")
+            case _:
+                assert_never(seen)
+
+    # ------------------------------------------------------------ turns
+
+    def _turn(self, turn: Turn) -> None:
+        log, event, sort = self.services[turn.service], turn.event, None
+        if type(event) is Asked:
+            log.asks(event.command)
+        for effect in turn.effects:
+            if type(effect) is Send:
+                if (told := log.on_send.get(type(effect.message))) is not None:
+                    told(turn, effect.target, effect.message)
+            elif type(effect) is Note:
+                sort = sort or log.sort_of(turn)
+                own = log.sort_of_note(turn, effect, sort)
+                self.say(turn.at, own, turn.node, effect.text, effect.source, turn.service, effect.rule)
+            elif type(effect) is Save:
+                if (saved := log.on_save.get(type(effect.value))) is not None:
+                    sort = saved(turn, effect) or sort
+            elif type(effect) is Append:
+                if effect.journal == log.journal:
+                    log.appended(turn, effect)
+            elif type(effect) is SetTimer and turn.node == log.leader:
+                log.waits(turn, effect)
+
+    def _end_reign(self, at: int, node: str) -> None:
+        """A node that is down no longer leads any service."""
+        for log in self.services.values():
+            log.end(at, node)
+
+    # ------------------------------------------------------------ misfortunes
+
+    def _lose(self, lost: Lost) -> None:
+        """There is one line per link and reason until the next fault."""
+        key = (lost.source, lost.target, lost.reason)
+        if key not in self._told:
+            self._told[key] = None
+            words = f"{self.message_words(lost.service, lost.message)} to {lost.target} is lost: {lost.reason}"
+            self.say(lost.at, Sort.LOST, lost.source, words, service=lost.service)
+
+    def message_words(self, service: str, message: Record) -> str:
+        """What a lost message is called: by default the name of its type."""
+        return self.systems[service].message_name(message)
+
+    def _fault(self, at: int, fault: Fault) -> None:
+        self._last_fault = fault
+        if isinstance(fault, Kill | PowerLoss | Restart | StopService):
+            self._end_reign(at, fault.node)
+        if isinstance(fault, LinkFault):
+            self._link_fault(at, fault)
+        else:
+            sort, node, words = fault_line(fault)
+            self.say(at, sort, node, words, self.cause)
+
+    def _link_fault(self, at: int, fault: LinkFault) -> None:
+        """What is done to several links at one instant shares a line."""
+        line, words = self._links_line, link_words(fault)
+        if line is not None and line.at == at and line.source == self.cause and link_words(self._links[-1]) == words:
+            self._links.append(fault)
+            place = next((n for n, each in enumerate(reversed(self.lines), 1) if each is line), 0)
+            if place:
+                self._links_line = replace(line, text=f"{directions(self._links)} {words}")
+                self.lines[-place] = self._links_line
+                return
+        sort, node, text = fault_line(fault)
+        self.say(at, sort, node, text, self.cause)
+        self._links, self._links_line = [fault], self.lines[-1]
+
+    # ------------------------------------------------------------ lines
+
+    def say(
+        self, at: int, sort: Sort, node: str, text: str, source: str = "", service: str = "", rule: str = ""
+    ) -> None:
+        """Add a line. `Happening` explains the fields."""
+        self.add(Happening(self.total + 1, at, sort, node, text, source, service=service, rule=rule))
+
+    def add(self, line: Happening) -> None:
+        """Keep the line, which has the next number."""
+        self.total += 1
+        self.lines.append(line)
+
+
+def join(lines: MutableSequence[Happening], line: Happening) -> bool:
+    """Merge the line into one of the last `lines`, if one of them can hold it."""
+    for back in range(1, min(TOGETHER, len(lines)) + 1):
+        joined = _joined(lines[-back], line)
+        if joined is not None:
+            lines[-back] = joined
+            return True
+    return False
+
+
+def _joined(earlier: Happening, line: Happening) -> Happening | None:
+    """`earlier` with `line` merged into it; None if they do not belong together."""
+    if not line.node or earlier.service != line.service:
+        return None
+    age, nodes = line.at - earlier.at, earlier.node.split()
+    if earlier.text == line.text and age < TOGETHER_TIME and line.node not in nodes:
+        return replace(earlier, node=f"{earlier.node} {line.node}", messages=earlier.messages + line.messages)
+    if line.sort is Sort.CLIENT and earlier.sort is Sort.CLIENT and nodes == [line.node] and age < REQUESTS_TIME:
+        return replace(earlier, more=earlier.more + 1)
+    return None
+
+
+def merged(lines: Iterable[Happening]) -> list[Happening]:
+    """The lines, where nodes that say the same share one."""
+    found: list[Happening] = []
+    for each in lines:
+        if not join(found, each):
+            found.append(each)
+    return found

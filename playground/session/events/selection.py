@@ -1,0 +1,45 @@
+"""Which lines of the event log a person wants to see."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Sequence
+
+from playground.session.events.happening import Happening, Sort
+
+
+class Selection:
+    """Lines that match `words`: names of services, names of nodes, and other words, in any case.
+
+    A line must match one word of each of these three kinds that is given, so `raft,n1,n3,leader` selects what
+    concerns Raft, one of the two nodes, and a leader. A word with a minus, as in `-commit`, leaves lines out.
+    Violations are always selected.
+    """
+
+    def __init__(self, words: Iterable[str], services: Collection[str], nodes: Collection[str]) -> None:
+        typed = [each.strip() for each in words if each.strip()]
+        given = [each for each in typed if not each.startswith("-")]
+        self.unwanted = [each[1:].lower() for each in typed if each.startswith("-") and each != "-"]
+        self.services = [each for each in given if each in services]
+        self.nodes = [re.compile(rf"\b{re.escape(each)}\b") for each in given if each in nodes]
+        self.others = [each.lower() for each in given if each not in services and each not in nodes]
+
+    def __call__(self, line: Happening) -> bool:
+        return line.sort is Sort.WRONG or (self._is_of(line) and self._says(line))
+
+    def _is_of(self, line: Happening) -> bool:
+        """Whether it concerns the services and nodes. What happens to a node concerns all its services."""
+        if self.services and line.service and line.service not in self.services:
+            return False
+        return not self.nodes or any(node.search(f"{line.node} {line.text}") for node in self.nodes)
+
+    def _says(self, line: Happening) -> bool:
+        text = f"{line.sort.value} {line.text} {line.source} {line.rule}".lower()
+        if any(word in text for word in self.unwanted):
+            return False
+        return not self.others or any(word in text for word in self.others)
+
+
+def around(lines: Sequence[Happening], at: int, time: int) -> list[Happening]:
+    """The lines up to `time` before and after the instant `at` (microseconds)."""
+    return [line for line in lines if abs(line.at - at) <= time]

@@ -1,0 +1,118 @@
+"""What the event log remembers of one service. A system's own log class adds what its pane needs.
+
+It changes nothing and keeps a bounded amount. A reign begins with the first message that proves a newer leader than any
+before. It ends when that leader starts to wait for an election, or goes down.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Mapping
+from typing import Any, ClassVar
+
+from algorithms.machine import Append, Invoke, Note, Received, Record, Rule, Save, Send, SetTimer
+from nodes.observation import Turn
+from playground.session.events.happening import Leadership, Sort
+
+MAX_LEADERSHIPS = 200
+
+Rank = tuple[int, str]
+"""The order of reigns: a term, an epoch, or a ballot's round and proposer."""
+
+WAITS = "election"
+"""A leader has no timer whose name ends so."""
+
+
+class ServiceLog:
+    """Keeps track of the leaders, and finds the sort of an event.
+
+    A subclass registers handlers in `on_send` and `on_save`. Other messages and values cost nothing.
+    """
+
+    requests: ClassVar[tuple[type[Record], ...]] = ()
+    """Messages with which clients make requests."""
+    responses: ClassVar[tuple[type[Record], ...]] = ()
+    """Messages that answer clients."""
+    notes: ClassVar[Mapping[Rule, Sort]] = {}
+    """The sort of important notes, by the rule they cite."""
+    steps_down: ClassVar[tuple[Rule, ...]] = ()
+    """Rules that make a leader step down. For other servers, notes with these rules are not important."""
+    journal: ClassVar[str] = ""
+    """The journal whose records are passed to `appended`."""
+
+    def __init__(self) -> None:
+        self.reigns: deque[Leadership] = deque(maxlen=MAX_LEADERSHIPS)
+        self.rank: Rank = (0, "")
+        self.leader = ""
+        self.elections = 0
+        """How many elections were won."""
+        self._leading: dict[str, None] = {}
+        """Nodes that have led and have not stepped down yet. An old leader may not know of the new one."""
+        self._sorts = {rule.id: sort for rule, sort in self.notes.items()}
+        self._last_words = {rule.id for rule in self.steps_down}
+        self.asked = ""
+        """The item (such as a key) of the user's latest request."""
+        self.times_asked = 0
+        """The number of such requests."""
+        self.on_send: dict[type[Record], Callable[[Turn, str, Any], object]] = {}
+        """Handlers by the type of the message; they get the turn, the target and the message."""
+        self.on_save: dict[type[Any], Callable[[Turn, Save], Sort | None]] = {}
+        """Handlers by the type of the saved value. They return the sort of the turn's notes, or None."""
+
+    def asks(self, command: Record) -> None:
+        """The user makes a request through a client."""
+
+    def appended(self, turn: Turn, append: Append) -> None:
+        """Records are written to the journal `journal`."""
+
+    # ------------------------------------------------------------ who leads
+
+    @property
+    def term(self) -> int:
+        """The newest term in which a leader is known."""
+        return self.rank[0]
+
+    def crown(self, turn: Turn, rank: Rank, title: str = "") -> None:
+        """The turn's node leads. `title` is the number of its reign in words, if that is not a plain term."""
+        if rank > self.rank:
+            self.rank, self.leader = rank, turn.node
+            self.elections += 1
+            self.reigns.append(Leadership(turn.at, turn.node, rank[0], title))
+            self._leading[turn.node] = None
+
+    def waits(self, turn: Turn, timer: SetTimer) -> None:
+        """The leader sets a timer. If it is an election timer, it no longer leads."""
+        if timer.name.endswith(WAITS):
+            self.end(turn.at, turn.node)
+
+    def end(self, at: int, node: str) -> None:
+        """The node no longer leads, if it did."""
+        self._leading.pop(node, None)
+        if node == self.leader:
+            self.leader = ""
+            self.reigns.append(Leadership(at, "", self.reigns[-1].term))
+
+    # ------------------------------------------------------------ sorts of events
+
+    def sort_of(self, turn: Turn) -> Sort:
+        """The sort of a turn, judged by its messages."""
+        event = turn.event
+        if type(event) is Received and type(event.message) in (*self.requests, *self.responses):
+            return Sort.CLIENT
+        for effect in turn.effects:
+            if type(effect) is Invoke:
+                return Sort.CLIENT
+            if type(effect) is Send and (sort := self.sort_of_message(effect.message)) is not None:
+                return sort
+        return Sort.NOTE
+
+    def sort_of_note(self, turn: Turn, note: Note, sort: Sort) -> Sort:
+        """The sort of a note in a turn of the sort `sort`."""
+        if note.rule in self._last_words and turn.node in self._leading:
+            del self._leading[turn.node]
+            return Sort.ELECTION
+        return self._sorts.get(note.rule, sort)
+
+    def sort_of_message(self, message: Record) -> Sort | None:
+        """The sort of a turn that sends this message; None if the message does not decide it."""
+        return Sort.CLIENT if type(message) in self.requests else None

@@ -1,0 +1,70 @@
+"""How a bug of the playground ends a run, with or without the screen.
+
+Wherever the exception was raised (in a machine, a check, a ledger, the history or a pane), the run up to that moment is
+saved as a recording, and the person gets one sentence and the command that repeats the run.
+"""
+
+from __future__ import annotations
+
+import shlex
+import traceback
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from nodes.world import MachineFailed
+from playground.io.errors import BadInput, RunFailed
+from playground.session.recording import Recording
+from playground.session.saved_files import keep_recording
+from playground.session.spec import Spec
+
+PACKAGES = Path(__file__).parents[2]
+
+
+class CrashHandler:
+    """Holds `recording`, which the code that runs a cluster sets. It is called when the run fails."""
+
+    def __init__(self, spec: Spec, seed: int | str) -> None:
+        self.recording: Callable[[], Recording] = lambda: Recording(spec, seed, (), 0)
+
+
+@contextmanager
+def crash_handler(spec: Spec, seed: int | str) -> Iterator[CrashHandler]:
+    """Turn every exception except `BadInput` into `RunFailed`."""
+    door = CrashHandler(spec, seed)
+    try:
+        yield door
+    except (BadInput, RunFailed):
+        raise
+    except Exception as error:
+        recording = door.recording()
+        raise RunFailed(sentence(error, recording), how_to_see(recording)) from error
+
+
+def how_to_see(recording: Recording) -> str:
+    """Save the recording. Returns the command that replays it."""
+    try:
+        return f"To repeat the run: playground replay {shlex.quote(str(keep_recording(recording)))}"
+    except BadInput as reason:
+        return f"The run could not be saved: {reason}"
+
+
+def sentence(error: Exception, recording: Recording) -> str:
+    """One sentence that says what failed, where and when."""
+    if isinstance(error, MachineFailed):
+        return str(error).partition("\n")[0]
+    what = f"{type(error).__name__}: {error}".partition("\n")[0]
+    return f"{what}{_place(error)}, at {recording.until / 1e6:.6f} s (seed {recording.seed})"
+
+
+def _place(error: Exception) -> str:
+    """The innermost frame of the exception that is in the playground's own code."""
+    frames = traceback.extract_tb(error.__traceback__)
+    own = [each for each in frames if _is_own(each.filename)]
+    return f" in {(PACKAGES / own[-1].filename).relative_to(PACKAGES)}, line {own[-1].lineno}" if own else ""
+
+
+def _is_own(file: str) -> bool:
+    """The frames of a compiled module have a path relative to `PACKAGES`."""
+    packages = ("algorithms", "nodes", "playground", "tui")
+    return any((PACKAGES / file).is_relative_to(PACKAGES / name) for name in packages)

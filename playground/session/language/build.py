@@ -1,0 +1,386 @@
+"""Builds values from lark's parse tree; each method is named after its rule in `language.lark`.
+
+Whatever the grammar cannot check is checked here and reported with the column of the word.
+"""
+
+from __future__ import annotations
+
+import re
+from importlib import import_module
+from typing import Any
+
+from lark import Token, v_args
+from lark.tree import Meta
+from msgspec.structs import replace
+
+from nodes import faults
+from playground.io.amounts import write_duration, write_size
+from playground.io.ranges import PERIOD, Range
+from playground.session.language import conditions, steps, values
+from playground.session.language.keywords import RESERVED
+from playground.session.language.names import IT, Names, no_such
+from playground.session.language.parser_tables import owners
+from playground.session.language.steps import HOLDINGS
+from playground.session.language.table import OF_SYSTEMS, QUESTIONS, ROLES, asked_of_services, question_for
+from playground.session.language.words import GrammarError, Words
+
+_ARGUMENT = re.compile(r"[A-Z]+(?: \| [A-Z]+)?")
+"""The placeholders of arguments in a question's form: "NODE", "SERVICE | NODE"."""
+
+
+QUEUE = 65_536
+"""The default queue of a link with limited bandwidth, in bytes."""
+
+LOAD = Range(0.01, 100)
+"""The factors that `load` accepts."""
+
+_Links = tuple[values.Group, values.Group, bool]
+
+
+@v_args(inline=True)
+class Builder(Words):
+    """Builds the value of one sentence. With `names`, every node and service in it must be among them."""
+
+    def __init__(self, names: Names | None = None) -> None:
+        super().__init__(names)
+        self._rooms: dict[str, Words] = {}
+        """The `Verbs` of each room that the sentence needs."""
+
+    # ------------------------------------------------------------ requests
+
+    def __default__(self, data: Token | str, children: list[Any], meta: Meta) -> Any:
+        """Delegate the rules of a room to that room's verbs."""
+        verbs = self._verbs(owners()[str(data)])
+        verbs.meta = meta
+        return getattr(verbs, str(data))(*children)
+
+    def _verbs(self, room: str) -> Words:
+        if room not in self._rooms:
+            self._rooms[room] = import_module(f"playground.systems.{room}.verbs").Verbs(sharing=self)
+        return self._rooms[room]
+
+    @v_args(inline=True, meta=True)
+    def ask(self, meta: Meta, service: Token | None, asked: Any, client: Token | None) -> values.Command:
+        ask = self._ask(service and self._service(service), asked, client)
+        self._must_be_possible(meta, ask)
+        return ask
+
+    @v_args(inline=True, meta=True)
+    def ask_in_own_words(self, meta: Meta, service: Token, verb: Token, *rest: Any) -> values.Command:
+        """Accept any verb after a service's name; the service's system checks it."""
+        *arguments, client = rest
+        ask = self._ask(self._service(service), values.PluginRequest(str(verb), tuple(arguments)), client)
+        self._must_be_possible(meta, ask)
+        return ask
+
+    def _ask(self, service: str | None, asked: Any, client: Token | None) -> values.Ask:
+        if isinstance(asked, values.Ask):  # A group's request names its client itself.
+            if client is not None:
+                raise GrammarError(client, f"the request already names its client: {asked.client}")
+            return values.Ask(asked.wish, asked.client, service)
+        request, reach = asked if isinstance(asked, tuple) else (asked, values.Reach())
+        return values.Ask(request, client and self._node(client), service, reach)
+
+    # ------------------------------------------------------------ faults of nodes
+
+    def verb(self, word: Token) -> str:
+        return str(word)
+
+    def disk_state(self, word: Token) -> str:
+        return f"disk {word}"
+
+    def plain(self, fault: str, nodes: values.Group) -> values.Command:
+        return values.OnNodes(fault, nodes)
+
+    def disk(self, nodes: values.Group, fault: str) -> values.Command:
+        return values.OnNodes(fault, nodes)
+
+    def heal_nodes(self, nodes: values.Group) -> values.Command:
+        return values.OnNodes("heal", nodes)
+
+    def stop(self, service: Token, nodes: values.Group) -> values.Command:
+        return values.OnNodes("stop", nodes, (self._service(service),))
+
+    def start(self, service: Token, nodes: values.Group) -> values.Command:
+        return values.OnNodes("start", nodes, (self._service(service),))
+
+    def slow_node(self, nodes: values.Group, service_time: int | None) -> values.Command:
+        return values.OnNodes("slow-node", nodes, (service_time,))
+
+    def skew(self, nodes: values.Group, offset: int, monotonic: Token | None) -> values.Command:
+        return values.OnNodes("skew", nodes, (offset, True) if monotonic else (offset,))
+
+    def corrupt(self, nodes: values.Group, place: str | None) -> values.Command:
+        return values.OnNodes("disk corrupt", nodes, (place,) if place else ())
+
+    def drift(self, nodes: values.Group, ppm: int) -> values.Command:
+        return values.OnNodes("drift", nodes, (ppm,))
+
+    def slow_disk(self, nodes: values.Group, latency: int) -> values.Command:
+        return values.OnNodes("disk slow", nodes, (latency,))
+
+    def fire(self, service: Token | None, timer: str, nodes: values.Group) -> values.Command:
+        return values.OnNodes("fire", nodes, (timer, service and self._service(service)))
+
+    def postpone(self, service: Token | None, timer: str, nodes: values.Group, extra: int) -> values.Command:
+        return values.OnNodes("postpone", nodes, (timer, service and self._service(service), extra))
+
+    # ------------------------------------------------------------ faults of single messages
+
+    def message_verb(self, word: Token) -> str:
+        return str(word)
+
+    def on_message(self, verb: str, number: int) -> values.Command:
+        return values.OnMessage(verb, number)
+
+    def delay_message(self, number: int, extra: int) -> values.Command:
+        return values.OnMessage("delay", number, (extra,))
+
+    # ------------------------------------------------------------ faults at a point
+
+    def when(self, word: Token) -> bool:
+        return str(word) == "whenever"
+
+    def point(self, word: Token) -> str:
+        return str(word)
+
+    def on_point(self, always: bool, who: values.Who, deed: str, what: Token, fault: Any) -> values.Command:
+        named = self.quoted(what) if what.type == "STRING" else str(what)
+        if deed in ("receives", "sends") and self._names and self._names.messages:
+            self._known(what, "message", self._names.messages, self._names.messages)
+        return values.OnPoint(who, deed, named, fault, always)
+
+    # ------------------------------------------------------------ faults of links
+
+    def of_kind(self, command: values.OnLinks, kind: Token | None) -> values.Command:
+        if kind is None:
+            return command
+        known = self._names.messages if self._names else None
+        return replace(command, message=self._known(kind, "message", known or None, known or ()))
+
+    def hold(self, links: _Links) -> values.Command:
+        return values.OnLinks("hold", *links)
+
+    def release(self, links: _Links) -> values.Command:
+        return values.OnLinks("release", *links)
+
+    def cut(self, links: _Links) -> values.Command:
+        return values.OnLinks("cut", *links)
+
+    @v_args(inline=True, meta=True)
+    def cut_between(self, meta: Meta, nodes: values.Group) -> values.Command:
+        if len(nodes) != 2:
+            how = '"cut n1 n2" or "cut n1 -- n2 n3"; "isolate n1" cuts one node off'
+            raise GrammarError(meta, f"a cut needs two ends, as in {how}")
+        return values.OnLinks("cut", nodes[:1], nodes[1:], True)
+
+    def heal_links(self, links: _Links) -> values.Command:
+        return values.OnLinks("heal", *links)
+
+    def slow(self, links: _Links, extra: int | None) -> values.Command:
+        return values.OnLinks("slow", *links, (extra or 0,))
+
+    def delay(self, links: _Links, latency: faults.Latency | int | None) -> values.Command:
+        return values.OnLinks("delay", *links, (faults.Constant(latency) if isinstance(latency, int) else latency,))
+
+    def lose(self, links: _Links, share: float) -> values.Command:
+        return values.OnLinks("lose", *links, (share,))
+
+    def duplicate(self, links: _Links, share: float) -> values.Command:
+        return values.OnLinks("duplicate", *links, (share,))
+
+    def reorder(self, links: _Links, share: float, window: int) -> values.Command:
+        return values.OnLinks("reorder", *links, (share, window))
+
+    def limit(self, links: _Links, bandwidth: tuple[int, int]) -> values.Command:
+        return values.OnLinks("limit", *links, bandwidth)
+
+    def constant(self, latency: int) -> faults.Latency:
+        return faults.Constant(latency)
+
+    def uniform(self, shortest: int, longest: int) -> faults.Latency:
+        return faults.Uniform(min(shortest, longest), max(shortest, longest))
+
+    def exponential(self, mean: int, floor: int | None) -> faults.Latency:
+        return faults.Exponential(mean, floor or 0)
+
+    def usual(self) -> None:
+        return None
+
+    def at_most(self, bytes_per_second: int, queue: int | None) -> tuple[int, int]:
+        return bytes_per_second, QUEUE if queue is None else queue
+
+    def unlimited(self) -> tuple[int, int]:
+        return 0, QUEUE
+
+    # ------------------------------------------------------------ faults of all
+
+    def partition(self, *groups: values.Group) -> values.Command:
+        """A single group is parted from the other servers."""
+        return values.Partition(groups if len(groups) > 1 else (*groups, (values.Some(values.Choice.REST),)))
+
+    def heal_all(self) -> values.Command:
+        return values.HealAll()
+
+    def calm(self) -> values.Command:
+        return values.Calm()
+
+    def load(self, factor: Token) -> values.Command:
+        if float(factor) not in LOAD:
+            raise GrammarError(factor, f"the load is a factor from {LOAD.least:g} to {LOAD.most:g}, not {factor}")
+        return values.SetLoad(float(factor))
+
+    # ------------------------------------------------------------ conditions
+
+    def either(self, *parts: conditions.Condition) -> conditions.Condition:
+        return conditions.Either(parts)
+
+    def both(self, *parts: conditions.Condition) -> conditions.Condition:
+        return conditions.Both(parts)
+
+    def negated(self, part: conditions.Condition) -> conditions.Condition:
+        return conditions.Negation(part)
+
+    def compared(self, left: conditions.Term, operator: Token, right: conditions.Term) -> conditions.Condition:
+        if conditions.Word("null") in (left, right):
+            advice = 'quote it to mean the text, or ask for a missing value as in "not value(x)"'
+            raise GrammarError(operator, f"null is a reserved word and cannot be compared; {advice}")
+        return conditions.ValueComparison(str(operator), left, right)
+
+    def sum(self, left: conditions.Term, sign: Token, right: conditions.Term) -> conditions.Term:
+        return conditions.Sum(left, 1 if sign == "+" else -1, right)
+
+    def function(self, token: Token) -> Token:
+        return token
+
+    def call(self, function: Token, *given: conditions.Term | None) -> conditions.Term:
+        arguments = tuple(each for each in given if each is not None)
+        question = question_for(function, [each.text for each in arguments if isinstance(each, conditions.Word)])
+        if question is None and function not in ROLES:
+            questions = tuple(each.name for each in QUESTIONS)
+            self._known(function, "question", asked_of_services(), (*asked_of_services(), *questions), questions)
+        least, most = (question.least, question.most) if question else (1, 1)
+        form = question.form if question else f"{function}(SERVICE)"
+        own = arguments
+        last = arguments[-1] if question in OF_SYSTEMS and len(arguments) > least else None
+        if isinstance(last, conditions.Word) and (len(own) == most + 1 or self._is_service(last.text)):
+            self._must_be(function, last.text, "SERVICE")
+            own = arguments[:-1]
+        if not least <= len(own) <= most:
+            raise GrammarError(function, f"{function} takes other arguments; write {form}")
+        for argument, kind in zip(own, _ARGUMENT.findall(form.partition("(")[2]), strict=False):
+            if isinstance(argument, conditions.Word):
+                self._must_be(function, argument.text, kind)
+        return conditions.Call(str(function), arguments)
+
+    def _is_service(self, word: str) -> bool:
+        return self._names is not None and word in self._names.services
+
+    def _must_be(self, function: Token, word: str, kind: str) -> None:
+        """Check that the argument of `function` is known, if `kind` is something that a cluster has."""
+        if self._names is None:
+            return
+        nodes, services = (*self._names.nodes, IT), self._names.services
+        known = {
+            "NODE": nodes,
+            "CLIENT": nodes,
+            "SERVICE": services,
+            "SERVICE | NODE": (*services, *nodes),
+            "MESSAGE": self._names.messages or None,
+            "CHECK": self._names.checks or None,
+        }.get(kind)
+        if known is not None and word not in known:
+            raise GrammarError(function, no_such(kind.lower().replace("|", "or"), word, known, known))
+
+    def word(self, token: Token) -> conditions.Term:
+        return conditions.Word(str(token))
+
+    def path_word(self, token: Token) -> conditions.Term:
+        return conditions.Word(str(token))
+
+    def text(self, token: Token) -> conditions.Term:
+        return conditions.Constant(self.quoted(token))
+
+    def number(self, token: Token) -> conditions.Term:
+        return conditions.Constant(int(token) if token.type == "INTEGER" else float(token))
+
+    def milliseconds(self, time: int) -> conditions.Term:
+        return conditions.Constant(time / 1_000, write_duration(time))
+
+    def size_in_bytes(self, size: int) -> conditions.Term:
+        return conditions.Constant(size, write_size(size))
+
+    def cause(self, *words: Token) -> conditions.Term:
+        return conditions.Word(" ".join(words))
+
+    def yes(self) -> conditions.Term:
+        return conditions.Constant(True)
+
+    def no(self) -> conditions.Term:
+        return conditions.Constant(False)
+
+    # ------------------------------------------------------------ steps
+
+    def deeds(self, *deeds: steps.StepAction) -> steps.StepActions:
+        return deeds
+
+    def deed(self, command: values.Command) -> steps.StepAction:
+        return steps.StepAction(command)
+
+    def refused(self, command: values.Command) -> steps.StepAction:
+        return steps.StepAction(command, refused=True)
+
+    def later(self, deed: steps.StepAction, delay: int | None) -> steps.StepAction:
+        return steps.StepAction(deed.command, delay or 0, deed.refused)
+
+    def now(self, deeds: steps.StepActions) -> steps.Step:
+        return steps.Now(deeds)
+
+    def at(self, at: int, deeds: steps.StepActions) -> steps.Step:
+        return steps.At(at, deeds)
+
+    def after(self, delay: int, deeds: steps.StepActions) -> steps.Step:
+        return steps.After(delay, deeds)
+
+    @v_args(inline=True, meta=True)
+    def every(self, meta: Meta, period: int, duration: int, deeds: steps.StepActions) -> steps.Step:
+        if period not in PERIOD:
+            least = write_duration(int(PERIOD.least))
+            raise GrammarError(meta, f"every {write_duration(period)} is too often; the shortest interval is {least}")
+        return steps.Every(period, duration, deeds)
+
+    @v_args(inline=True, meta=True)
+    def changes(self, meta: Meta, always: bool, who: values.Who, deeds: steps.StepActions) -> steps.Step:
+        if not isinstance(who, values.PlaceSelector) and not (isinstance(who, values.InRole) and who.role == "leader"):
+            raise GrammarError(meta, "only what denotes one node at a time can change, such as leader(SERVICE)")
+        return steps.Changes(who, deeds, always)
+
+    def wait(self, duration: int) -> steps.Step:
+        return steps.Wait(duration)
+
+    def wait_until(self, condition: conditions.Condition, within: int) -> steps.Step:
+        return steps.WaitUntil(condition, within)
+
+    def expect(self, condition: conditions.Condition) -> steps.Step:
+        return steps.Expect(condition)
+
+    def sometimes(self, condition: conditions.Condition) -> steps.Step:
+        return steps.Sometimes(condition)
+
+    def expect_for(self, condition: conditions.Condition, duration: int) -> steps.Step:
+        return steps.ExpectFor(condition, duration)
+
+    def let(self, name: Token, who: values.Who) -> steps.Step:
+        if self._names is not None and name in self._names.taken:
+            raise GrammarError(name, f'"{name}" is already in use; give the node another name')
+        if name in RESERVED:
+            raise GrammarError(name, f'"{name}" is a reserved word; give the node another name')
+        return steps.Let(str(name), who)
+
+    def show(self, what: conditions.Term, label: Token | None) -> steps.Step:
+        return steps.Show(what, self.quoted(label) if label is not None else "")
+
+    def shown(self, what: Token) -> conditions.Term:
+        if what != HOLDINGS:
+            raise GrammarError(what, f'"{what}" cannot be shown; use {HOLDINGS} or a question')
+        return conditions.Word(str(what))

@@ -1,0 +1,309 @@
+"""Parses text into values, and explains a syntax error in one sentence.
+
+The grammar is `language.lark`. An error states the place, line, column and the nearest valid word. The parser is built
+once, when the first line is read.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from itertools import pairwise
+
+from lark import Lark, Token, Tree
+from lark.exceptions import UnexpectedCharacters, UnexpectedInput, UnexpectedToken, VisitError
+
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief
+from playground.session.language.build import Builder
+from playground.session.language.conditions import Condition
+from playground.session.language.keywords import NAME, RESERVED, Reading, read
+from playground.session.language.names import IT, Names
+from playground.session.language.parser_tables import load_parser
+from playground.session.language.steps import Step
+from playground.session.language.table import COMMANDS, STEPS
+from playground.session.language.values import Command
+from playground.session.language.words import GrammarError
+from playground.session.plugin.registry import forms
+
+WORDS = {
+    "NAME": "a name",
+    "STRING": "a quoted text",
+    "PATH": "a path",
+    "ZNODE": "a path like /a",
+    "INTEGER": "a whole number",
+    "FLOAT": "a number",
+    "DURATION": "a time like 200ms",
+    "SIGNED_DURATION": "a time like +200ms",
+    "PPM": "a clock rate like +500ppm",
+    "PERCENT": "a share like 20%",
+    "RATE": "a bandwidth like 10kB/s",
+    "SIZE": "a size like 64kB",
+    "MESSAGE": "a message's number like #48",
+    "ARROW": '"->" or "--"',
+    "COMPARISON": "a comparison like ==",
+    **{name: words for room in forms().values() for name, words in room.terminals.items()},
+}
+"""Descriptions in error messages for terminals without a fixed text."""
+
+LONGEST_SENTENCE = 65_536
+"""The maximum length of a sentence in characters; parsing can take a kilobyte of memory for each."""
+
+DEEPEST = 50
+"""The maximum nesting of parentheses and of prefixes such as `not`."""
+
+MANY = 5
+"""From this number of alternatives on, an error message does not list them."""
+
+
+@cache
+def parser() -> Lark:
+    """The parser of commands, steps and conditions."""
+    return load_parser()
+
+
+@cache
+def keywords() -> frozenset[str]:
+    """The words of the grammar. All but those in `RESERVED` are names as well."""
+    return frozenset(word for word in literals().values() if NAME.fullmatch(word))
+
+
+def is_bare(text: str) -> bool:
+    """Whether `text` can be written as a key without quotes."""
+    return bool(NAME.fullmatch(text)) and text not in RESERVED
+
+
+@cache
+def literals() -> dict[str, str]:
+    """The fixed text of each terminal that has one, by the terminal's name in the grammar."""
+    return {each.name: each.pattern.value for each in parser().terminals if each.pattern.type == "str"}
+
+
+def parse(text: str, where: str = "console", line: int = 1, names: Names | None = None) -> Command:
+    """Parse one command. With `names`, nodes and services must be among them. Raises BadInput."""
+    command: Command = _parse(text, "command", where, line, names)
+    return command
+
+
+def parse_step(text: str, where: str = "console", line: int = 1, names: Names | None = None) -> Step:
+    """Parse one step of a scenario. Raises BadInput."""
+    step: Step = _parse(text, "step", where, line, names)
+    return step
+
+
+def parse_condition(text: str, where: str = "console", line: int = 1, names: Names | None = None) -> Condition:
+    """Parse one condition. Raises BadInput."""
+    condition: Condition = _parse(text, "condition", where, line, names)
+    return condition
+
+
+def _parse(text: str, start: str, where: str, line: int, names: Names | None):  # type: ignore[no-untyped-def]
+    if len(text) > LONGEST_SENTENCE:
+        raise BadInput(f"{where}, line {line}: a line has {LONGEST_SENTENCE} characters at most, not {len(text)}")
+    try:
+        return Builder(names).transform(_tree(text, start))
+    except VisitError as error:
+        raise _retold(error.orig_exc, where, line) from None
+    except GrammarError as error:
+        raise _retold(error, where, line) from None
+    except UnexpectedInput as error:
+        column, sentence = _explain(error, text, start, names)
+        raise BadInput(f"{where}, line {line}, column {column}: {sentence}") from None
+
+
+def _tree(text: str, start: str) -> Tree[Token]:
+    """Parse `text`, and refuse trees so deeply nested that recursive visitors would overflow the stack."""
+    try:
+        tree = parser().parse(text, start=start)
+    except UnexpectedToken:
+        tree = _tree_with_names(text, start)
+    level: list[Tree[Token]] = [tree]
+    for _ in range(DEEPEST):
+        level = [child for each in level for child in each.children if isinstance(child, Tree)]
+        if not level:
+            return tree
+    raise GrammarError(Token("", "", column=1), f"this is nested too deeply; the limit is {DEEPEST} levels")
+
+
+def _tree_with_names(text: str, start: str) -> Tree[Token]:
+    """Parse a line in which some keywords may be names."""
+    tokens, unreadable = lexed(text)
+    interactive = parser().parse_interactive("", start=start)
+    try:
+        for token in read(parser(), tokens, start, whole=unreadable is None).tokens:
+            interactive.feed_token(token)
+        if unreadable is not None:
+            raise unreadable
+        tree: Tree[Token] = interactive.feed_eof(tokens[-1] if tokens else None)  # type: ignore[no-untyped-call]
+    except UnexpectedToken as error:
+        error.interactive_parser = interactive  # `error.accepts` asks it what would have fitted.
+        raise
+    return tree
+
+
+def lexed(text: str) -> tuple[list[Token], UnexpectedCharacters | None]:
+    """The tokens, up to the first character that begins none, and the error for that character."""
+    tokens: list[Token] = []
+    try:
+        tokens.extend(parser().parse_interactive(text, start="command").lexer_thread.lex(None))  # type: ignore[no-untyped-call]
+    except UnexpectedCharacters as error:
+        return tokens, error
+    return tokens, None
+
+
+def _retold(error: Exception, where: str, line: int) -> Exception:
+    if isinstance(error, GrammarError):
+        return BadInput(f"{where}, line {line}, column {error.column}: {error.sentence}")
+    return error
+
+
+# ---------------------------------------------------------------- what was wrong
+
+
+def _explain(error: UnexpectedInput, text: str, start: str, names: Names | None) -> tuple[int, str]:
+    """The column (1-based) and a sentence."""
+    match error:
+        case UnexpectedToken():
+            reading = read(parser(), lexed(text)[0], start)
+            column, sentence = _unexpected(error, reading, text, names)
+            return column, sentence + _quoting_hint(reading, text, start, names)
+        case UnexpectedCharacters():
+            return error.column, _unreadable(text[error.column - 1 :])
+        case _:
+            return max(error.column, 1), "this is not a sentence of the language"
+
+
+def _unreadable(rest: str) -> str:
+    """Explain text at which no token begins."""
+    quantity = re.match(r"[+-]?\d[\w.%]*", rest)
+    if quantity:
+        return f'"{brief(quantity[0])}" is not an amount; write one like 3, 1.5s, 200ms, 20% or 64kB'
+    if rest.startswith('"'):
+        return "the closing quotation mark is missing"
+    return f"{rest[0]!r} means nothing here"
+
+
+def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Names | None) -> tuple[int, str]:
+    """Report the misplaced word: the unexpected token, or a misspelt keyword before it that was read as a name."""
+    token, ended = error.token, error.token.type == "$END"
+    before = reading.tokens[reading.fitting - 1] if reading.fitting else None
+    expected = set(error.accepts or error.expected)
+    words = [literals()[each] for each in sorted(expected) if each in literals()]
+    if before is None and ended:
+        return 1, "the command is empty; one begins with a verb like kill or cut"
+    if before is not None and before.type == "NAME" and expected == {"COLON"}:
+        return before.column or 1, _no_verb(before)
+    if sentence := _lacks_unit(token, expected) or _wrong_flag(token, before, expected, text):
+        return token.column or len(text.rstrip()) + 1, sentence
+    # The name before a missing command is an argument, however much it resembles a verb.
+    suspects = (token,) if ended and "KILL" in expected else (token, before)
+    blamed = next((each for each in suspects if _misspelt(each, words)), None)
+    if blamed is not None:
+        return blamed.column or 1, f'"{brief(blamed)}" does not fit here{nearest(blamed, words)}'
+    if (early := token if token == "on" else _client_too_early(reading, names)) is not None:
+        return early.column or 1, '"on CLIENT" comes last in a request, as in "put x 1 on c1"'
+    if ended and before is not None and before.type == "NAME" and names and before not in (*names.nodes, IT):
+        return before.column or 1, f'"{brief(before)}" does not fit here; expected {_listed(expected)}{_example(text)}'
+    if ended:
+        return len(text.rstrip()) + 1, f"something is missing here: {_listed(expected)}{_example(text)}"
+    return token.column or 1, f'"{brief(token)}" does not fit here; expected {_listed(expected)}{_example(text)}'
+
+
+UNITS = {
+    "DURATION": "{0}ms, {0}s or {0}min",
+    "SIGNED_DURATION": "{0}ms, {0}s or {0}min",
+    "PERCENT": "{0}%",
+    "RATE": "{0}kB/s or {0}MB/s",
+    "SIZE": "{0}kB or {0}MB",
+    "PPM": "{0}ppm",
+}
+"""How a plain number becomes each kind of amount."""
+
+
+def _lacks_unit(token: Token, expected: set[str]) -> str:
+    """Explain a number where an amount is expected; empty for other mistakes."""
+    forms = [form for kind, form in UNITS.items() if kind in expected]
+    if token.type not in ("INTEGER", "FLOAT") or not forms:
+        return ""
+    return f"{brief(token)} needs a unit: {forms[0].format(brief(token))}"
+
+
+def _wrong_flag(token: Token, before: Token | None, expected: set[str], text: str) -> str:
+    """Explain an unknown flag, or one without its value; empty for other mistakes."""
+    here = _flags(expected)
+    if before is not None and before.startswith("--") and before.type != "ARROW":
+        values = _flags({before.type}).get(str(before), ())
+        return f"{before} needs a value{f', such as {values[0]}' if values else ''}"
+    found = re.match(r"--[a-z][a-z-]*", text[token.start_pos or 0 :]) if token.type == "ARROW" else None
+    if found is None or not here:
+        return ""
+    if values := here.get(found[0], ()):
+        return f"{found[0]} needs a value, such as {values[0]}"
+    hint = nearest(found[0], here) or f"; there are {', '.join(here)}"
+    return f"there is no {found[0]} here{hint}"
+
+
+def _flags(terminals: set[str]) -> dict[str, tuple[str, ...]]:
+    """The flags that these terminals of the grammar stand for, each with examples of its value."""
+    found: dict[str, tuple[str, ...]] = {}
+    for room in forms().values():
+        for flags in (each for terminal, each in room.flags.items() if terminal in terminals):
+            examples = (example.partition(" ") for behind in flags.behind.values() for example in behind)
+            found.update({flag: (value,) if value else () for flag, _, value in examples} | dict(flags.amounts))
+    return found
+
+
+def _client_too_early(reading: Reading, names: Names | None) -> Token | None:
+    """An `on` that was read as a key or value, although the name of a node follows it."""
+    pairs = pairwise(reading.tokens[: reading.fitting + 1])
+    nodes = names.nodes if names else ()
+    return next((on for on, client in pairs if on == "on" and on.type == "NAME" and client in nodes), None)
+
+
+def _quoting_hint(reading: Reading, text: str, start: str, names: Names | None) -> str:
+    """Advise quotes if the line is right with the last reserved word before the mistake in quotes; empty if not."""
+    last = next((each for each in reversed(reading.tokens[: reading.fitting]) if each in RESERVED), None)
+    if last is None or last.type == "NAME":
+        return ""
+    try:
+        Builder(names).transform(_tree(f'{text[: last.start_pos]}"{last}"{text[last.end_pos :]}', start))
+    except (UnexpectedInput, VisitError, GrammarError):
+        return ""
+    return f'; {last} is a reserved word, so quote it if it is meant as a name: "{last}"'
+
+
+def _misspelt(token: Token | None, words: list[str]) -> bool:
+    """Whether a token read as a name resembles one of `words`. Short names (n1, x) resemble too many."""
+    return (
+        token is not None
+        and token.type == "NAME"
+        and len(token) > 2
+        and token not in words
+        and bool(nearest(token, words))
+    )
+
+
+def _no_verb(token: Token) -> str:
+    """Explain a name at the start of a command: only a service can stand there, and the colon is missing."""
+    words = sorted({each.verb for each in (*COMMANDS, *STEPS)})
+    if token in words:
+        return f'"{token}" is a step of scenarios, not a command'
+    return f'there is no command "{brief(token)}"{nearest(token, words) or "; see what there is under help"}'
+
+
+def _listed(expected: set[str]) -> str:
+    fixed = [literals()[each] for each in sorted(expected) if each in literals()]
+    verbs = [word for word in fixed if any(word == each.verb for each in COMMANDS)]
+    words = [f'"{word}"' for word in fixed if word not in verbs or len(verbs) < MANY]
+    open_ = [WORDS[each] for each in sorted(expected) if each in WORDS]
+    every = open_ + words + (["a command"] if len(verbs) >= MANY else [])
+    every += ["the end of the line"] if "$END" in expected else []
+    return " or ".join([", ".join(every[:-1]), every[-1]] if len(every) > 1 else every)
+
+
+def _example(text: str) -> str:
+    """A valid example that begins with the same verb, and has the same keyword after it if possible."""
+    verb, *rest = text.split(maxsplit=2)
+    examples = [each.example for each in (*COMMANDS, *STEPS) if each.verb == verb]
+    found = max(examples, key=lambda each: bool(rest) and rest[0] in keywords() and rest[0] in each.split(), default="")
+    return f', as in "{found}"' if found else ""

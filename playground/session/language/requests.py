@@ -1,0 +1,129 @@
+"""Client requests: the module `verbs` of each room has a table `REQUESTS`, keyed by the type of the request.
+
+A room's verbs import its algorithm's commands, so they are loaded when one of its sentences is first read or written.
+"""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Callable
+from functools import cache
+from importlib import import_module
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
+
+from algorithms import kv
+from algorithms.machine import Record
+from playground.session.language.values import Named, PluginRequest
+from playground.session.plugin.registry import command_packages
+
+if TYPE_CHECKING:
+    from playground.session.language.resolve import Resolution
+    from playground.session.language.values import Group
+    from playground.session.session import Session
+
+
+def done(value: kv.Value) -> kv.Value:
+    """`answer()` for a request that returns nothing."""
+    return "done"
+
+
+def its_value(value: kv.Value) -> kv.Value:
+    """`answer()` for a request that returns a value; None if nothing was found."""
+    return value
+
+
+class Request(NamedTuple):
+    """One kind of request."""
+
+    verb: str
+    """The words that the request begins with; also its name in reports and histories."""
+    write: Callable[[Any], str]
+    """Writes the sentence, without its service and client."""
+    nodes: str = ""
+    """The field that holds nodes: a name, a selector or several. Names given by a scenario are replaced there."""
+    resolve: Callable[[Any, Resolution], Record] | None = None
+    """Replaces the request's selectors by names. Raises BadInput."""
+    is_about_nodes: bool = False
+    """Whether `it` means the nodes of `nodes` afterwards."""
+    makes_node: bool = False
+    """Whether the node is created if it does not exist."""
+    picks_client: bool = False
+    """Whether `System.resolve` chooses the client if the command names none."""
+    read_in: Callable[[Any, Session], Record] | None = None
+    """Reads the request's input from a file on this machine, before the request is recorded."""
+    needs_input: Callable[[Any], bool] | None = None
+    """Whether the request reads the run's input file."""
+    check_input: Callable[[str], None] | None = None
+    """Raises BadInput if the request could not read the file at this path."""
+    returned: Callable[[Any, Record, Session], str] | None = None
+    """(request, outcome, session): a sentence for the report, such as whether a file came back unchanged."""
+    warns: bool = False
+    """Whether that sentence is a warning."""
+    with_client: Callable[[Any, str], str] | None = None
+    """(request, client): the sentence, if the request names its client itself; otherwise empty."""
+    answer: Callable[[kv.Value], kv.Value] = done
+    """Converts the value of a success for `answer()`."""
+
+
+_SAID = Request("", lambda request: " ".join((request.verb, *map(_written, request.arguments))), answer=its_value)
+
+
+def _written(value: kv.Value) -> str:
+    """Does what `texts.write_value` does; importing that here would be a cycle."""
+    return json.dumps(value, ensure_ascii=not str(value).isprintable())
+
+
+@cache
+def request_of(kind: type[Record]) -> Request | None:
+    """The row for this type of request; None if no command makes such a request."""
+    if kind is PluginRequest:
+        return _SAID
+    for room in sorted(command_packages(), key=lambda name: not _is_loaded(name)):
+        found: Request | None = _verbs(room).REQUESTS.get(kind)
+        if found is not None:
+            return found
+    return None
+
+
+def _verbs(room: str) -> Any:
+    return import_module(f"playground.systems.{room}.verbs")
+
+
+def _is_loaded(room: str) -> bool:
+    """Whether the room's verbs are loaded. Loaded rooms are searched first, to avoid loading others."""
+    return f"playground.systems.{room}.verbs" in sys.modules
+
+
+def verb_of(request: Record) -> str:
+    """The words that the request begins with; the name of its type if no command makes such a request."""
+    if isinstance(request, PluginRequest):
+        return request.verb
+    row = request_of(type(request))
+    return row.verb if row is not None else type(request).__name__
+
+
+def nodes_of(request: Record) -> Group:
+    """The nodes that the request names, if any."""
+    row = request_of(type(request))
+    if row is None or not row.nodes:
+        return ()
+    named = getattr(request, row.nodes)
+    if isinstance(named, str):
+        return (Named(named),)
+    return named if isinstance(named, tuple) else (named,)
+
+
+def with_nodes(request: Record, nodes: Group) -> Record:
+    """A copy of the request with these nodes in place of its own."""
+    row = request_of(type(request))
+    assert row is not None, f"{request} names no nodes."
+    before = getattr(request, row.nodes)
+    if isinstance(before, tuple):
+        return msgspec.structs.replace(request, **{row.nodes: nodes})
+    first = nodes[0]
+    if isinstance(before, str):
+        return msgspec.structs.replace(request, **{row.nodes: first.name if isinstance(first, Named) else before})
+    return msgspec.structs.replace(request, **{row.nodes: first})

@@ -1,0 +1,461 @@
+"""Replaces selectors by names, using the state of the world when the command is carried out.
+
+A resolved command contains only names, so it means the same whenever it is carried out. The caller supplies the random
+generator, of which only `random()` is used. A selector that matches no node raises BadInput; the caller decides whether
+that ends a run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import reduce
+from typing import TYPE_CHECKING, assert_never
+
+from msgspec.structs import replace
+
+from algorithms.machine import Record
+from nodes.agenda import Arrival
+from nodes.dice import Dice
+from nodes.world import World
+from playground.io.errors import BadInput
+from playground.io.ranges import NODES
+from playground.session.language.faults import OF_NODES
+from playground.session.language.names import IT, next_name, no_such
+from playground.session.language.requests import nodes_of, request_of, with_nodes
+from playground.session.language.sockets import is_socket_request
+from playground.session.language.table import ROLES, SELECTORS
+from playground.session.language.validity import messages_of, refusal
+from playground.session.language.values import (
+    AnyOf,
+    Ask,
+    But,
+    Calm,
+    Choice,
+    Command,
+    Group,
+    HealAll,
+    InRole,
+    Named,
+    OnLinks,
+    OnMessage,
+    OnNodes,
+    OnPoint,
+    Partition,
+    PlaceSelector,
+    PluginRequest,
+    SetLoad,
+    Some,
+    Who,
+)
+from playground.session.language.write import write_who
+from playground.session.load import busy_clients
+from playground.session.plugin.registry import system_of
+
+if TYPE_CHECKING:
+    from playground.session.language.names import Saying
+    from playground.session.spec import ServiceSpec, Spec
+
+LISTED = 8
+"""How many messages under way, or names on a disk, are listed when a wrong one is named."""
+
+
+def resolve(command: Command, world: World, spec: Spec, dice: Dice) -> Command:
+    """Resolve selectors and fill in what was omitted. Raises BadInput."""
+    return Resolution(world, spec, dice).command(command)
+
+
+def resolve_node(who: Who, world: World, spec: Spec, dice: Dice) -> str:
+    """The single node that `who` denotes now. Raises BadInput."""
+    return Resolution(world, spec, dice).one(who)
+
+
+def bind(command: Command, names: Mapping[str, Group]) -> Command:
+    """Replace each name given by a scenario by the nodes that it denotes."""
+    match command:
+        case OnNodes():
+            return replace(command, nodes=_bound(command.nodes, names))
+        case OnLinks():
+            return replace(command, sources=_bound(command.sources, names), targets=_bound(command.targets, names))
+        case Partition(groups):
+            return Partition(tuple(_bound(group, names) for group in groups))
+        case Ask(request):
+            nodes = nodes_of(request)
+            return replace(command, wish=with_nodes(request, _bound(nodes, names))) if nodes else command
+        case OnPoint(who, _, _, fault):
+            inner = {name: group for name, group in names.items() if name != IT}
+            return replace(command, who=bind_node(who, names), fault=bind(fault, inner))
+        case HealAll() | Calm() | OnMessage() | SetLoad():
+            return command
+        case _:
+            assert_never(command)
+
+
+def bind_node(who: Who, names: Mapping[str, Group]) -> Who:
+    """Like `bind`, where one node is wanted. A name for several denotes the first."""
+    return _replaced(who, names)[0]
+
+
+def _bound(group: Group, names: Mapping[str, Group]) -> Group:
+    return tuple(each for who in group for each in _replaced(who, names))
+
+
+def _replaced(who: Who, names: Mapping[str, Group]) -> Group:
+    match who:
+        case Named(name):
+            return names.get(name, (who,))
+        case But(inner, without):
+            others = _replaced(without, names)
+            return tuple(reduce(But, others, each) for each in _replaced(inner, names))
+        case AnyOf(number, inner):
+            return tuple(AnyOf(number, each) for each in _replaced(inner, names))
+        case _:
+            return (who,)
+
+
+def concerned(command: Command) -> Group:
+    """The nodes that `it` denotes after this resolved command. None if the command concerns the whole cluster."""
+    match command:
+        case OnNodes(_, nodes):
+            return nodes
+        case OnLinks(_, sources):
+            return sources
+        case Partition(groups):
+            return groups[0]
+        case Ask(request):
+            row = request_of(type(request))
+            return nodes_of(request) if row is not None and row.is_about_nodes else ()
+        case OnPoint(who):
+            return (who,)
+        case HealAll() | Calm() | OnMessage() | SetLoad():
+            return ()
+        case _:
+            assert_never(command)
+
+
+class Resolution:
+    """Resolves one command. Nodes that it names or has already selected are not selected again."""
+
+    def __init__(self, world: World, spec: Spec, dice: Dice) -> None:
+        self.world, self.spec, self.dice = world, spec, dice
+        self.servers: tuple[str, ...] = tuple(name for name in world.names if name not in spec.clients)
+        self.eligible: tuple[str, ...] = self.servers
+        self.taken: list[str] = []
+        self._drawn: tuple[str, ...] = ()
+
+    def command(self, command: Command) -> Command:
+        match command:
+            case OnNodes():
+                return self.on_nodes(command)
+            case OnLinks():
+                return self.on_links(replace(command, sources=self.group(command.sources)))
+            case Partition(groups):
+                return self.partition(groups)
+            case Ask():
+                return self.ask(command)
+            case OnMessage():
+                return self.on_message(command)
+            case OnPoint():
+                return self.on_point(command)
+            case SetLoad() if not busy_clients(self.spec):
+                raise BadInput("this cluster has no workload, so there is no load to change")
+            case HealAll() | Calm() | SetLoad():
+                return command
+            case _:
+                assert_never(command)
+
+    # ------------------------------------------------------------ kinds of commands
+
+    def on_nodes(self, command: OnNodes) -> Command:
+        suits = OF_NODES[command.fault].suits
+        self.eligible = tuple(name for name in self.servers if suits(self.world.node(name)))
+        nodes = self.group(command.nodes)
+        if not nodes:
+            raise BadInput("no node is left for this")
+        match command.fault:
+            case "isolate":
+                return self.isolate(nodes)
+            case "heal":
+                return self.on_links(OnLinks("heal", nodes, (Some(Choice.EVERYONE),), True))
+            case "fire" | "postpone":
+                return self.on_timer(replace(command, nodes=nodes))
+            case "stop" | "start":
+                self._known("service", str(command.arguments[0]), tuple(each.name for each in self.spec.services))
+                self.servers_only(nodes)
+            case "disk wipe":
+                self._must_be_down(nodes)
+            case "disk corrupt" if command.arguments:
+                self._must_be_on_disk(nodes, str(command.arguments[0]))
+        return replace(command, nodes=nodes)
+
+    def on_point(self, command: OnPoint) -> OnPoint:
+        """Selectors are resolved now, not when the point is reached, since only the world knows when that is."""
+        if command.deed in ("receives", "sends") and (known := messages_of(self.spec)):
+            self._known("message", command.what, known)
+        if isinstance(command.fault, OnNodes) and command.fault.fault == "disk wipe":
+            raise BadInput("a node that does something is up, and only a disk of a node that is down can be wiped")
+        who = self.named(command.who)
+        fault = bind(command.fault, {IT: (who,)})
+        return replace(command, who=who, fault=Resolution(self.world, self.spec, self.dice).command(fault))
+
+    def on_timer(self, command: OnNodes) -> OnNodes:
+        """The same with the service whose timer this is."""
+        timer, service, *extra = command.arguments
+        sets = [self.world.node(who.name).timers for who in command.nodes if isinstance(who, Named)]
+        named = [key for key in dict.fromkeys(each for timers in sets for each in timers) if service in (None, key[0])]
+        found = next((key for key in named if key[1] == timer), None)
+        if found is None:
+            names = tuple(dict.fromkeys(name for _, name in named))
+            raise BadInput(no_such("timer", str(timer), names, names or ("none",)))
+        return replace(command, arguments=(timer, found[0], *extra))
+
+    def on_message(self, command: OnMessage) -> OnMessage:
+        """Raise BadInput if the message is not under way."""
+        under_way = [*self.world.held, *(packet for _, packet in self.world.in_flight())]
+        if all(packet.number != command.number for packet in under_way):
+            told = ", ".join(map(self._message, under_way[:LISTED]))
+            raise BadInput(f"message #{command.number} is not under way; there are {told or 'none'}")
+        return command
+
+    def _message(self, packet: Arrival) -> str:
+        kind = next(each.kind for each in self.spec.services if each.name == packet.service)
+        return f"#{packet.number} {system_of(kind).message_name(packet.message)} {packet.source} -> {packet.target}"
+
+    def isolate(self, nodes: Group) -> Command:
+        others = tuple(Named(name) for name in self.servers if Named(name) not in nodes)
+        if not others:
+            raise BadInput("there are no other servers to isolate these from")
+        return OnLinks("cut", nodes, others, True)
+
+    def _must_be_down(self, nodes: Group) -> None:
+        for who in nodes:
+            if isinstance(who, Named) and self.world.node(who.name).up:
+                raise BadInput(f"{who.name} is up; kill it before wiping its disk")
+
+    def _must_be_on_disk(self, nodes: tuple[Named, ...], place: str) -> None:
+        for who in nodes:
+            image = self.world.node(who.name).disk.durable
+            if not image.records(place):
+                words = dict.fromkeys(word for each in image.records() for word in each.words[:2] if not word.isdigit())
+                there = ", ".join(list(words)[:LISTED]) or "nothing"
+                raise BadInput(f'the disk of {who.name} has no "{place}" now; it has {there}')
+
+    def on_links(self, command: OnLinks) -> Command:
+        if command.message and (known := messages_of(self.spec)):
+            self._known("message", command.message, known)
+        targets = self.group(command.targets)
+        if not any(source != target for source in command.sources for target in targets):
+            raise BadInput("a link connects two different nodes")
+        return replace(command, targets=targets)
+
+    def partition(self, groups: tuple[Group, ...]) -> Command:
+        """Resolve groups that contain `rest` last, wherever they appear."""
+        done: dict[int, Group] = {}
+        for place, group in sorted(enumerate(groups), key=lambda each: _has_rest(each[1])):
+            done[place] = self.group(group)
+        if any(not group for group in done.values()):
+            raise BadInput("one of the groups would be empty")
+        return Partition(tuple(done[place] for place in range(len(groups))))
+
+    def ask(self, command: Ask) -> Command:
+        clients = self.spec.clients
+        if not clients:
+            raise BadInput("this cluster has no client that could send the request")
+        client = self._known("client", command.client or clients[0], clients)
+        service = self._asked(command)
+        kind = system_of(service.kind)
+        self._must_be_possible(Ask(command.wish, command.client, service.name, command.reach))
+        if is_socket_request(command.wish):
+            return self._of_a_socket(Ask(command.wish, client, service.name))
+        request = self._resolved_request(command.wish)
+        row = request_of(type(request))
+        if row is not None and row.picks_client and command.client is None:
+            return kind.resolve(Ask(request, None, service.name, command.reach), service, self.world)
+        return kind.resolve(Ask(request, client, service.name, command.reach), service, self.world)
+
+    def _of_a_socket(self, command: Ask) -> Ask:
+        if command.client not in self.spec.gateways:
+            raise BadInput(f'{command.client} has no sockets; "playground serve" adds a client node that has')
+        match command.wish:
+            case PluginRequest("socket-opened", (_, str(server), _)) | PluginRequest(
+                "socket-listens", (str(server), _)
+            ):
+                self._known("server", server, self.servers)
+        return command
+
+    def _asked(self, command: Ask) -> ServiceSpec:
+        """The named service; otherwise the first one that supports the request, or the first of all."""
+        services = {each.name: each for each in self.spec.services}
+        if command.service is not None:
+            return services[self._known("service", command.service, tuple(services))]
+        knowing = [each for each in services.values() if not system_of(each.kind).refuses(command, each.name)]
+        return (knowing or self.spec.services)[0]
+
+    def _resolved_request(self, request: Record) -> Record:
+        row = request_of(type(request))
+        return row.resolve(request, self) if row is not None and row.resolve is not None else request
+
+    # ------------------------------------------------------------ for requests that name nodes
+
+    def named(self, who: Who) -> Named:
+        """The single node that `who` denotes."""
+        return Named(self.one(who))
+
+    def servers_only(self, group: tuple[Named, ...]) -> tuple[Named, ...]:
+        """Refuse clients. Rings and brokers know their members and check them with messages of their own."""
+        if client := next((each.name for each in group if each.name in self.spec.clients), None):
+            raise BadInput(f"{client} is a client; this needs a server, one of {', '.join(self.servers)}")
+        return group
+
+    def in_order(self, group: Group) -> tuple[Named, ...]:
+        """Each name once, in the order given: the first replica is the preferred one."""
+        return _named(dict.fromkeys(name for who in group for name in self.names(who)))
+
+    def new_name(self) -> str:
+        """The next free name for a server."""
+        return next_name(self.servers[-1], (*self.world.names, *(each.name for each in self.spec.services)))
+
+    def must_be_a_server(self, node: str) -> None:
+        """Check that `node` is a server or a valid name for a new one."""
+        if node in self.spec.clients:
+            raise BadInput(f"{node} is a client; choose another name for the node")
+        if node in (IT, *(each.name for each in self.spec.services)):
+            raise BadInput(f'a node cannot be called "{node}"')
+        if node not in self.servers and len(self.servers) >= NODES.most:
+            raise BadInput(f"there are {len(self.servers)} nodes, and a cluster has {NODES.most} at most")
+
+    def _known(self, what: str, name: str, known: tuple[str, ...]) -> str:
+        if name not in known:
+            raise BadInput(no_such(what, name, known, known))
+        return name
+
+    def _must_be_possible(self, saying: Saying) -> None:
+        if reason := refusal(self.spec.services, saying):
+            raise BadInput(reason)
+
+    # ------------------------------------------------------------ selectors
+
+    def one(self, who: Who) -> str:
+        found = self.names(who)
+        if len(found) != 1:
+            raise BadInput(f"this needs one node, not {len(found)}")
+        return found[0]
+
+    def group(self, group: Group) -> tuple[Named, ...]:
+        """Each name once, in order. Explicit names are resolved before selectors."""
+        group = tuple(map(self._spelt_out, group))
+        chosen = [name for who in group if isinstance(who, Named) for name in self.names(who)]
+        for who in group:
+            if not isinstance(who, Named):
+                chosen += self.names(who)
+        return _named(dict.fromkeys(chosen))
+
+    def _spelt_out(self, who: Who) -> Who:
+        """A role by itself, as in `kill leader`, is that of the first service that has such a role."""
+        if not isinstance(who, Named) or who.name not in ROLES or who.name in self.world.names:
+            return who
+        services = (each.name for each in self.spec.services if who.name in system_of(each.kind).roles)
+        return InRole(who.name, next(services, self.spec.services[0].name))
+
+    def names(self, who: Who) -> tuple[str, ...]:
+        who = self._spelt_out(who)
+        match who:
+            case Named(name):
+                names: tuple[str, ...] = (self._node(name),)
+            case InRole(role, service):
+                names = (self._in_role(role, service),)
+            case PlaceSelector():
+                names = (self._placed(who),)
+            case Some(choice):
+                names = self._some(choice)
+            case But(inner, without):
+                excluded = self.names(without)
+                names = tuple(name for name in self.names(inner) if name not in excluded)
+            case AnyOf(number, inner):
+                names = self._any_of(number, inner)
+            case _:
+                assert_never(who)
+        if who not in (Some(Choice.ALL), Some(Choice.EVERYONE)):
+            self.taken += names
+        return names
+
+    def _node(self, name: str) -> str:
+        if name not in self.world.names:
+            if name == IT:
+                raise BadInput('"it" needs an earlier command that names nodes')
+            words = (*self.world.names, *(each.verb for each in SELECTORS))
+            raise BadInput(no_such("node", name, words, self.world.names))
+        return name
+
+    def _any_of(self, number: int, who: Who) -> tuple[str, ...]:
+        """Chosen among all nodes in a role, or all that another selector denotes."""
+        who = self._spelt_out(who)
+        if isinstance(who, InRole):
+            pool = self._all_in_role(who.role, who.service)
+        else:
+            pool = self.eligible if who == Some(Choice.RANDOM) else self.names(who)
+        free = [name for name in pool if name not in self.taken or not isinstance(who, InRole)]
+        if len(free) < number:
+            raise BadInput(f"{number} nodes are wanted here, and {write_who(who)} has {len(free)} now")
+        return tuple(name for _, name in sorted((self.dice.random(), name) for name in free)[:number])
+
+    def _all_in_role(self, role: str, service: str) -> tuple[str, ...]:
+        self._known("service", service, tuple(each.name for each in self.spec.services))
+        self._must_be_possible(InRole(role, service))
+        kind = next(each.kind for each in self.spec.services if each.name == service)
+        return system_of(kind).in_role(self.world, service, role)
+
+    def _in_role(self, role: str, service: str) -> str:
+        found = self._all_in_role(role, service)
+        free = tuple(name for name in found if name not in self.taken)
+        if not free:
+            raise BadInput(f"there is no {'other ' if found else ''}{role} of {service} now")
+        return free[0] if role == "leader" else self._any(free)
+
+    def _placed(self, placed: PlaceSelector) -> str:
+        """Ask the first service whose kind has such places."""
+        self._must_be_possible(placed)
+        service = next(each for each in self.spec.services if placed.place in system_of(each.kind).places)
+        return system_of(service.kind).place(placed, service.name, self.world, self.dice, self.taken)
+
+    def _some(self, choice: Choice) -> tuple[str, ...]:
+        match choice:
+            case Choice.RANDOM:
+                return (self._random(),)
+            case Choice.MAJORITY:
+                return self._shuffled()[: len(self.servers) // 2 + 1]
+            case Choice.MINORITY:
+                return self._shuffled()[len(self.servers) // 2 + 1 :]
+            case Choice.REST:
+                return tuple(name for name in self.servers if name not in self.taken)
+            case Choice.ALL:
+                return self.servers
+            case Choice.EVERYONE:
+                return self.world.names
+            case _:
+                assert_never(choice)
+
+    def _random(self) -> str:
+        free = tuple(name for name in self.eligible if name not in self.taken)
+        if not free:
+            raise BadInput("this applies to no node at the moment")
+        return self._any(free)
+
+    def _any(self, names: tuple[str, ...]) -> str:
+        return names[int(self.dice.random() * len(names))]
+
+    def _shuffled(self) -> tuple[str, ...]:
+        """The servers in a random order that is fixed for the whole command, so that `majority` and `minority` are
+        complements."""
+        if not self._drawn:
+            keyed = sorted((self.dice.random(), name) for name in self.servers)
+            self._drawn = tuple(name for _, name in keyed)
+        return self._drawn
+
+
+def _named(names: Iterable[str]) -> tuple[Named, ...]:
+    return tuple(Named(name) for name in names)
+
+
+def _has_rest(group: Group) -> bool:
+    """Whether the group contains what others leave over, directly or within another selector."""
+    return any(who == Some(Choice.REST) or (isinstance(who, But | AnyOf) and _has_rest((who.who,))) for who in group)

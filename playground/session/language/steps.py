@@ -1,0 +1,143 @@
+"""Steps of scenarios as values. Times are microseconds since the scenario began.
+
+Steps run in sequence. Only `Every` continues alongside the steps that follow it.
+"""
+
+from __future__ import annotations
+
+from algorithms.machine import Record
+from playground.session.language.conditions import Condition, Term
+from playground.session.language.requests import Request, nodes_of, request_of
+from playground.session.language.values import Ask, Command, InRole, Named, PlaceSelector, Who
+
+
+class StepAction(Record, frozen=True, tag="Deed"):
+    """`command`, run `delay` after the previous one. With `refused`, the scenario fails unless the request is refused;
+    without it, a refusal is a failure."""
+
+    command: Command
+    delay: int = 0
+    refused: bool = False
+
+
+StepActions = tuple[StepAction, ...]
+
+
+class Now(Record, frozen=True):
+    """Immediately."""
+
+    deeds: StepActions
+
+
+class At(Record, frozen=True):
+    """At this time of the scenario, or immediately if an earlier step has taken longer."""
+
+    at: int
+    deeds: StepActions
+
+
+class After(Record, frozen=True):
+    """After a delay from the end of the previous step."""
+
+    delay: int
+    deeds: StepActions
+
+
+class Every(Record, frozen=True):
+    """Repeat every `period` for `duration`, alongside the steps that follow.
+
+    Commands that are impossible at the moment (there is no leader to kill) are skipped: that is to be expected in a
+    storm.
+    """
+
+    period: int
+    duration: int
+    deeds: StepActions
+
+
+class Changes(Record, frozen=True):
+    """Run the commands when `who` denotes another node than before, alongside the steps that follow.
+
+    It is the first time only or, with `always`, every time until the last step has ended. `it` is the new node.
+    """
+
+    who: InRole | PlaceSelector
+    deeds: StepActions
+    always: bool = False
+
+
+class Wait(Record, frozen=True):
+    """Let this much time pass."""
+
+    duration: int
+
+
+class WaitUntil(Record, frozen=True):
+    """Continue as soon as the condition holds; fail the scenario if it does not hold `within` that time."""
+
+    condition: Condition
+    within: int
+
+
+class Expect(Record, frozen=True):
+    condition: Condition
+
+
+class ExpectFor(Record, frozen=True):
+    """The condition must hold now and throughout `duration`."""
+
+    condition: Condition
+    duration: int
+
+
+class Sometimes(Record, frozen=True):
+    """The condition must hold at some moment from now on, under at least one seed of a sweep."""
+
+    condition: Condition
+
+
+class Let(Record, frozen=True):
+    """Give `name` to the node that `who` denotes now."""
+
+    name: str
+    who: Who
+
+
+HOLDINGS = "holdings"
+"""Things that `show` accepts apart from questions."""
+
+
+class Show(Record, frozen=True):
+    """Add the current answer to the report; `holdings` is a table of how much data each node holds."""
+
+    what: Term
+    label: str = ""
+
+
+Step = Now | At | After | Every | Changes | Wait | WaitUntil | Expect | ExpectFor | Sometimes | Let | Show
+
+
+def requests(step: Step) -> tuple[Ask, ...]:
+    """The client requests in this step."""
+    match step:
+        case Now(deeds) | At(_, deeds) | After(_, deeds) | Every(_, _, deeds) | Changes(_, deeds):
+            return tuple(deed.command for deed in deeds if isinstance(deed.command, Ask))
+        case _:
+            return ()
+
+
+def introduced(step: Step) -> tuple[str, ...]:
+    """Node names that later lines may use: those given by `let` and those of new nodes."""
+    if isinstance(step, Let):
+        return (step.name,)
+    rows = ((ask.wish, request_of(type(ask.wish))) for ask in requests(step))
+    made = (who for request, row in rows if row is not None and row.makes_node for who in nodes_of(request))
+    return tuple(who.name for who in made if isinstance(who, Named) and who.name)
+
+
+def readers_of_input(step: Step) -> tuple[Request, ...]:
+    """The requests in this step that read the run's input file."""
+    rows = ((ask.wish, request_of(type(ask.wish))) for ask in requests(step))
+    return tuple(
+        row for request, row in rows if row is not None and row.needs_input is not None and row.needs_input(request)
+    )

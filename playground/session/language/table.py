@@ -1,0 +1,344 @@
+"""Every command, selector, step and question with its form, one line of help and an example.
+
+Those of the systems are in `forms.py` of each room; faults and steps are here. Help texts, the reference and tests all
+use this table. Each verb of the grammar has a form, and each example can be parsed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from playground.session.plugin.forms import Form, Question
+from playground.session.plugin.registry import forms, from_elsewhere
+
+_FAULTS: tuple[Form, ...] = (
+    Form("kill", "kill NODES", "end the process; its disk keeps what was written", "kill leader(raft)"),
+    Form("restart", "restart NODES", "start the node from its disk; kill it first if it is up", "restart n3"),
+    Form("power-loss", "power-loss NODES", "cut the power: unsynced data may be lost or torn", "power-loss n2"),
+    Form("pause", "pause NODES", "stop the process without ending it; its messages wait", "pause n2"),
+    Form("resume", "resume NODES", "let a paused process continue", "resume n2"),
+    Form("stop", "stop SERVICE on NODES", "end one service of a node; the others continue", "stop raft on n1"),
+    Form("start", "start SERVICE on NODES", "start a service that was stopped, from its disk", "start raft on n1"),
+    Form("slow-node", "slow-node NODES TIME|off", "let each turn take this long", "slow-node n2 5ms"),
+    Form(
+        "skew",
+        "skew NODES TIME [--monotonic]",
+        "set the wall clock ahead by TIME (negative: back); with the flag, the monotonic clock jumps too",
+        "skew n2 +150ms",
+    ),
+    Form("drift", "drift NODES RATE", "let the clock run fast (negative: slow)", "drift n2 +500ppm"),
+    Form("disk", "disk NODES slow TIME", "let each sync take this long", "disk n2 slow 50ms"),
+    Form("disk", "disk NODES fail", "let the next write fail, which crashes the node", "disk n2 fail"),
+    Form("disk", "disk NODES lie", "let syncs return at once without making data durable", "disk n2 lie"),
+    Form("disk", "disk NODES honest", "let syncs make data durable again", "disk n2 honest"),
+    Form(
+        "disk",
+        "disk NODES corrupt [NAME]",
+        "flip a bit in a record, of the `log` or the `snapshot` for example; the node does not start with it",
+        "disk n2 corrupt",
+    ),
+    Form("disk", "disk NODES unreadable", "let reads fail; the node does not start", "disk n2 unreadable"),
+    Form("disk", "disk NODES full", "leave no room: the process lives, and its writes wait", "disk n2 full"),
+    Form("disk", "disk NODES wipe", "erase the disk of a node that is down", "disk n2 wipe"),
+    Form("disk", "disk NODES ok", "end all faults of the disk", "disk n2 ok"),
+    Form(
+        "partition",
+        "partition NODES | NODES ...",
+        "cut all links between groups; a node in two groups is a bridge, a node in none keeps its links",
+        "partition n1 n2 | n3 n4 n5",
+    ),
+    Form("partition", "partition NODES", "cut these nodes off from the other servers", "partition n1 n2"),
+    Form(
+        "isolate",
+        "isolate NODES",
+        "cut all links to other servers, both ways; clients keep theirs, unlike with `cut NODES -- *`",
+        "isolate n1",
+    ),
+    Form("mute", "mute NODES", "cut all links from these nodes: they hear and cannot send", "mute n1"),
+    Form("deafen", "deafen NODES", "cut all links to these nodes: they send and cannot hear", "deafen n1"),
+    Form("cut", "cut LINKS [of MESSAGE]", "drop all packets: one way with ->, both ways with --", "cut n1 -> n2"),
+    Form("cut", "cut NODE NODE", "drop all packets between two nodes, both ways", "cut n1 n4"),
+    Form("heal", "heal", "restore every link", "heal"),
+    Form("heal", "heal NODES", "restore every link of these nodes", "heal n1"),
+    Form("heal", "heal LINKS [of MESSAGE]", "restore these links", "heal n1 -- n2"),
+    Form(
+        "hold",
+        "hold LINKS [of MESSAGE]",
+        "keep packets back, also those under way, until they are released",
+        "hold n1 -> * of TimeoutNow",
+    ),
+    Form("release", "release LINKS [of MESSAGE]", "deliver what was held, and hold nothing more", "release n1 -> *"),
+    Form("slow", "slow LINKS TIME|off [of MESSAGE]", "add TIME to the latency", "slow n1 -> n2 200ms"),
+    Form(
+        "delay",
+        "delay LINKS TIME | TIME..TIME | exponential TIME [from TIME] | off [of MESSAGE]",
+        "replace the latency of the links",
+        "delay n1 -- n2 5ms..20ms",
+    ),
+    Form(
+        "lose",
+        "lose LINKS SHARE [of MESSAGE]",
+        "lose this share of the packets; with `of`, only of messages of this type",
+        "lose n1 -> n2 30% of AppendEntries",
+    ),
+    Form(
+        "duplicate",
+        "duplicate LINKS SHARE [of MESSAGE]",
+        "deliver this share of the packets twice",
+        "duplicate n1 -- * 10%",
+    ),
+    Form(
+        "reorder",
+        "reorder LINKS SHARE within TIME [of MESSAGE]",
+        "delay this share of the packets, so that later ones overtake them",
+        "reorder n1 -> n2 20% within 30ms",
+    ),
+    Form(
+        "limit",
+        "limit LINKS BANDWIDTH [queue SIZE] | off [of MESSAGE]",
+        "limit the bandwidth; packets are lost while the queue is full",
+        "limit n1 -> n2 10kB/s queue 64kB",
+    ),
+    Form("deliver", "deliver #N", "let message number N arrive now; it must be under way", "deliver #48"),
+    Form("hold", "hold #N", "keep message number N back until it is released", "hold #48"),
+    Form("release", "release #N", "deliver message number N, which was held", "release #48"),
+    Form("drop", "drop #N", "lose message number N", "drop #48"),
+    Form("double", "double #N", "deliver message number N twice", "double #48"),
+    Form("delay", "delay #N TIME", "deliver message number N later by TIME; others overtake it", "delay #48 20ms"),
+    Form("fire", "fire [SERVICE:] TIMER on NODES", "let a timer run out now", "fire election on n2"),
+    Form(
+        "postpone",
+        "postpone [SERVICE:] TIMER on NODES by TIME",
+        "let a timer run out later by TIME",
+        "postpone election on n2 by 200ms",
+    ),
+    Form(
+        "when",
+        "when NODE receives|sends MESSAGE FAULT",
+        "run the fault right after this message has been handled or sent; `it` is the node; fail if that never happens",
+        "when n2 receives AppendEntries kill it",
+    ),
+    Form(
+        "when",
+        "when NODE saves|syncs NAME FAULT",
+        "run the fault when the node has written this: before the disk has synced it, or right after that",
+        "when n1 saves snapshot power-loss n1",
+    ),
+    Form("whenever", "whenever ...", "like `when`, but every time", "whenever n1 sends TimeoutNow isolate n1"),
+    Form("calm", "calm", "end all faults: heal links, disks and clocks, and start every node", "calm"),
+    Form("load", "load FACTOR", "let all workloads send this many times their usual requests", "load 3"),
+)
+_SELECTORS: tuple[Form, ...] = (
+    Form(
+        "leader",
+        "leader(SERVICE)",
+        "the leader; of several, the newest. Any role without (SERVICE) means the first service that has it",
+        "leader(raft)",
+    ),
+    Form("follower", "follower(SERVICE)", "a random follower", "follower(raft)"),
+    Form("candidate", "candidate(SERVICE)", "a random candidate", "candidate(raft)"),
+    Form("random", "random", "a random server to which the command applies", "random"),
+    Form("majority", "majority", "a random smallest majority of the servers", "majority"),
+    Form("minority", "minority", "the servers that `majority` in the same command leaves out", "minority"),
+    Form("rest", "rest", "the servers that the command does not name", "rest"),
+    Form("all", "all", "all servers", "all"),
+    Form("but", "NODE but NODE", "a selector that must not select the second node", "follower(raft) but n1"),
+    Form("any", "any NUMBER of NODE", "this many random nodes among all that a selector could select", "any 2 of rest"),
+)
+MOST_ARGUMENTS = 16
+"""Of questions that take any number of them."""
+
+CAUSES = ("cut", "loss", "full queue", "dead")
+"""Why a packet can be lost."""
+
+_QUESTIONS: tuple[Question, ...] = (
+    Question("role", 1, 2, "role(NODE [, SERVICE])", "the role of the node", "role(n3) == follower"),
+    Question("term", 1, 2, "term(SERVICE | NODE)", "the current term; of a service, the newest", "term(raft) > 3"),
+    Question("up", 1, 1, "up(NODE)", "whether the node is up", "not up(n3)"),
+    Question("paused", 1, 1, "paused(NODE)", "whether the node is paused", "paused(n3)"),
+    Question(
+        "linked", 2, 2, "linked(NODE, NODE)", "whether packets pass from the first node to the second", "linked(n1, n2)"
+    ),
+    Question("count", 1, 1, "count(ROLE(SERVICE))", "the number of nodes with this role", "count(leader(raft)) == 1"),
+    Question(
+        "max",
+        2,
+        MOST_ARGUMENTS,
+        "max(NUMBER, NUMBER ...)",
+        "the largest of these numbers; nothing if one is missing",
+        "max(commit(n1), commit(n2)) > 3",
+    ),
+    Question(
+        "min",
+        2,
+        MOST_ARGUMENTS,
+        "min(NUMBER, NUMBER ...)",
+        "the smallest of these numbers; nothing if one is missing",
+        "last(n1) - min(commit(n2), commit(n3)) < 10",
+    ),
+    Question(
+        "answer",
+        0,
+        1,
+        "answer([CLIENT])",
+        "the result of the newest request: a value, done, failed or unknown; nothing while it is in progress",
+        'answer() == "1"',
+    ),
+    Question(
+        "reason",
+        0,
+        1,
+        "reason([CLIENT])",
+        "why the newest request failed, or why its outcome is unknown",
+        'reason(c1) == "no leader"',
+    ),
+    Question("refused", 0, 1, "refused([CLIENT])", "whether the newest request has failed", "refused(c1)"),
+    Question(
+        "messages",
+        1,
+        2,
+        "messages(SERVICE [, MESSAGE])",
+        "the number of messages sent so far",
+        "messages(raft, AppendEntries) < 500",
+    ),
+    Question("bytes", 1, 2, "bytes(SERVICE [, MESSAGE])", "the size of the messages sent so far", "bytes(raft) < 2MB"),
+    Question(
+        "lost",
+        1,
+        1,
+        "lost(CAUSE)",
+        f"the number of packets lost so far; the causes are {', '.join(CAUSES)}",
+        "lost(full queue) == 0",
+        CAUSES,
+    ),
+    Question(
+        "requests",
+        1,
+        2,
+        "requests(NODE [, SERVICE])",
+        "the number of messages that a server got from clients, or of operations that a client began",
+        "requests(n1) > 10",
+    ),
+    Question(
+        "rate", 1, 1, "rate(SERVICE)", "the number of operations that succeeded in the last second", "rate(raft) >= 15"
+    ),
+    Question(
+        "latency",
+        2,
+        2,
+        "latency(SERVICE, PERCENTILE)",
+        "the time that successful operations have taken so far: p50, p99, p100 or any other percentile",
+        "latency(raft, p99) < 50ms",
+    ),
+    Question("faults", 0, 0, "faults()", "the number of commands so far that broke something", "faults() <= 3"),
+    Question(
+        "broken",
+        1,
+        1,
+        "broken(CHECK)",
+        "whether the check would fail if the run were judged now",
+        "broken(linearizable)",
+    ),
+)
+
+_FORMS = tuple(forms().values())
+
+COMMANDS = (*_FAULTS, *(each for room in _FORMS for each in room.commands))
+"""In the order in which help shows them. NODES are names or selectors (`SELECTORS`), LINKS are `NODES -> NODES` or
+`NODES -- NODES`, and `*` at an end of a link is every other node, clients included. MESSAGE is the type of a message,
+such as `AppendEntries`."""
+
+SELECTORS = (*(each for room in _FORMS for each in room.selectors), *_SELECTORS)
+"""Words that choose nodes when the command runs. Recordings have the names that were chosen."""
+
+STEPS: tuple[Form, ...] = (
+    Form(
+        "at", "at TIME COMMAND", "run the command at this time, or at once if it has passed", "at 2s kill leader(raft)"
+    ),
+    Form("after", "after TIME COMMAND", "run the command this long after the previous step", "after 500ms restart it"),
+    Form(
+        "every",
+        "every TIME for TIME COMMAND [then COMMAND [after TIME]] ...",
+        "repeat the commands, while the following steps continue",
+        "every 5s for 60s kill random then restart it after 2s",
+    ),
+    Form(
+        "when",
+        "when leader(SERVICE) changes COMMAND [then COMMAND [after TIME]] ...",
+        "run the commands when another node leads, while the following steps continue; `it` is the new leader",
+        "when leader(raft) changes cut it -> *",
+    ),
+    Form(
+        "whenever",
+        "whenever leader(SERVICE) changes COMMAND ...",
+        "do that every time until the last step has ended",
+        "whenever leader(raft) changes power-loss it then restart it after 500ms",
+    ),
+    Form("wait", "wait TIME", "wait for this time", "wait 500ms"),
+    Form(
+        "wait",
+        "wait until CONDITION within TIME",
+        "wait until the condition holds; fail after TIME",
+        "wait until leader(raft) within 1s",
+    ),
+    Form(
+        "sometimes",
+        "sometimes CONDITION",
+        "fail a sweep unless the condition holds at some later moment of some run",
+        "sometimes term(n1) > 3",
+    ),
+    Form("expect", "expect CONDITION", "fail unless the condition holds now", "expect value(x) == 1"),
+    Form(
+        "expect",
+        "expect CONDITION for TIME",
+        "fail unless the condition holds for all of TIME",
+        "expect leader(raft) == n1 for 2s",
+    ),
+    Form(
+        "refused",
+        "COMMAND refused",
+        "expect that the request is refused; otherwise a refusal fails the scenario",
+        "members n1 n2 refused",
+    ),
+    Form("let", "let NAME = NODE", "give a name to the node that the selector finds now", "let old = leader(raft)"),
+    Form(
+        "show",
+        'show holdings ["LABEL"]',
+        "add a table to the report: how much of the ring each node holds",
+        "show holdings",
+    ),
+    Form("show", 'show QUESTION ["LABEL"]', "add an answer to the report", 'show keys(n1) "keys of n1 before"'),
+)
+"""The lines of a scenario other than commands. `it` is the node that the previous command named."""
+
+OF_SYSTEMS = tuple(each for room in _FORMS for each in room.questions)
+"""The questions about one system. Each takes the name of a service as a further argument."""
+
+QUESTIONS = (*_QUESTIONS, *OF_SYSTEMS)
+"""The functions of conditions, apart from `ROLE(SERVICE)`. A comparison with a missing value is never true."""
+
+NUMBERED = tuple(each.verb for each in SELECTORS if "NUMBER" in each.form)
+"""Selectors that take a number after the key."""
+
+ROLES = ("leader", "follower", "candidate", "pre_candidate", *(each for room in _FORMS for each in room.roles))
+"""The roles of machines in all services."""
+
+
+def question_for(name: str, words: Sequence[str]) -> Question | None:
+    """The question that is meant by this name with these arguments; None if there is none."""
+    named = (each for each in QUESTIONS if each.name == name)
+    return next((each for each in named if not each.only or ", ".join(words) in each.only), None)
+
+
+def roles() -> tuple[str, ...]:
+    """`ROLES`, and those of the systems of other packages, which are loaded for that."""
+    return (*ROLES, *(role for system in from_elsewhere() for role in system.roles))
+
+
+def asked_of_services() -> tuple[str, ...]:
+    """What a condition can ask as `WORD(SERVICE)`, beyond `QUESTIONS`: roles, and questions of other packages."""
+    return (*roles(), *(question for system in from_elsewhere() for question in system.questions))
+
+
+PLACES = tuple(each for room in _FORMS for each in room.places)
+"""Selectors whose argument is not a service."""

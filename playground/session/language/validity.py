@@ -1,0 +1,55 @@
+"""Checks sentences against the specification of a cluster that has not started.
+
+A request that no service of the cluster supports is refused when the sentence is read, not when it is due.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from itertools import chain
+from typing import TYPE_CHECKING
+
+from playground.session.language.names import IT, Names
+from playground.session.language.values import Ask, InRole
+from playground.session.plugin.registry import names, system_of
+
+if TYPE_CHECKING:
+    from playground.session.language.names import Saying
+    from playground.session.spec import ServiceSpec, Spec
+
+
+def names_of(spec: Spec) -> Names:
+    """The names that sentences about this cluster may mention."""
+    names = (*spec.nodes, *spec.clients), tuple(each.name for each in spec.services)
+    return Names(*names, partial(refusal, spec.services), (IT, *chain(*names)), messages_of(spec), checks_of(spec))
+
+
+def checks_of(spec: Spec) -> tuple[str, ...]:
+    """The checks of all services. If two have a check of one name, the service comes first: `raft2:same-store`."""
+    own = [(service.name, name) for service in spec.services for name in system_of(service.kind).checks]
+    names = [name for _, name in own]
+    return tuple(name if names.count(name) == 1 else f"{service}:{name}" for service, name in own)
+
+
+def messages_of(spec: Spec) -> tuple[str, ...]:
+    """The types of the messages of all services, by name; empty if a system does not say which it has."""
+    kinds = [system_of(each.kind).messages for each in spec.services]
+    return tuple(sorted({each.__name__ for kind in kinds for each in kind})) if all(kinds) else ()
+
+
+def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:
+    """Why none of these services supports the request or selector; empty if one does."""
+    match saying:
+        case Ask():
+            asked = [each for each in services if saying.service in (None, each.name)]
+            refusals = [system_of(each.kind).refuses(saying, each.name) for each in asked]
+            return refusals[0] if refusals and all(refusals) else ""
+        case InRole(role, service):
+            roles = next((system_of(each.kind).roles for each in services if each.name == service), (role,))
+            there = f"; its roles are {', '.join(roles)}" if roles else ": its servers are all alike"
+            return "" if role in roles else f"{service} has no {role}{there}"
+        case _:
+            if any(saying.place in system_of(each.kind).places for each in services):
+                return ""
+            owner = next((each for each in names() if saying.place in system_of(each).places), "")
+            return f"{saying.place}() is asked of a service of kind {owner}, and this cluster has none"

@@ -1,0 +1,174 @@
+"""Commands as values, whichever way they were entered.
+
+A fault refers to its row in `faults.py` and to the affected nodes or links; a request contains what a client is asked
+to do. `resolve` replaces every selector by names, and only resolved commands are carried out and recorded. Times are
+microseconds, shares lie in [0, 1].
+"""
+
+from __future__ import annotations
+
+from enum import Enum
+
+from algorithms import kv
+from algorithms.machine import Record
+from nodes.faults import Latency
+
+# ---------------------------------------------------------------- which nodes
+
+
+class Named(Record, frozen=True):
+    """A node, by name."""
+
+    name: str
+
+
+class InRole(Record, frozen=True):
+    """`leader(raft)`: a node whose machine of `service` has this role when the command is carried out."""
+
+    role: str
+    service: str
+
+
+class Choice(Enum):
+    """The other selectors. `EVERYONE` includes the clients and is valid only at an end of a link."""
+
+    RANDOM = "random"
+    MAJORITY = "majority"
+    MINORITY = "minority"
+    REST = "rest"
+    ALL = "all"
+    EVERYONE = "*"
+
+
+class Some(Record, frozen=True):
+    """Servers selected by `choice`, at random where several qualify."""
+
+    choice: Choice
+
+
+class PlaceSelector(Record, frozen=True, tag="Placed"):
+    """`owner(x)`, `replica(x, 2)`, `partition-leader(orders/0)`: the node that a system names for this key.
+
+    `number` counts a key's replicas from 1 on, the owner first.
+    """
+
+    place: str
+    key: str
+    number: int = 1
+
+
+class But(Record, frozen=True):
+    """`follower(raft) but n1`: what `who` selects, but never `without`."""
+
+    who: Who
+    without: Who
+
+
+class AnyOf(Record, frozen=True):
+    """`any 2 of rest`: this many different nodes, chosen at random among all that `who` could select."""
+
+    number: int
+    who: Who
+
+
+Who = Named | InRole | PlaceSelector | Some | But | AnyOf
+Group = tuple[Who, ...]
+
+# ---------------------------------------------------------------- faults
+
+Argument = int | float | str | Latency | None
+
+
+class OnNodes(Record, frozen=True):
+    """Applies the fault of this name (a key of `faults.OF_NODES`) to each of `nodes`, in order."""
+
+    fault: str
+    nodes: Group
+    arguments: tuple[Argument, ...] = ()
+
+
+class OnLinks(Record, frozen=True):
+    """Applies the fault of this name (a key of `faults.OF_LINKS`) to the links from each of `sources` to each of
+    `targets`; with `both`, also to the reverse links. With `message` it concerns only messages of this type."""
+
+    fault: str
+    sources: Group
+    targets: Group
+    both: bool = False
+    arguments: tuple[Argument, ...] = ()
+    message: str = ""
+
+
+class OnMessage(Record, frozen=True):
+    """Applies the fault of this name (a key of `faults.OF_MESSAGES`) to the message under way with this number."""
+
+    fault: str
+    number: int
+    arguments: tuple[int, ...] = ()
+
+
+class Partition(Record, frozen=True):
+    """Nodes communicate only within their group. A node in two groups is a bridge."""
+
+    groups: tuple[Group, ...]
+
+
+class HealAll(Record, frozen=True):
+    """Restores every link to its initial state."""
+
+
+class Calm(Record, frozen=True):
+    """Ends every fault and boots the nodes that are down."""
+
+
+class SetLoad(Record, frozen=True):
+    """Makes all workloads send `factor` times as many requests as their settings say."""
+
+    factor: float
+
+
+class OnPoint(Record, frozen=True):
+    """`fault` happens when `who` does something; see `nodes.faults.When`. `it` in the fault is that node."""
+
+    who: Who
+    deed: str
+    what: str
+    fault: OnNodes | OnLinks | Partition | HealAll | Calm
+    always: bool = False
+
+
+# ---------------------------------------------------------------- what a client is asked for
+
+
+class Reach(Record, frozen=True):
+    """The quorums of one request (Dynamo 4.5): `n` replicas are asked, `r` or `w` must answer. 0 means the default."""
+
+    n: int = 0
+    r: int = 0
+    w: int = 0
+
+
+class PluginRequest(Record, frozen=True, tag="Said"):
+    """A request to a system from another package, such as `token: pass n2 5`. Its verbs are not reserved words.
+
+    `System.commands` converts it to a record.
+    """
+
+    verb: str
+    arguments: tuple[kv.Value, ...] = ()
+
+
+class Ask(Record, frozen=True):
+    """`client` sends a request to `service`. None means the first client of the spec, and the first service that
+    supports the request.
+
+    `wish` is the request: a command of an algorithm, or a record from a room's `verbs`, which may contain selectors.
+    """
+
+    wish: Record
+    client: str | None = None
+    service: str | None = None
+    reach: Reach = Reach()
+
+
+Command = OnNodes | OnLinks | OnMessage | OnPoint | Partition | HealAll | Calm | SetLoad | Ask

@@ -1,0 +1,213 @@
+"""Builds values for the parts that all sentences share: names, amounts, texts, nodes.
+
+Whatever the grammar cannot check about a word is checked here and reported with its column.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any
+
+from lark import Token, Transformer, v_args
+from lark.tree import Meta
+
+from playground.io.amounts import read_drift, read_duration, read_share, read_size, read_whole
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.session.language import values
+from playground.session.language.names import IT, Names, no_such
+from playground.session.language.table import NUMBERED, PLACES, ROLES, SELECTORS, roles
+
+if TYPE_CHECKING:
+    from playground.session.language.names import Saying
+
+
+class GrammarError(Exception):
+    """Raised for a sentence that the grammar accepts but that is invalid; `column` is 1-based."""
+
+    def __init__(self, place: Token | Meta, sentence: str) -> None:
+        super().__init__(sentence)
+        self.column = place.column or 1
+        self.sentence = sentence
+
+
+def _amount(read: Any, token: Token) -> Any:
+    try:
+        return read(str(token))
+    except BadInput as error:
+        raise GrammarError(token, str(error)) from None
+
+
+@v_args(inline=True)
+class Words(Transformer[Token, Any]):
+    """With `names`, every node and service must be among them.
+
+    The words of a room (`Verbs`) build its rules. They share the names of the sentence with `sharing`, because one part
+    of a sentence may introduce a name that a later part uses.
+    """
+
+    def __init__(self, names: Names | None = None, sharing: Words | None = None) -> None:
+        super().__init__()
+        self._shared: list[Names | None] = [names] if sharing is None else sharing._shared
+        self.meta: Any = None
+        """The position of the rule that is being built."""
+
+    @property
+    def _names(self) -> Names | None:
+        return self._shared[0]
+
+    @_names.setter
+    def _names(self, names: Names) -> None:
+        self._shared[0] = names
+
+    # ------------------------------------------------------------ words and amounts
+
+    def _node(self, token: Token) -> str:
+        words = (*self._names.nodes, *(each.verb for each in SELECTORS)) if self._names else ()
+        known = (*self._names.nodes, IT) if self._names else None
+        return self._known(token, "node", known, words)
+
+    def _service(self, token: Token) -> str:
+        known = self._names.services if self._names else None
+        return self._known(token, "service", known, known or ())
+
+    def _known(
+        self,
+        token: Token,
+        what: str,
+        known: tuple[str, ...] | None,
+        words: Iterable[str],
+        listed: tuple[str, ...] = (),
+    ) -> str:
+        """The token, if it is one of `known`. An error suggests one of `words`, or lists `listed` (empty: `known`)."""
+        if known is not None and token not in known:
+            raise GrammarError(token, no_such(what, token, words, listed or known))
+        return str(token)
+
+    def _must_be_possible(self, place: Token | Meta, saying: Saying) -> None:
+        """Check that some service of the cluster supports what is asked for."""
+        if self._names is not None and (reason := self._names.refusal(saying)):
+            raise GrammarError(place, reason)
+
+    def DURATION(self, token: Token) -> int:
+        return int(_amount(read_duration, token))
+
+    SIGNED_DURATION = DURATION
+
+    def MESSAGE(self, token: Token) -> int:
+        return int(_amount(read_whole, token.update(value=token[1:])))
+
+    def PERCENT(self, token: Token) -> float:
+        return float(_amount(read_share, token))
+
+    def RATE(self, token: Token) -> int:
+        return int(_amount(read_size, token))
+
+    SIZE = RATE
+
+    def PPM(self, token: Token) -> int:
+        return int(_amount(read_drift, token))
+
+    def INTEGER(self, token: Token) -> Token:
+        """Keep the text as written, because it may be a string; but check that it is in range as a number."""
+        _amount(read_whole, token)
+        return token
+
+    def FLOAT(self, token: Token) -> Token:
+        if not math.isfinite(float(token)):
+            raise GrammarError(token, f"{brief(token)} is too large for a number; quote it to make it a string")
+        return token
+
+    def off(self) -> None:
+        return None
+
+    # ------------------------------------------------------------ nodes
+
+    def named(self, name: Token) -> values.Who:
+        """A role without a service stays a name, since only the cluster says whether a node is called that."""
+        if self._names is not None and name in ROLES and name not in self._names.nodes:
+            refusals = [self._names.refusal(values.InRole(str(name), each)) for each in self._names.services]
+            if refusals and all(refusals):
+                raise GrammarError(name, refusals[0])
+            return values.Named(str(name))
+        return values.Named(self._node(name))
+
+    def picked(self, what: Token, whose: Token, number: Token | None) -> values.Who:
+        """A role in a service, or the node responsible for a key."""
+        if what in PLACES:
+            return self._placed(what, whose, number)
+        known = (*(ROLES if what in ROLES else roles()), *PLACES)
+        role = self._known(what, "role", known, known)
+        if number is not None or whose.type != "NAME":
+            raise GrammarError(number or whose, f"{what} takes a service; write {what}(SERVICE)")
+        selected = values.InRole(role, self._service(whose))
+        self._must_be_possible(what, selected)
+        return selected
+
+    def _placed(self, place: Token, key: Token, number: Token | None) -> values.Who:
+        if (place in NUMBERED) != (number is not None):
+            form = f"{place}(KEY, NUMBER), where the owner is number 1" if place in NUMBERED else f"{place}(KEY)"
+            raise GrammarError(number or place, f"{place} takes other arguments; write {form}")
+        if number is not None and int(number) < 1:
+            raise GrammarError(number, f"replicas are numbered from 1, not {number}")
+        selected = values.PlaceSelector(
+            str(place), self.quoted(key) if key.type == "STRING" else str(key), int(number or 1)
+        )
+        self._must_be_possible(place, selected)
+        return selected
+
+    def but(self, who: values.Who, without: values.Who) -> values.Who:
+        return values.But(who, without)
+
+    def any_of(self, number: Token, who: values.Who) -> values.Who:
+        if int(number) < 1:
+            raise GrammarError(number, f"any {number} is nobody; the least is any 1")
+        return values.AnyOf(int(number), who)
+
+    def some(self, word: Token) -> values.Who:
+        return values.Some(values.Choice(str(word)))
+
+    def everyone(self) -> values.Group:
+        return (values.Some(values.Choice.EVERYONE),)
+
+    def nodes(self, *who: values.Who) -> values.Group:
+        return who
+
+    def links(self, sources: values.Group, arrow: Token, targets: values.Group) -> tuple[Any, ...]:
+        return sources, targets, arrow == "--"
+
+    # ------------------------------------------------------------ texts and numbers
+
+    def bare(self, token: Token) -> str:
+        return str(token)
+
+    def quoted(self, token: Token) -> str:
+        """A string that can be encoded as UTF-8."""
+        text = self.text_of(token)
+        if not text.isascii() and any("\ud800" <= char <= "\udfff" for char in text):
+            raise GrammarError(token, f"{brief(token)} contains an unpaired surrogate")
+        return text
+
+    def text_of(self, token: Token) -> str:
+        """Any string; surrogates represent bytes of a file name that is not valid UTF-8."""
+        try:
+            return str(json.loads(token, strict=False))
+        except ValueError:
+            raise GrammarError(token, f"{brief(token)} has an escape that JSON does not define") from None
+
+    def integer(self, token: Token) -> int:
+        return int(token)
+
+    def float(self, token: Token) -> float:
+        return float(token)
+
+    def true(self) -> bool:
+        return True
+
+    def false(self) -> bool:
+        return False
+
+    def null(self) -> None:
+        return None

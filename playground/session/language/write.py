@@ -1,0 +1,159 @@
+"""Writes values as text in canonical form.
+
+Parsing the text gives the same value, so a recording is also a scenario.
+"""
+
+from __future__ import annotations
+
+from typing import assert_never
+
+from playground.io.amounts import write_duration
+from playground.session.language import conditions, steps, values
+from playground.session.language.faults import OF_LINKS, OF_NODES
+from playground.session.language.keywords import RESERVED
+from playground.session.language.quoting import quote, write_key, write_number, write_place, write_value
+from playground.session.language.requests import request_of
+from playground.session.language.table import NUMBERED
+
+
+def write(command: values.Command) -> str:
+    """The command as one line."""
+    match command:
+        case values.OnNodes(fault, nodes, arguments):
+            return OF_NODES[fault].write(write_group(nodes), *arguments)
+        case values.OnLinks(fault, sources, targets, both, arguments, message):
+            links = f"{write_group(sources)} {'--' if both else '->'} {write_group(targets)}"
+            return f"{OF_LINKS[fault].write(links, *arguments)}{f' of {message}' if message else ''}"
+        case values.OnMessage(fault, number, times):
+            return " ".join((fault, f"#{number}", *map(write_duration, times)))
+        case values.OnPoint(who, deed, what, inner, always):
+            return f"when{'ever' if always else ''} {write_who(who)} {deed} {write_key(what)} {write(inner)}"
+        case values.Partition(groups):
+            return f"partition {' | '.join(write_group(group) for group in groups)}"
+        case values.HealAll():
+            return "heal"
+        case values.Calm():
+            return "calm"
+        case values.SetLoad(factor):
+            return f"load {write_number(factor)}"
+        case values.Ask():
+            return f"{f'{command.service}: ' if command.service else ''}{_request(command)}"
+        case _:
+            assert_never(command)
+
+
+def _request(ask: values.Ask) -> str:
+    row = request_of(type(ask.wish))
+    assert row is not None, f"no command says {ask.wish}"
+    client = ask.client or ""
+    if row.with_client is not None and client and (whole := row.with_client(ask.wish, client)):
+        return whole
+    reach = (("n", ask.reach.n), ("r", ask.reach.r), ("w", ask.reach.w))
+    flags = "".join(f" --{flag} {count}" for flag, count in reach if count)
+    return f"{row.write(ask.wish)}{flags}{f' on {client}' if client else ''}"
+
+
+def write_group(group: values.Group) -> str:
+    """Nodes and selectors, separated by spaces."""
+    return " ".join(write_who(who) for who in group)
+
+
+def write_who(who: values.Who) -> str:
+    """One node or selector."""
+    match who:
+        case values.Named(name):
+            return quote(name) if name in RESERVED else name
+        case values.InRole(role, service):
+            return f"{role}({service})"
+        case values.PlaceSelector(place, key, number):
+            return f"{place}({write_place(key)}{f', {number}' if place in NUMBERED else ''})"
+        case values.Some(choice):
+            return choice.value
+        case values.But(inner, without):
+            return f"{write_who(inner)} but {write_who(without)}"
+        case values.AnyOf(number, inner):
+            return f"any {number} of {write_who(inner)}"
+        case _:
+            assert_never(who)
+
+
+# ---------------------------------------------------------------- conditions
+
+
+def write_condition(condition: conditions.Condition) -> str:
+    """The condition as text, with parentheses only where they are needed."""
+    match condition:
+        case conditions.Either(parts):
+            return " or ".join(_inside(part, conditions.Either) for part in parts)
+        case conditions.Both(parts):
+            return " and ".join(_inside(part, conditions.Either | conditions.Both) for part in parts)
+        case conditions.Negation(part):
+            return f"not {_inside(part, conditions.Either | conditions.Both)}"
+        case conditions.ValueComparison(operator, left, right):
+            return f"{write_term(left)} {operator} {write_term(right)}"
+        case conditions.Word() | conditions.Constant() | conditions.Call() | conditions.Sum():
+            return write_term(condition)
+        case _:
+            assert_never(condition)
+
+
+def write_term(term: conditions.Term) -> str:
+    """One side of a comparison."""
+    match term:
+        case conditions.Word(text):
+            return text
+        case conditions.Constant(value, with_unit):
+            return with_unit or write_value(value)
+        case conditions.Call(function, arguments):
+            return f"{function}({', '.join(write_term(each) for each in arguments)})"
+        case conditions.Sum(left, sign, right):
+            return f"{write_term(left)} {'+' if sign > 0 else '-'} {write_term(right)}"
+        case _:
+            assert_never(term)
+
+
+def _inside(part: conditions.Condition, weaker: object) -> str:
+    text = write_condition(part)
+    return f"({text})" if isinstance(part, weaker) else text  # type: ignore[arg-type]
+
+
+# ---------------------------------------------------------------- steps
+
+
+def write_step(step: steps.Step) -> str:
+    """The step as one line of a scenario."""
+    match step:
+        case steps.Now(deeds):
+            return _deeds(deeds)
+        case steps.At(at, deeds):
+            return f"at {write_duration(at)} {_deeds(deeds)}"
+        case steps.After(delay, deeds):
+            return f"after {write_duration(delay)} {_deeds(deeds)}"
+        case steps.Every(period, duration, deeds):
+            return f"every {write_duration(period)} for {write_duration(duration)} {_deeds(deeds)}"
+        case steps.Changes(who, deeds, always):
+            return f"when{'ever' if always else ''} {write_who(who)} changes {_deeds(deeds)}"
+        case steps.Wait(duration):
+            return f"wait {write_duration(duration)}"
+        case steps.WaitUntil(condition, within):
+            return f"wait until {write_condition(condition)} within {write_duration(within)}"
+        case steps.Expect(condition) | steps.Sometimes(condition):
+            return f"{type(step).__name__.lower()} {write_condition(condition)}"
+        case steps.ExpectFor(condition, duration):
+            return f"expect {write_condition(condition)} for {write_duration(duration)}"
+        case steps.Let(name, who):
+            return f"let {name} = {write_who(who)}"
+        case steps.Show(what, label):
+            return f"show {write_term(what)}{f' {quote(label)}' if label else ''}"
+        case _:
+            assert_never(step)
+
+
+def _deeds(deeds: steps.StepActions) -> str:
+    return " then ".join(
+        f"{write(deed.command)}{' refused' if deed.refused else ''}{_delay(deed.delay)}" for deed in deeds
+    )
+
+
+def _delay(delay: int) -> str:
+    return f" after {write_duration(delay)}" if delay else ""

@@ -1,0 +1,92 @@
+"""What a file says about its run besides the inputs: who saved it, how it went, and what came of it."""
+
+from __future__ import annotations
+
+import zlib
+from base64 import b64decode, b64encode
+from collections.abc import Sequence
+from typing import Annotated, Literal
+
+from msgspec import Meta, Struct
+from msgspec.structs import replace
+
+from playground.io.input_file import MB
+from playground.io.release import Release
+from playground.io.unpacking import unpack
+
+MOST_KEPT = 8 * MB
+"""Bytes of the history, and of the event log, that a recording keeps, before compression."""
+MOST_CHECKPOINTS = 64
+CHECKPOINTS_OF_A_LINE = 8
+PREFIX = 12
+"""Hexadecimal digits of a checkpoint's digest."""
+
+Natural = Annotated[int, Meta(ge=0, le=(1 << 63) - 1)]
+Verdict = Literal["", "pass", "fail"]
+
+
+class Checkpoint(Struct, frozen=True, array_like=True):
+    """The beginning of the digest of the first `count` observations, the last of which was at `at` (us)."""
+
+    count: Natural
+    at: Natural
+    digest: Annotated[str, Meta(pattern="^[0-9a-f]{8,64}$")]
+
+
+class SavedCheck(Struct, frozen=True):
+    """A check that did not hold, or that failed because it held. The fields are those of the JSON report."""
+
+    name: str
+    verdict: Literal["pass", "fail", "unknown"]
+    held: bool | None
+    expected: Literal["pass", "fail", "either"]
+    detail: str
+    at: Natural | None = None
+
+
+class PackedLines(Struct, frozen=True):
+    """JSON lines, compressed. `omitted` lines did not fit into `MOST_KEPT`."""
+
+    zlib: str
+    omitted: Natural = 0
+
+    @classmethod
+    def of(cls, lines: Sequence[bytes], wanted: int = 0) -> PackedLines:
+        """As many successive lines as fit, around the one at the place `wanted`. Each has its line ending."""
+        first, last, room = wanted, wanted, MOST_KEPT // 2
+        while first > 0 and len(lines[first - 1]) <= room:
+            first, room = first - 1, room - len(lines[first - 1])
+        room += MOST_KEPT // 2
+        while last < len(lines) and len(lines[last]) <= room:
+            last, room = last + 1, room - len(lines[last])
+        while first > 0 and len(lines[first - 1]) <= room:
+            first, room = first - 1, room - len(lines[first - 1])
+        return cls(b64encode(zlib.compress(b"".join(lines[first:last]))).decode(), len(lines) - (last - first))
+
+    def content(self, what: str) -> bytes:
+        """The lines. Raises BadInput, in which they are called `what`."""
+        return unpack(lambda: b64decode(self.zlib), MOST_KEPT, what)
+
+
+class Origin(Struct, frozen=True, omit_defaults=True):
+    """Only `release` is always there: files of 0.1.0 have nothing else, nor has a run that was saved as it crashed.
+
+    The last of the `checkpoints` is the end of the run, with the whole digest.
+    """
+
+    release: Release
+    verdict: Verdict = ""
+    checks: tuple[SavedCheck, ...] = ()
+    checkpoints: Annotated[tuple[Checkpoint, ...], Meta(max_length=1_000)] = ()
+    history: PackedLines | None = None
+    events: PackedLines | None = None
+
+    @property
+    def digest(self) -> str:
+        """The digest of the whole run; empty if it is not known."""
+        return self.checkpoints[-1].digest if self.checkpoints else ""
+
+    def short(self) -> Origin:
+        """The part that a share line has room for."""
+        step = -(-len(self.checkpoints) // CHECKPOINTS_OF_A_LINE) or 1
+        return replace(self, checkpoints=self.checkpoints[::-step][::-1], history=None, events=None)

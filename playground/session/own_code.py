@@ -1,0 +1,110 @@
+"""Code of a person's own as the servers of a cluster: a Python class, or a program in any language.
+
+One system hosts such code. This module is how the command line, lessons, labs and the screen reach it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import AbstractContextManager
+from contextvars import ContextVar
+from importlib import import_module
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
+
+from playground.io.escaping import as_argument, visible
+from playground.session.plugin.registry import OWN_CODE, system_of
+
+if TYPE_CHECKING:
+    from playground.session.spec import Spec
+
+S = TypeVar("S")
+"""A scenario, whose type belongs to a higher layer."""
+
+SECRET = "PLAYGROUND_LAB_SECRET"
+"""The environment variable from which labs derive their hidden seeds. Without it they come from the submission."""
+RUN_PROGRAMS = "PLAYGROUND_RUN_PROGRAMS"
+"""The environment variable that lets recordings and lessons start programs without a question."""
+
+
+class Hosting(Protocol):
+    """The module `hosting` in the room of that system. Its functions raise BadInput."""
+
+    def with_node(self, spec: Spec, node: str, source: str | None = None, lockstep: bool = False) -> Spec:
+        """The cluster with this command or Python file as its servers. The code may run in this process from now on."""
+
+    def confined(self, path: str) -> AbstractContextManager[Callable[[Spec], Spec]]:
+        """The same for a class that is not trusted: it runs in a sandbox, until the end of the block."""
+
+    def declared(self, path: str) -> tuple[str, str]:
+        """The built-in scenario that the class in this file asks for, and its changes to it."""
+
+    def cluster_for(self, node: str, stated: Mapping[str, Any]) -> dict[str, Any]:
+        """The table [cluster] for this command or Python file, with whatever `stated` leaves open."""
+
+    def varied(self, scenario: S, changes: str) -> S:
+        """The scenario with changes like `nodes=25,faults=partition`."""
+
+    def with_defaults(self, spec: Spec) -> Spec:
+        """The cluster of a scenario, whose clients act as Maelstrom's do unless it says otherwise."""
+
+    def class_file(self, spec: Spec) -> str:
+        """The file of the class that runs in this cluster; empty if none does."""
+
+    def is_real_time(self, spec: Spec) -> bool:
+        """Whether programs run in this cluster whose timers follow the wall clock."""
+
+    def without_transcript(self, spec: Spec) -> Spec:
+        """The cluster of a recording, without what its servers wrote."""
+
+    def check_transcripts(self, spec: Spec, size: int) -> None:
+        """Refuse transcripts that are damaged, or too large for a file or line of `size` bytes."""
+
+    def forget(self) -> None:
+        """Let the next run ask its programs again, even if one with the same seed has been made."""
+
+    def dismiss(self) -> None:
+        """The same, and read their files again: they may have been edited since this process admitted them."""
+
+
+def hosting() -> Hosting:
+    """It is imported when it is first needed."""
+    return import_module(f"playground.systems.{OWN_CODE}.hosting")
+
+
+def is_hosted(spec: Spec) -> bool:
+    """Whether the cluster has a service that can run such code."""
+    return any(each.kind == OWN_CODE for each in spec.services)
+
+
+def programs_of(spec: Spec) -> list[str]:
+    """The command lines that this cluster starts by itself, outside the sandbox."""
+    return [*dict.fromkeys(line for each in spec.services for line in system_of(each.kind).programs(each))]
+
+
+def listed(programs: Sequence[str]) -> str:
+    """The end of a sentence that says what is started. Nothing is shortened, or a long line could hide its end."""
+    lines = ", ".join(f'"{visible(each)}"' for each in programs)
+    return f"the program{'s' * (len(programs) > 1)} {lines} with your rights, outside the sandbox"
+
+
+def with_node(spec: Spec, node: str, source: str | None = None) -> Spec:
+    """The cluster with the class in the file `node` as its servers, as it is now or as in `source`. Raises BadInput."""
+    return hosting().with_node(spec, node, source)
+
+
+class NodeOptions(NamedTuple):
+    """`--node`, `--lockstep` and `--with`."""
+
+    node: str = ""
+    lockstep: bool = False
+    changes: str = ""
+
+    def __str__(self) -> str:
+        """As they are typed, with a space before each."""
+        node = self.node and f" --node {as_argument(self.node)}"
+        return f"{node}{' --lockstep' * self.lockstep}{self.changes and f' --with {as_argument(self.changes)}'}"
+
+
+NO_OPTIONS = NodeOptions()
+OPTIONS = ContextVar("OPTIONS", default=NO_OPTIONS)
+"""Those of the command that is running. They hold for every scenario that it loads."""

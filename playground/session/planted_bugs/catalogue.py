@@ -1,0 +1,98 @@
+"""The museum of bugs: what each system's room has on show, found by name and described.
+
+The systems' rules are correct as far as their checks know. The museum tells how far that is: it plants bugs that real
+systems have had, one at a time, and `hunt` finds out whether a storm and the checks notice.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from contextlib import AbstractContextManager, nullcontext
+from functools import cache
+from importlib import import_module
+from typing import NamedTuple
+
+from playground.io.errors import BadInput, nearest
+from playground.session.planted_bugs.mutation import Collection, Mutation, diff, planted, planted_now
+from playground.session.plugin.registry import BUILT_IN, from_elsewhere, system_of
+
+
+class PlantedBug(NamedTuple):
+    """A planted bug, the system that it is for, and the scenario that has to find it."""
+
+    system: str
+    storm: str
+    mutation: Mutation
+    in_benchmark: bool = False
+
+
+@cache
+def planted_bugs() -> dict[str, PlantedBug]:
+    """Every planted bug by its name, in the order of the systems."""
+    found: dict[str, PlantedBug] = {}
+    for system in (*map(system_of, BUILT_IN), *from_elsewhere()):
+        if not system.mutations:
+            continue
+        collection: Collection = import_module(system.mutations).COLLECTION
+        for each in collection.mutations:
+            assert each.name not in found, f"two planted bugs are called {each.name}"
+            found[each.name] = PlantedBug(system.name, collection.storm, each, each.name in collection.benchmark)
+    return found
+
+
+def planted_bug(name: str) -> PlantedBug:
+    """The planted bug of this name. Raises BadInput."""
+    known = planted_bugs()
+    if name not in known:
+        hint = nearest(name, known) or '; "playground museum" lists them'
+        raise BadInput(f'there is no planted bug "{name}"{hint}')
+    return known[name]
+
+
+def with_bug(name: str | None) -> AbstractContextManager[object]:
+    """A context in which the bug of this name is planted, if a name is given. Raises BadInput."""
+    return planted(planted_bug(name).mutation) if name and name != planted_now() else nullcontext()
+
+
+def chosen(names: Iterable[str]) -> tuple[str, ...]:
+    """The bugs that these names mean, each of a bug, a system or `benchmark`; without names, all. Raises BadInput."""
+    known = planted_bugs()
+    systems = dict.fromkeys(each.system for each in known.values())
+    found: dict[str, None] = {}
+    for name in tuple(names) or systems:
+        own = [bug for bug, each in known.items() if name in (each.system, each.in_benchmark and "benchmark")]
+        found.update(dict.fromkeys(own or [planted_bug(name).mutation.name]))
+    return tuple(found)
+
+
+def catalogue() -> str:
+    """All planted bugs by system: name, what is forgotten, source."""
+    found = planted_bugs().values()
+    width = max(len(each.mutation.name) for each in found)
+    systems = dict.fromkeys(each.system for each in found)
+    return "\n\n".join(_of_system(system, found, width) for system in systems)
+
+
+def _of_system(system: str, among: Iterable[PlantedBug], width: int) -> str:
+    own = [each.mutation for each in among if each.system == system]
+    return "\n".join([system, *(f"  {each.name:<{width}}  {each.forgets} [{each.source}]" for each in own)])
+
+
+def description(name: str) -> str:
+    """What the bug is, who should notice, how to see it, and its diff. Raises BadInput."""
+    system, storm, bug, _ = planted_bug(name)
+    scenario = f" --scenario {bug.scenario}" if bug.scenario else ""
+    return "\n".join(
+        [
+            f"{bug.name}: {bug.forgets}",
+            f"  breaks  {bug.breaks}",
+            f"  source  {bug.source}",
+            f"  rule    {bug.rule.source or system} ({bug.rule.id})",
+            f"  checks  {', '.join(bug.checks)}",
+            f"  storm   {storm}",
+            f"  see it  playground museum run {bug.name}{scenario}",
+            *([f"  harmless here: {bug.equivalent}"] if bug.equivalent else []),
+            "",
+            diff(bug),
+        ]
+    )

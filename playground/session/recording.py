@@ -1,0 +1,294 @@
+"""A run as a value, and as a file.
+
+Spec, seed, interventions and a planted bug determine a run in one release. A file also holds its `Origin`, by which
+another release can tell whether it plays the same run. A file may come from anywhere: `load` accepts only clusters that
+a scenario could describe, because the checks of scenarios then hold for both.
+"""
+
+from __future__ import annotations
+
+import tomllib
+from codecs import BOM_UTF8
+from collections.abc import Sequence
+from typing import Any, NamedTuple, get_type_hints
+
+import msgspec
+
+from algorithms.machine import Microseconds, Record
+from playground.io.errors import BadInput
+from playground.io.escaping import brief, written
+from playground.io.input_file import RECORDING
+from playground.io.ranges import TIME_OR_NONE, WHOLE
+from playground.io.release import RELEASE_0BE8155, RELEASE_F575810, this_release
+from playground.io.tables import Table
+from playground.session.language import write_duration, write_latency
+from playground.session.language.draws import write_draw
+from playground.session.origin import Origin
+from playground.session.own_code import hosting, is_hosted
+from playground.session.planted_bugs.mutation import planted_now
+from playground.session.plugin.registry import system_of
+from playground.session.spec import ClientSpec, PresetSpec, ServiceSpec, Spec, read_spec, with_workloads
+
+FORMAT = "cluster-playground recording"
+VERSION = 3
+"""Incremented whenever an older playground would misread the file, and written only for runs that need it. The files of
+f575810 have neither format nor version. Version 2 adds named draws, and version 3 a planted bug."""
+
+
+class Name(Record, frozen=True):
+    """How a name in a typed command got its nodes.
+
+    `let` resolved the `selector` at `at` (us), before the intervention number `place`, counted from 0. Without a
+    selector the name is `it`, and denotes the nodes of that intervention.
+    """
+
+    name: str
+    place: int
+    at: int = 0
+    selector: str = ""
+
+
+class Intervention(Record, frozen=True, omit_defaults=True):
+    """A resolved command that was carried out at true time `at` (microseconds).
+
+    `reason` is only for display: why the command was refused, or why its outcome is unknown. `typed` is the command
+    before it was resolved, if that differs, and `names` are those in it. These two do not count in comparisons, since
+    the run is the same however a command was typed.
+    """
+
+    at: int
+    text: str
+    reason: str = ""
+    typed: str = ""
+    names: tuple[Name, ...] = ()
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, Intervention):
+            return NotImplemented
+        return self.at == other.at and self.text == other.text and self.reason == other.reason
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return (self.at, self.text, self.reason).__hash__()
+
+
+class Recording(Record, frozen=True):
+    """Everything that determines a run. `until` is how far the run went, microseconds.
+
+    `plant` names its planted bug, by default the one that is planted while the recording is made.
+    """
+
+    spec: Spec
+    seed: int | str
+    interventions: tuple[Intervention, ...]
+    until: int
+    plant: str = msgspec.field(default_factory=planted_now)
+
+    def up_to(self, at: int) -> Recording:
+        """The same run up to and including the instant `at`."""
+        earlier = tuple(each for each in self.interventions if each.at <= at)
+        return msgspec.structs.replace(self, interventions=earlier, until=at)
+
+
+class StoredRun(NamedTuple):
+    """The content of a recording's file, or of a share line."""
+
+    recording: Recording
+    origin: Origin
+
+
+def save(recording: Recording, origin: Origin | None = None) -> bytes:
+    """The recording as JSON, with one value per line. Without an `origin` it names only this release."""
+    spec = recording.spec
+    has_draws = spec.quiet or spec.draws or any(each and each.only for each in (spec.workload, *spec.workloads))
+    head = {"type": Recording.__name__, "format": FORMAT, "version": 3 if recording.plant else 2 if has_draws else 1}
+    whole = head | msgspec.to_builtins(recording) | {"origin": origin or Origin(this_release())}
+    content = msgspec.json.format(msgspec.json.encode(whole), indent=1)
+    is_too_large = len(content) > RECORDING and origin is not None and origin.events is not None
+    return save(recording, origin.short()) if origin and is_too_large else content
+
+
+def load(content: bytes, where: str) -> Recording:
+    """Read a recording written by `save`, without its origin. Raises BadInput, in which the file is called `where`."""
+    return read(content, where).recording
+
+
+def read(content: bytes, where: str, size: int | None = None) -> StoredRun:
+    """Read what `save` wrote in any release. Raises BadInput, in which the file is called `where`.
+
+    `size` is that of the line which the content was unpacked from. It limits what the content may unpack to in turn.
+    """
+    try:
+        found = msgspec.json.decode(content.removeprefix(BOM_UTF8))
+        _must_be_readable(found, where)
+        services = msgspec.convert(found, _Outline).spec.services
+        found["spec"]["services"] = [_decoded(each, where, bool(found["spec"].get("gateways"))) for each in services]
+        recording = msgspec.convert({"plant": ""} | found, Recording)
+        origin = msgspec.convert(found, _Signed).origin
+    except (msgspec.ValidationError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        raise BadInput(f"{where} is not a recording of the playground: {error}") from None
+    if is_hosted(recording.spec):
+        hosting().check_transcripts(recording.spec, len(content) if size is None else size)
+    must_be_possible(recording.spec, where)
+    times = [0, *(each.at for each in recording.interventions), recording.until]
+    if times != sorted(times) or recording.until not in TIME_OR_NONE:
+        raise BadInput(f"{where}: the times of what was done must go up from 0 to its end, {recording.until} us")
+    if isinstance(recording.seed, int) and recording.seed not in WHOLE:
+        raise BadInput(f"{where}: the seed has no room in 64 bits")
+    return StoredRun(recording, origin or Origin(RELEASE_0BE8155 if "format" in found else RELEASE_F575810))
+
+
+class _Signed(msgspec.Struct):
+    origin: Origin | None = None
+
+
+def _must_be_readable(found: Any, where: str) -> None:
+    """Raise BadInput if the file has another format or a newer version."""
+    if not isinstance(found, dict):
+        return
+    form, version = found.get("format", FORMAT), found.get("version", VERSION)
+    if form != FORMAT:
+        raise BadInput(f'{where} is not a recording of the playground: its format is {written(form)}, not "{FORMAT}"')
+    if type(version) is not int or version > VERSION:
+        sentence = f"it has version {written(version)} of the format, and this playground reads up to {VERSION}"
+        raise BadInput(f"{where} was saved by a newer playground: {sentence}")
+
+
+# ---------------------------------------------------------------- settings, whose types only their systems know
+
+
+class _Client(msgspec.Struct, tag=ClientSpec.__name__):
+    client: str
+    settings: dict[str, Any]
+
+
+class _Service(msgspec.Struct, tag=ServiceSpec.__name__):
+    name: str
+    kind: str
+    settings: dict[str, Any]
+    client: dict[str, Any]
+    special: tuple[_Client, ...] = ()
+    members: tuple[str, ...] = ()
+
+
+class _Services(msgspec.Struct, tag=Spec.__name__):
+    services: tuple[_Service, ...]
+
+
+class _Outline(msgspec.Struct, tag=Recording.__name__):
+    """The part of a recording that must be read first, to find its systems."""
+
+    spec: _Services
+
+
+def _decoded(raw: _Service, where: str, has_gateways: bool) -> ServiceSpec:
+    try:
+        system = system_of(raw.kind)
+        earlier = system.earlier_gateway if has_gateways else {}
+        client = msgspec.convert({**earlier, **raw.client}, system.client_settings)
+        special = tuple(
+            ClientSpec(each.client, msgspec.convert({**earlier, **each.settings}, system.client_settings))
+            for each in raw.special
+        )
+        return ServiceSpec(
+            raw.name, raw.kind, msgspec.convert(raw.settings, system.settings), client, special, raw.members
+        )
+    except BadInput as error:
+        raise BadInput(f"{where}: {error}") from None
+    except msgspec.ValidationError as error:
+        raise BadInput(f'{where}: "{brief(raw.name)}" has settings that no {raw.kind} has: {error}') from None
+
+
+# ---------------------------------------------------------------- a cluster as the tables that a scenario would have
+
+
+def must_be_possible(spec: Spec, where: str) -> None:
+    """Raise BadInput if no scenario could have such a cluster."""
+    cluster, workload = Table(cluster_table(spec), where), Table(workload_table(spec), where)
+    told = read_spec(cluster)
+    if workload.values:
+        told = with_workloads(told, workload)
+    if told != spec:
+        raise BadInput(f"{where}: no scenario could describe the cluster that stands there")
+
+
+def cluster_table(spec: Spec) -> dict[str, Any]:
+    """The table [cluster] of a scenario with this cluster."""
+    services = [each.name for each in spec.services]
+    return {
+        "nodes": list(spec.nodes),
+        "clients": list(spec.clients),
+        **({"gateways": list(spec.gateways)} if spec.gateways else {}),
+        "services": services,
+        "network": {"latency": write_latency(spec.network.latency)},
+        "disk": {"sync": write_duration(spec.disk.sync)},
+        "service_time": write_duration(spec.service_time),
+        "shuffle_ties": spec.shuffle_ties,
+        **({"quiet": True} if spec.quiet else {}),
+        **({"draws": [write_draw(each, services) for each in spec.draws]} if spec.draws else {}),
+        "preset": {each.node: _preset(each) for each in spec.presets},
+        **{each.name: _service(each) for each in spec.services},
+    }
+
+
+def workload_table(spec: Spec) -> dict[str, Any]:
+    """The table [workload] of a scenario: a table for each service that has a workload."""
+    works = {each.name: (each.kind, spec.work(each.name)) for each in spec.services}
+    return {name: _settings(work, system_of(kind).usual_workload) for name, (kind, work) in works.items() if work}
+
+
+def _preset(preset: PresetSpec) -> dict[str, Any]:
+    table = {"current_term": preset.current_term, "terms": list(preset.terms), "commands": list(preset.commands)}
+    return table | ({"service": preset.service} if preset.service else {})
+
+
+def _service(service: ServiceSpec) -> dict[str, Any]:
+    special = {each.client: _settings(each.settings, service.client) for each in service.special}
+    client = {**_settings(service.client, type(service.client)()), **special}
+    settings = _settings(service.settings, type(service.settings)())
+    members = {"members": list(service.members)} if service.members else {}
+    return {"kind": service.kind, **settings, "client": client, **members}
+
+
+def _settings(settings: Record, usual: Record) -> dict[str, Any]:
+    """The settings that differ from their defaults. The service of a workload follows from the name of its table."""
+    hints = get_type_hints(type(settings), include_extras=True)
+    found = {name: getattr(settings, name) for name in settings.__struct_fields__ if name != "service"}
+    return {
+        name: write_duration(value) if hints[name] == Microseconds else msgspec.to_builtins(value)
+        for name, value in found.items()
+        if value != getattr(usual, name, None)
+    }
+
+
+def changed(spec: Spec, settings: Sequence[str], where: str = "--set") -> Spec:
+    """The cluster with lines like `raft.pre_vote=false` or `workload.raft.rate=50`. Raises BadInput."""
+    tables = {"cluster": cluster_table(spec), "workload": workload_table(spec)}
+    for each in settings:
+        _set(tables, each, spec.services[0].name, where)
+    return spec_of(tables, where)
+
+
+def spec_of(tables: dict[str, Any], where: str) -> Spec:
+    """The cluster that the tables `cluster` and `workload` describe. Raises BadInput."""
+    root = Table(tables, where)
+    spec = read_spec(root.table("cluster"))
+    return with_workloads(spec, root.table("workload")) if tables["workload"] else spec
+
+
+def _set(tables: dict[str, Any], setting: str, first: str, where: str) -> None:
+    key, equals, text = setting.partition("=")
+    *path, name = key.strip().split(".")
+    if path == ["workload"]:  # As in a file, that is the workload of the first service.
+        path.append(first)
+    table: Any = tables if path and path[0] in tables else tables["cluster"]
+    for part in path:
+        table = table.setdefault(part, {}) if isinstance(table, dict) else None
+    if not equals or not isinstance(table, dict):
+        raise BadInput(f'{where} takes a setting and its value, like raft.pre_vote=false, not "{brief(setting)}"')
+    try:
+        table[name] = tomllib.loads(f"value = {text}")["value"]
+    except (ValueError, RecursionError):
+        table[name] = text.strip()  # A shell has removed the quotes.

@@ -1,0 +1,97 @@
+"""The client requests of a session, and how they ended.
+
+Results are only read here. They remain in the world for the code that waits for them.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from algorithms import kv
+from algorithms.machine import Failed, Ok, Record, Unknown
+from nodes.world import World
+from playground.session.language.requests import request_of
+from playground.session.language.values import Ask
+
+if TYPE_CHECKING:
+    from playground.session.plugin.system import System
+
+
+class Answers:
+    """The requests of one session, by id."""
+
+    def __init__(self) -> None:
+        self.requests: dict[int, Ask] = {}
+        """By request id, in the order in which they were sent. Ids are ordered only within a service."""
+        self._ended: dict[int, Record] = {}
+        self._open: dict[int, None] = {}
+        self._places: dict[int, int] = {}
+        """The number of the session's intervention that sent each request."""
+
+    def copy(self) -> Answers:
+        """A copy for a forked session."""
+        other = Answers()
+        other.requests, other._ended, other._open = dict(self.requests), dict(self._ended), dict(self._open)
+        other._places = dict(self._places)
+        return other
+
+    def asked(self, request_id: int, ask: Ask, place: int = 0) -> None:
+        """Record that the intervention number `place` sent a request."""
+        self.requests[request_id] = ask
+        self._places[request_id] = place
+        self._open[request_id] = None
+
+    def ended(self, request_id: int, outcome: Record) -> None:
+        """Record an outcome that was taken from the world."""
+        if self._open.pop(request_id, 0) is None:
+            self._ended[request_id] = outcome
+
+    def look(self, world: World) -> None:
+        """Record the outcomes that are still in the world."""
+        for request_id in [each for each in self._open if each in world.outcomes]:
+            self.ended(request_id, world.outcomes[request_id])
+
+    def outcome(self, request_id: int) -> Record | None:
+        """The outcome of this request; None while it is in progress."""
+        return self._ended.get(request_id)
+
+    def reasons(self) -> dict[int, str]:
+        """Why interventions, by number, were refused or have an unknown outcome."""
+        found = {self._places[request_id]: reason_of(outcome) for request_id, outcome in self._ended.items()}
+        return {place: reason for place, reason in found.items() if reason is not None}
+
+    def newest(self, world: World, wish: Record | None = None, client: str = "") -> tuple[Ask | None, Record | None]:
+        """The newest request, with its outcome; each is None if there is none.
+
+        Only requests of `client` and those equal to `wish` count, where these are given.
+        """
+        self.look(world)
+        found = (
+            each
+            for each, ask in reversed(self.requests.items())
+            if (wish is None or ask.wish == wish) and client in ("", ask.client)
+        )
+        newest = next(found, 0)
+        return self.requests.get(newest), self._ended.get(newest)
+
+
+def reason_of(outcome: Record | None) -> str | None:
+    """The reason of an outcome that is not a success; otherwise None."""
+    return outcome.reason if isinstance(outcome, Failed | Unknown) else None
+
+
+def comparable(ask: Ask, outcome: Record, system: System) -> kv.Value:
+    """An outcome in the form that conditions compare: the value found, `done`, `failed` or `unknown`.
+
+    Concurrent values are joined by `|`; None if nothing was found.
+    """
+    match outcome:
+        case Ok(value):
+            row = request_of(type(ask.wish))
+            return row.answer(value) if row is not None else value
+        case Failed():
+            return "failed"
+        case Unknown():
+            return "unknown"
+        case _:
+            return system.answer(outcome)

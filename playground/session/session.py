@@ -1,0 +1,301 @@
+"""A run in progress: spec, seed, the list of interventions, and the resulting world.
+
+All actions on a cluster go through a session, whether they come from the screen, scripts, lessons or tests. Selectors
+are resolved when a command is carried out, and the command is recorded in resolved form. A command takes effect after
+all other events of the same instant. So spec, seed and interventions always reproduce the same history.
+"""
+
+from __future__ import annotations
+
+import pickle
+from collections.abc import Mapping
+from copy import copy
+from typing import Any
+
+import msgspec
+
+from algorithms.machine import Record
+from nodes.dice import Dice
+from nodes.draws import Draw
+from nodes.faults import WipeDisk
+from nodes.observation import Observer, Watch
+from nodes.world import World
+from playground.io.job import checkpoint
+from playground.session.language import (
+    Ask,
+    Command,
+    Who,
+    bind,
+    concerned,
+    faults_of,
+    parse,
+    resolve,
+    resolve_node,
+    write,
+    write_who,
+)
+from playground.session.language.names import IT
+from playground.session.language.requests import nodes_of, request_of
+from playground.session.language.sockets import SocketEvent, as_request
+from playground.session.language.values import Group, Named, SetLoad
+from playground.session.load import set_load
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.planted_bugs.mutation import planted_now
+from playground.session.plugin.registry import system_of
+from playground.session.plugin.system import AtServer, Ledger, System, Unanswered
+from playground.session.recording import Intervention, Name, Recording
+from playground.session.requests import Answers
+from playground.session.spec import Spec, add_server, build_world, reinstall
+
+JOB_STRIDE = 10_000
+"""A job on a session can be cancelled after each such stretch of virtual time (us)."""
+
+
+class Done(Record, frozen=True):
+    """A command that was carried out: its resolved text, and the id of the client request if it is one."""
+
+    text: str
+    request_id: int | None = None
+    nodes: Group = ()
+    """The nodes that the command was about, which the next one may call `it`."""
+    client: str | None = None
+    """The client that was asked to send the request; None if the command is not a request."""
+
+
+class Session:
+    """A cluster and the commands carried out on it. Observers receive every observation.
+
+    `given` is the path of the file that commands call `input`. If it is empty, the file is generated from the seed.
+    `drawn` receives the world's random choices by name.
+    """
+
+    def __init__(
+        self,
+        spec: Spec,
+        seed: int | str,
+        observers: tuple[Observer | Watch, ...] = (),
+        given: str = "",
+        drawn: list[Draw] | None = None,
+    ) -> None:
+        self.spec = spec
+        self.seed = seed
+        self.given = given
+        self.plant = planted_now()
+        """The name of the planted bug with which the run began."""
+        self.answers = Answers()
+        """The client requests, and how they ended."""
+        self.interventions: list[Intervention] = []
+        self.world: World = build_world(spec, seed, observers, drawn)
+        self.ledgers: dict[str, Ledger] = {}
+        """The ledgers of the services, by name."""
+        self._keep_ledgers()
+        self._dice: dict[str, Dice] = {}
+        """One generator per command text, so that adding or removing a command does not change the choices of the
+        others."""
+        self._names: dict[tuple[str, Group], Name] = {}
+        """By a name and the nodes that it denotes: how it got them."""
+        self.kept: dict[str, Any] = {}
+        """Data that systems keep outside the world, by a name of their choice. Forks share it, so entries may only be
+        added."""
+
+    def _keep_ledgers(self) -> None:
+        for each in self.spec.services:
+            ledger = system_of(each.kind).ledger(self.world, each.name, self.spec.clients)
+            if ledger is not None:
+                self.ledgers[each.name] = ledger
+        self.attach_ledgers()
+
+    def attach_ledgers(self) -> None:
+        """Let the ledgers observe the world. A copy of a world has no observers."""
+        for service, ledger in self.ledgers.items():
+            self.world.add_observer(Watch(ledger.observe, service))
+
+    def choose_like(self, other: Session) -> None:
+        """Let selectors choose from now on as they would in `other`. A replay has only names, so it draws nothing."""
+        self._dice, self._names = other._dice, other._names
+
+    def system(self, service: str) -> System:
+        """The system that this service runs."""
+        return system_of(next(each.kind for each in self.spec.services if each.name == service))
+
+    def do(self, command: str | Command, where: str = "console", names: Mapping[str, Group] | None = None) -> Done:
+        """Carry out a command now. Raises BadInput if it cannot be parsed, or is impossible at the moment.
+
+        `names` has the nodes that the names of `let`, and `it`, denote.
+        """
+        given = parse(command, where) if isinstance(command, str) else command
+        used = {name: group for name, group in (names or {}).items() if bind(given, {name: group}) != given}
+        known = tuple(self._names[each] for each in used.items() if each in self._names)
+        bound = bind(given, used) if used else given
+        typed = command.strip() if isinstance(command, str) else write(given)
+        if len(known) < len(used):  # Without its names, only the bound command can be repeated.
+            typed, known = write(bound), ()
+        return self._carry_out(bound, typed, known)
+
+    def repeat(self, recorded: Intervention, where: str) -> Done:
+        """Carry out a recorded command now, and keep how it was typed. Raises BadInput like `do`."""
+        return self._carry_out(parse(recorded.text, where), recorded.typed, recorded.names)
+
+    def note_name(self, name: str, who: Who, node: str) -> None:
+        """Note that `name` denotes `node` from now on because `who` did, for the commands that use the name."""
+        self._names[name, (Named(node),)] = Name(name, len(self.interventions), self.world.now, write_who(who))
+
+    def _carry_out(self, given: Command, typed: str, names: tuple[Name, ...]) -> Done:
+        """The command is recorded first, so that the recording reproduces any exception that it causes in a machine."""
+        self.world.run_until(self.world.now)
+        resolved = self._resolved(given)
+        if isinstance(resolved, Ask):
+            resolved = self._read_in(resolved)
+        text = write(resolved)
+        nodes = concerned(resolved)
+        if nodes:
+            self._names[IT, nodes] = Name(IT, len(self.interventions))
+        self.interventions.append(Intervention(self.world.now, text, "", "" if typed == text else typed, names))
+        if isinstance(resolved, Ask):
+            return Done(text, self._ask(resolved), nodes, resolved.client)
+        if isinstance(resolved, SetLoad):
+            set_load(self.world, self.spec, resolved.factor)
+        for fault in faults_of(resolved):
+            self.world.inject(fault)
+            if isinstance(fault, WipeDisk):
+                reinstall(self.world, self.spec, fault.node)
+        self.world.end_faults()
+        return Done(text, nodes=nodes)
+
+    def _resolved(self, command: Command) -> Command:
+        """Only dice that were thrown are kept: most commands choose nothing, and their texts can be long."""
+        text = write(command)
+        dice = self._dice.get(text) or Dice(self.seed, "command", text)
+        state = dice.state
+        try:
+            return resolve(command, self.world, self.spec, dice)
+        finally:
+            if dice.state != state:
+                self._dice[text] = dice
+
+    def feed(self, client: str, service: str, event: SocketEvent) -> Done:
+        """Record what has happened on a real client's socket, and pass it to the gateway on the node `client`.
+
+        `do` with the recorded text has the same effect, and takes longer.
+        """
+        self.world.run_until(self.world.now)
+        text = write(Ask(as_request(event), client, service))
+        self.interventions.append(Intervention(self.world.now, text))
+        self.world.tell(client, service, event)
+        return Done(text)
+
+    def pick(self, who: Who) -> str:
+        """The single node that `who` denotes now. Raises BadInput if there is none."""
+        return resolve_node(who, self.world, self.spec, self._dice_of(write_who(who)))
+
+    def _dice_of(self, text: str) -> Dice:
+        dice = self._dice.get(text)
+        if dice is None:
+            dice = self._dice[text] = Dice(self.seed, "command", text)
+        return dice
+
+    def _ask(self, ask: Ask) -> int | None:
+        assert ask.client is not None, "A resolved request names its client."
+        assert ask.service is not None, "A resolved request names its service."
+        row = request_of(type(ask.wish))
+        for who in nodes_of(ask.wish) if row is not None and row.makes_node else ():
+            self._make_node(who)
+        command = self.system(ask.service).command_of(ask, self)
+        if isinstance(command, Unanswered):
+            self.world.tell(ask.client, ask.service, command.message)
+            return None
+        node, command = (command.node, command.command) if isinstance(command, AtServer) else (ask.client, command)
+        request_id = self.world.ask(node, ask.service, command)
+        self.answers.asked(request_id, ask, len(self.interventions) - 1)
+        return request_id
+
+    def _make_node(self, who: Who) -> None:
+        """Create and boot a node with a server of every service, unless a node of this name exists."""
+        assert isinstance(who, Named), f"{who} has not been resolved."
+        if who.name not in self.world.names:
+            add_server(self.world, self.spec, who.name)
+            self.world.boot(who.name)
+
+    def _read_in(self, ask: Ask) -> Ask:
+        """Add to the request the data that it needs from a file on this machine."""
+        row = request_of(type(ask.wish))
+        if row is None or row.read_in is None:
+            return ask
+        return msgspec.structs.replace(ask, wish=row.read_in(ask.wish, self))
+
+    def run_until(self, at: int) -> None:
+        """Run the world until `at` (true time, microseconds)."""
+        while checkpoint(self.world.now) and self.world.now + JOB_STRIDE < at:
+            self.world.run_until(self.world.now + JOB_STRIDE)
+        self.world.run_until(at)
+
+    def outcome(self, request_id: int) -> Record | None:
+        """The outcome of a request, or None while it is in progress. It can be taken only once."""
+        outcome = self.world.outcomes.pop(request_id, None)
+        if outcome is not None:
+            self.answers.ended(request_id, outcome)
+        return outcome
+
+    def remarks(self, warnings: bool = False) -> tuple[str, ...]:
+        """What completed requests have to report, in their order: either their warnings, or the rest."""
+        rows = ((number, request_of(type(ask.wish))) for number, ask in self.answers.requests.items())
+        return tuple(filter(None, (self.remark(number) for number, row in rows if row and row.warns == warnings)))
+
+    def remark(self, request_id: int) -> str:
+        """What a completed request has to report, such as whether a file came back unchanged; usually nothing."""
+        self.answers.look(self.world)
+        ask, outcome = self.answers.requests.get(request_id), self.answers.outcome(request_id)
+        row = request_of(type(ask.wish)) if ask is not None else None
+        if ask is None or outcome is None or row is None or row.returned is None:
+            return ""
+        return row.returned(ask.wish, outcome, self)
+
+    def leader(self, service: str) -> str | None:
+        """The leader of `service` with the newest term; None if there is none."""
+        return next(iter(self.system(service).in_role(self.world, service, "leader")), None)
+
+    def fork(self) -> Session:
+        """A copy of the session that continues from the same state with the same random choices. Observers are not
+        copied."""
+        other = copy(self)
+        other.interventions, other._names = list(self.interventions), dict(self._names)
+        other.answers = self.answers.copy()
+        kept = (self.world, self._dice, self.ledgers)
+        other.world, other._dice, other.ledgers = pickle.loads(pickle.dumps(kept))
+        other.attach_ledgers()
+        return other
+
+    def recording(self) -> Recording:
+        """This run as a recording."""
+        self.answers.look(self.world)
+        reasons = self.answers.reasons()
+        told = (
+            msgspec.structs.replace(each, reason=reasons[place]) if place in reasons else each
+            for place, each in enumerate(self.interventions)
+        )
+        return Recording(self.recorded_spec(), self.seed, tuple(told), self.world.now, self.plant)
+
+    def recorded_spec(self) -> Spec:
+        """The spec with what else the systems need to repeat this run, such as the output of foreign programs."""
+        services = tuple(system_of(each.kind).recorded(self.world, each) or each for each in self.spec.services)
+        return msgspec.structs.replace(self.spec, services=services)
+
+
+def replay(recording: Recording, until: int | None = None, observers: tuple[Observer | Watch, ...] = ()) -> Session:
+    """Repeat a run, with its planted bug, up to `until` (true time; by default the end of the recording)."""
+    with with_bug(recording.plant):
+        session = Session(recording.spec, recording.seed, observers)
+        play_again(session, recording, until)
+    return session
+
+
+def play_again(session: Session, recording: Recording, until: int | None = None) -> None:
+    """Repeat the recorded commands up to `until`, in a session that is at an earlier moment of the same run."""
+    end = recording.until if until is None else until
+    done = len(session.interventions)
+    for number, each in enumerate(recording.interventions[done:], done + 1):
+        if each.at > end:
+            break
+        session.run_until(each.at)
+        session.repeat(each, f"recording, intervention {number}")
+    session.run_until(end)

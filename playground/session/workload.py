@@ -1,0 +1,359 @@
+"""The requests that clients make by themselves.
+
+A workload wraps the client machine of its node. It has its own random generator, and writes every value only once,
+across all lives of the node, so that a history can be judged.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect
+from collections.abc import Callable, Sequence
+from functools import partial
+from itertools import accumulate
+from typing import Literal, Protocol
+
+from msgspec import structs
+
+from algorithms import kv
+from algorithms.machine import (
+    Answer,
+    Asked,
+    Effect,
+    Event,
+    Invoke,
+    Machine,
+    Microseconds,
+    Record,
+    Save,
+    Saved,
+    SetTimer,
+    Started,
+    TimerFired,
+    WallClock,
+)
+from algorithms.units import SECOND
+from nodes.dice import Dice
+from nodes.node import Factory
+from playground.io.escaping import brief
+from playground.io.ranges import PERCENT, TIME_OR_NONE, Range, Ranges
+
+MIX = (
+    "get", "put", "cas", "append", "delete", "produce", "transact",
+    "create", "set", "children", "exists", "sync", "multi", "lock", "elect", "queue", "join",
+)  # fmt: skip
+"""The operations, each with its share in the settings of a workload."""
+SKIPPED = 5_000
+"""How long a skipped operation takes in a loop without pauses (us), so that time passes."""
+NEXT = "workload"
+"""The timer of an open loop; closed loop number 3 uses `workload 3`. Also the cell that counts the node's lives."""
+LOAD = "workload load"
+"""The cell with the `Load`."""
+
+
+class WorkloadSpec(Record, frozen=True):
+    """The requests of clients. Times are microseconds. An operation with share 0 in the mix is not used.
+
+    `closed`: each of `concurrency` loops waits for its answer, then pauses for `think` on average. `open`: starts
+    `rate` operations per second regardless of the answers. With `until` 0 the workload never ends.
+    """
+
+    service: str = ""
+    """The service that is used; empty for the spec's first."""
+    kind: Literal["closed", "open"] = "open"
+    clients: tuple[str, ...] = ()
+    """The client nodes that take part; empty for all."""
+    concurrency: int = 1
+    think: Microseconds = 50_000
+    paced: bool = False
+    """Whether `think` counts from the start of a request, so that a closed loop keeps its rate as long as it can."""
+    rate: int = 10
+    keys: int = 5
+    skew: float = 0.0
+    """0: all keys are equally likely; 1: frequencies follow Zipf's law, the first key being the most frequent."""
+    value_size: int = 0
+    """The minimum size of a written value in bytes."""
+    get: int = 4
+    put: int = 3
+    cas: int = 2
+    append: int = 1
+    delete: int = 0
+    n: int = 0
+    r: int = 0
+    w: int = 0
+    """The quorums of each request; 0 uses the store's setting."""
+    produce: int = 0
+    transact: int = 0
+    """The shares of operations on topics: single records, and transactions."""
+    topic: str = "orders"
+    acks: Literal["", "0", "1", "all"] = ""
+    """The acks setting for single records; empty uses the client's setting."""
+    transactors: tuple[str, ...] = ()
+    """Clients that only perform transactions, whatever the mix of the others."""
+    batch: int = 1
+    """The number of records produced together, as one operation."""
+    records: int = 2
+    """The number of records in a transaction."""
+    aborted: int = 0
+    """The percentage of transactions that are aborted."""
+    poll: bool = False
+    """A transaction also polls its client's topics, and commits those offsets along with its records."""
+    create: int = 0
+    set: int = 0
+    children: int = 0
+    exists: int = 0
+    sync: int = 0
+    multi: int = 0
+    lock: int = 0
+    """The shares of operations on znodes in addition to `get` and `delete`. A lock is acquired, written under and
+    released."""
+    elect: int = 0
+    queue: int = 0
+    join: int = 0
+    """The shares of further recipes. Each alternates: elect and resign, enqueue and dequeue, join and leave."""
+    ephemeral: int = 0
+    """The percentage of created znodes that are ephemeral."""
+    watched: int = 0
+    """The percentage of reads that leave a watch."""
+    careful: bool = False
+    """Clients check whether a znode exists before they send a request for it, so that few requests are refused."""
+    lockers: tuple[str, ...] = ()
+    """Clients that only acquire the lock, one request at a time, whatever the mix of the others."""
+    start: Microseconds = 0
+    until: Microseconds = 0
+    only: tuple[str, ...] = ()
+    """If given, all other operations are skipped. "c1.12 put k3" makes operation 12 of c1 a put of the key k3, and
+    "c1.2.12" is that of its second life."""
+    round_robin: int = 0
+    """Single records go to this many partitions in turn, whatever their keys; with 0, the key chooses the partition."""
+
+    def of(self, client: str) -> WorkloadSpec:
+        """The workload of this client, which may have its own."""
+        if client in self.transactors:
+            return structs.replace(self, produce=0, transact=1)
+        if client in self.lockers:
+            return structs.replace(self, kind="closed", concurrency=1, lock=1, **dict.fromkeys(OF_OTHERS, 0))
+        return self
+
+
+OF_OTHERS = tuple(f for f in MIX if f != "lock")
+
+RANGES: Ranges = {
+    "concurrency": Range(1, 1_000),
+    "rate": Range(1, 10_000),
+    "keys": Range(1, 100_000),
+    "skew": Range(0, 10),
+    "value_size": Range(0, 2**20),
+    "records": Range(0, 1_000),
+    "round_robin": Range(0, 200),
+    "batch": Range(1, 1_000),
+    **dict.fromkeys(("aborted", "ephemeral", "watched"), PERCENT),
+    **dict.fromkeys(("think", "start", "until"), TIME_OR_NONE),
+}
+"""The permitted values of the fields of a `WorkloadSpec`."""
+
+REACH = ("n", "r", "w")
+"""The quorum fields, for stores that let clients choose them."""
+
+
+def strange_to(known: Sequence[str], workload: WorkloadSpec) -> str:
+    """The first operation or quorum field of the workload that is not in `known`; empty if there is none."""
+    return next((key for key in (*MIX, *REACH) if getattr(workload, key) and key not in known), "")
+
+
+def why_not_only(workload: WorkloadSpec, clients: Sequence[str]) -> str:
+    """What is wrong with the workload's `only`; empty if nothing is."""
+    for each in workload.only:
+        found = re.fullmatch(r"(\w+)(?:\.[0-9]+){1,2} (\w+) k[1-9][0-9]{0,5}", each)
+        if found is None or found[1] not in (workload.clients or clients):
+            return f'"only" takes operations of busy clients, like "c1.12 put k3", not "{brief(each)}"'
+        if found[2] not in MIX or not getattr(workload.of(found[1]), found[2]):
+            return f'"only" has "{brief(each)}", but the mix of {found[1]} has no {brief(found[2])}'
+    return ""
+
+
+class Life(Record, frozen=True):
+    """The number of the node's current life, from 1."""
+
+    number: int
+
+
+class Load(Record, frozen=True):
+    """A factor on the rate of an open loop; the pauses of a closed loop are divided by it."""
+
+    factor: float
+
+
+class Operations(Protocol):
+    """Creates the operations of one client in one life."""
+
+    def operation(self, f: str, key: str, value: str) -> Record:
+        """`f` is one of `MIX`. `value` is the value to write; it is never used again."""
+
+    def learn(self, command: Record, result: Record) -> None:
+        """Receives the result of an operation. Most kinds of service ignore it."""
+        assert command is not None, "only what was asked for ends"
+
+    def last(self) -> Record | None:
+        """The final request, sent when the workload ends so that other clients do not have to wait for this one; None
+        if none is needed."""
+        return None
+
+
+class KvOperations(Operations):
+    """Creates operations for a store with a single copy of the data."""
+
+    def __init__(self) -> None:
+        self._last: dict[str, kv.Value] = {}
+
+    def operation(self, f: str, key: str, value: str) -> Record:
+        """A cas expects the value that this client wrote last."""
+        match f:
+            case "get":
+                return kv.Get(key)
+            case "put":
+                self._last[key] = value
+                return kv.Put(key, value)
+            case "cas":
+                old, self._last[key] = self._last.get(key), value
+                return kv.CompareAndSet(key, old, value)
+            case "append":
+                return kv.Append(f"a{key}", f"{value} ")
+            case _:
+                raise AssertionError(f"a store of keys and values knows no {f}")
+
+
+def working(
+    client: Factory,
+    spec: WorkloadSpec,
+    name: str,
+    seed: int | str,
+    operations: Callable[[], Operations] = KvOperations,
+) -> Factory:
+    """Returns a client machine with a workload, for the client node `name`. `operations` is called anew in each
+    life."""
+    return partial(_make, client, spec, name, seed, operations)
+
+
+def _make(
+    client: Factory, spec: WorkloadSpec, name: str, seed: int | str, operations: Callable[[], Operations]
+) -> Machine:
+    return Workload(client(), spec, name, seed, operations())
+
+
+class Workload(WallClock):
+    """A client machine that also receives requests from its own workload. These have negative ids."""
+
+    def __init__(
+        self, client: Machine, spec: WorkloadSpec, name: str, seed: int | str, operations: Operations | None = None
+    ) -> None:
+        self.client = client
+        self._timekeeper = client if isinstance(client, WallClock) else None
+        """The client, if it needs the time of day."""
+        self.operations = operations or KvOperations()
+        self.spec = spec
+        self._name = name
+        self._seed = seed
+        self._life = 0
+        self._dice = Dice(seed, "workload", name)
+        self._count = 0
+        self._loops: dict[int, tuple[int, int]] = {}
+        """By request: its closed loop, and when it began."""
+        self._asked: dict[int, Record] = {}
+        """Requests in progress."""
+        self._is_over = False
+        self._only = {name: (f, key) for name, f, key in map(str.split, spec.only)}
+        self.latest: tuple[str, ...] = ()
+        """The name, kind and key of the latest operation, as in `WorkloadSpec.only`."""
+        shares = [1.0 / (rank + 1) ** spec.skew for rank in range(spec.keys)]
+        self._weights = list(accumulate(shares))
+        self._mix = list(accumulate(getattr(spec, f) for f in MIX))
+        self.load = 1.0
+        """See `Load`."""
+
+    @property
+    def _gap(self) -> int:
+        """The average time between two operations, microseconds."""
+        usual = SECOND // self.spec.rate if self.spec.kind == "open" else self.spec.think
+        return usual and max(1, round(usual / self.load))
+
+    def view(self) -> Record:
+        """The view of the wrapped client."""
+        return self.client.view()
+
+    def handle(self, event: Event, now: int) -> Sequence[Effect]:
+        """Handle one event. The workload's timers start operations; all other events go to the client."""
+        if self._timekeeper is not None:
+            self._timekeeper.wall_offset = self.wall_offset
+        if type(event) is Started:
+            return [*self.client.handle(event, now), self._begin_life(event.saved), *self._start(now)]
+        if type(event) is TimerFired and event.name.startswith(NEXT):
+            return self._next(event.name, now)
+        return self._answered(self.client.handle(event, now), now)
+
+    def _begin_life(self, saved: Saved) -> Save:
+        """Use a random generator and values that differ from those of the last life. The life's number is saved before
+        anything else happens, because names based on it must never repeat."""
+        last, load = saved.cell(NEXT), saved.cell(LOAD)
+        self.load = load.factor if isinstance(load, Load) else 1.0
+        self._life = last.number + 1 if isinstance(last, Life) else 1
+        self._dice = Dice(self._seed, "workload", self._name, self._life)
+        return Save(NEXT, Life(self._life))
+
+    def _start(self, now: int) -> list[Effect]:
+        wait = max(0, self.spec.start - now)
+        loops = [NEXT] if self.spec.kind == "open" else [f"{NEXT} {number}" for number in range(self.spec.concurrency)]
+        gap = self._gap
+        return [SetTimer(loop, wait, wait + gap) for loop in loops]
+
+    def _next(self, loop: str, now: int) -> Sequence[Effect]:
+        if self.spec.until and now >= self.spec.until:
+            return self._end(now)
+        self._count += 1
+        request_id = -self._count
+        if (command := self._draw()) is None:
+            return [self._pause(loop) if self._gap else SetTimer(loop, SKIPPED, SKIPPED)]
+        self._asked[request_id] = command
+        effects: list[Effect] = [Invoke(request_id, command)]
+        if self.spec.kind == "open":
+            effects.append(self._pause(loop))
+        else:
+            self._loops[request_id] = int(loop.removeprefix(NEXT)), now
+        return [*effects, *self._answered(self.client.handle(Asked(request_id, command), now), now)]
+
+    def _end(self, now: int) -> Sequence[Effect]:
+        """End a loop. The first loop to end in each life sends the final request."""
+        command = None if self._is_over else self.operations.last()
+        self._is_over = True
+        if command is None:
+            return []
+        self._count += 1
+        effects = self.client.handle(Asked(-self._count, command), now)
+        return [Invoke(-self._count, command), *self._answered(effects, now)]
+
+    def _pause(self, loop: str, passed: int = 0) -> SetTimer:
+        return SetTimer(loop, max(0, self._gap // 2 - passed), max(0, self._gap + self._gap // 2 - passed))
+
+    def _answered(self, effects: Sequence[Effect], now: int) -> Sequence[Effect]:
+        """The client's effects, and the next operation of each loop whose last one has ended."""
+        more = []
+        for effect in effects:
+            if type(effect) is Answer and effect.request_id in self._asked:
+                self.operations.learn(self._asked.pop(effect.request_id), effect.result)
+                if effect.request_id in self._loops:
+                    loop, began = self._loops.pop(effect.request_id)
+                    more.append(self._pause(f"{NEXT} {loop}", now - began if self.spec.paced else 0))
+        return [*effects, *more] if more else effects
+
+    # ------------------------------------------------------------ what to do next
+
+    def _draw(self) -> Record | None:
+        """The next operation; None if it is skipped."""
+        key = f"k{bisect(self._weights, self._dice.random() * self._weights[-1]) + 1}"
+        kind = bisect(self._mix, self._dice.random() * self._mix[-1])
+        value = f"{self._name}.{self._count}" if self._life == 1 else f"{self._name}.{self._life}.{self._count}"
+        if self._only and value not in self._only:
+            return None
+        f, key = self._only.get(value, (MIX[kind], key))
+        self.latest = value, f, key
+        return self.operations.operation(f, key, value.ljust(self.spec.value_size, "."))

@@ -1,0 +1,96 @@
+"""The judge of brokers: it checks replication and groups during a run, and the clients' history at the end.
+
+It only reads the world, and it is not pickled with it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from algorithms.broker.settings import BrokerSettings
+from nodes.observation import Observation
+from nodes.world import World
+from playground.checks import log_anomalies
+from playground.checks.findings import Findings
+from playground.checks.search import never
+from playground.checks.verdict import CheckResult
+from playground.systems.broker.checks import groups, isr_joins, record_names, replication, stalled_readers
+from playground.systems.broker.checks.client_history import Collector
+from playground.systems.broker.checks.final_read import LastReader
+from playground.systems.broker.checks.groups import GroupRules
+from playground.systems.broker.checks.isr_joins import Joiners
+from playground.systems.broker.checks.real_consumers import RealConsumers
+from playground.systems.broker.checks.replication import Replication
+from playground.systems.broker.checks.stalled_readers import Readers
+from playground.systems.broker.overview import hanging
+
+HANGING = "hanging-transaction"
+NAMES = (*log_anomalies.NAMES, *groups.NAMES, *replication.NAMES, *isr_joins.NAMES, *stalled_readers.NAMES, HANGING)
+"""The checks, in the order in which a report lists them."""
+LOOK = 100_000
+"""The minimum virtual time between two comparisons of logs and groups (us)."""
+PROMISES = {
+    **log_anomalies.PROMISES,
+    **groups.PROMISES,
+    **replication.PROMISES,
+    **isr_joins.PROMISES,
+    **stalled_readers.PROMISES,
+    HANGING: "every open transaction has a coordinator that will end it",
+}
+
+
+class BrokerChecker:
+    """All checks of one broker service; `world.add_observer(judge.observe)`."""
+
+    names = NAMES
+
+    def __init__(self, world: World, service: str, settings: BrokerSettings, clients: tuple[str, ...]) -> None:
+        self._service, self._settings, self._clients = service, settings, clients
+        self.findings = Findings(world)
+        self.collector = Collector(world, service, clients)
+        self.replication = Replication(world, service, self.findings)
+        self.groups = GroupRules(world, service, clients, self.replication, self.findings)
+        self.joiners = Joiners(world, service, self.findings)
+        self.real = RealConsumers(service, clients)
+        self.readers = Readers(world, service, self.findings, self.real)
+        self._looked_at = -LOOK
+
+    def observe(self, observation: Observation) -> None:
+        """Take one observation."""
+        self.joiners.observe(observation)
+        self.replication.observe(observation)
+        self.groups.observe(observation)
+        self.collector.observe(observation)
+        self.real.observe(observation)
+
+    def look(self, world: World) -> None:
+        """Compare logs and groups, at most every `LOOK`."""
+        if world.now >= self._looked_at + LOOK:
+            self._looked_at = world.now
+            self.replication.look()
+            self.groups.look()
+            self.joiners.look()
+            self.readers.look()
+
+    def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
+        self._looked_at = -LOOK
+        self.look(world)
+        history = self.collector.history
+        reader = LastReader(world, self._service, self._clients, self.collector, self.replication)
+        found = record_names.find(
+            history, reader.logs(history), reader.known(self.real.reached), self.collector.retried
+        )
+        size = f"; {len(history):,} sends and polls"
+        of_history = [found.result(name, PROMISES[name]) for name in log_anomalies.NAMES]
+        of_history[0] = found.result(NAMES[0], PROMISES[NAMES[0]] + size)
+        of_brokers = (self.findings.result(name, PROMISES[name]) for name in NAMES[len(of_history) : -1])
+        return (*of_history, *of_brokers, self._hanging(world))
+
+    def _hanging(self, world: World) -> CheckResult:
+        found = Findings(world)
+        for each in hanging(world, self._service):
+            cause = "no coordinator knows this producer"
+            if each.transactional_id:
+                cause = f"its marker was lost: the coordinator has {each.transactional_id} in state {each.state}"
+            found.add(HANGING, f"{each}; consumers of committed records are stuck there", (each.leader,), cause)
+        return found.result(HANGING, PROMISES[HANGING])

@@ -1,0 +1,146 @@
+"""The rules that keep every in-sync replica fit to lead, and that fence what comes from an earlier time."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from algorithms.broker.discovery import GROUP, partition_of
+from algorithms.broker.errors import Error
+from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.messages import (
+    AlterPartitionRequest,
+    FetchRequest,
+    FetchResponse,
+    OffsetCommitRequest,
+    WriteTxnMarkersRequest,
+    WriteTxnMarkersResponse,
+)
+from algorithms.broker.messages.administration import PartitionAlteration
+from algorithms.broker.records import RecordBatch
+from algorithms.broker.replica import Leading, Replica
+from algorithms.broker.state import State
+from algorithms.broker.topics import TopicPartition
+from algorithms.machine import Append
+from nodes.observation import Turn
+from nodes.world import World
+from playground.checks.invariants import ProtocolInvariants, sent
+
+
+class BrokerInvariants(ProtocolInvariants[State]):
+    """Of the in-sync replicas, of generations and of markers."""
+
+    machine = BrokerMachine
+
+    def __init__(self, world: World, service: str) -> None:
+        self._proposals: dict[str, list[PartitionAlteration]] = {}
+        """By leader: the ISRs that it has requested after a fetch, while it knows of no later partition epoch."""
+        super().__init__(world, service)
+        self.receiving[FetchRequest] = self._fetched
+        self.receiving[OffsetCommitRequest] = self._commits
+        self.receiving[WriteTxnMarkersRequest] = self._marks
+        self.receiving[WriteTxnMarkersResponse] = self._marked
+        self.receiving[FetchResponse] = self._copies
+
+    def booted(self, name: str, state: State) -> None:
+        self._proposals.pop(name, None)
+
+    def turn(self, turn: Turn, state: State) -> None:
+        """A copy of a request may be accepted until the partition epoch changes, whatever was answered to another."""
+        for asked in self._proposals.pop(turn.node, ()):
+            replica = state.leading(asked.partition)
+            leading = replica.leading if replica is not None and replica.topic_id == asked.topic_id else None
+            if leading is None or leading.partition_epoch != asked.partition_epoch:
+                continue
+            if dropped := [each for each in asked.in_sync_replicas if each not in leading.maximal_isr()]:
+                what = f"stops waiting for {dropped[0]}, which the controller may have in the ISR of {asked.partition}"
+                self.broken(turn.node, what, "KIP-497")
+            else:
+                self._proposals.setdefault(turn.node, []).append(asked)
+
+    def persistent(self, state: State) -> Mapping[str, object]:
+        return {f"start of {partition}": each.log.start_offset for partition, each in state.replicas.items()}
+
+    def _fetched(self, turn: Turn, state: State, request: FetchRequest) -> None:
+        known = state.image.brokers.get(request.replica)
+        if known is None:
+            return
+        for replica in state.replicas.values():
+            leading = replica.leading
+            if leading is None:
+                continue
+            if leading.proposed is not None:
+                self._joining(turn.node, replica, leading)
+                for each in sent(turn, AlterPartitionRequest):
+                    own = (asked for asked in each.partitions if asked.partition == replica.partition)
+                    self._proposals.setdefault(turn.node, []).extend(own)
+            if replica.high_watermark < leading.epoch_start_offset:
+                self._inherits(turn.node, state, replica)
+            if request.broker_epoch < known.broker_epoch:
+                following = leading.followers.get(request.replica)
+                if following and (following.last_fetch, following.broker_epoch) == (state.now, request.broker_epoch):
+                    self.broken(turn.node, f"believes a fetch from an earlier life of {request.replica}", "KIP-903")
+
+    def _inherits(self, name: str, state: State, replica: Replica) -> None:
+        """A decision of the last coordinator that is not committed yet may still be lost."""
+        coordinated = state.transactions.coordinated.get(replica.partition)
+        if coordinated is not None and coordinated.epoch == replica.leader_epoch and not coordinated.is_loading:
+            self.broken(name, f"coordinates by records of {replica.partition} that are not committed", "KIP-98")
+
+    def _copies(self, turn: Turn, state: State, response: FetchResponse) -> None:
+        for effect in turn.effects:
+            if type(effect) is Append and not effect.records:
+                for partition, replica in state.replicas.items():
+                    if replica.producers.newest_offset >= replica.log.end_offset:
+                        self.broken(turn.node, f"remembers a batch that it has cut from {partition}", "KIP-98")
+
+    def _marked(self, turn: Turn, state: State, response: WriteTxnMarkersResponse) -> None:
+        """A marker that was refused stays due, unless an earlier request has written it."""
+        refused = [each.partition for each in response.partitions if each.error is not Error.NONE]
+        serving = (each for each in state.transactions.coordinated.values() if refused and not each.is_loading)
+        for transaction in (each for of in serving for each in of.transactions.values() if each.is_decided):
+            now = transaction.now
+            dropped = [each for each in refused if each in now.partitions and each not in transaction.markers_due]
+            for partition in dropped:
+                if partition in state.image.partitions and self._lacks(partition, now.producer_id, now.producer_epoch):
+                    self.broken(turn.node, f"gives up the marker of {now.transactional_id} in {partition}", "KIP-98")
+
+    def _lacks(self, partition: TopicPartition, producer_id: int, epoch: int) -> bool:
+        """Whether the partition has replicas, and none of them has seen this epoch of the producer."""
+        copies = (each.replicas[partition] for each in self.states.values() if partition in each.replicas)
+        return max((each.producers.epoch_of(producer_id) for each in copies), default=epoch) < epoch
+
+    def _joining(self, name: str, replica: Replica, leading: Leading) -> None:
+        """The controller may elect a replica from the moment at which the leader proposes it."""
+        needed = max(replica.high_watermark, leading.epoch_start_offset)
+        for other in leading.proposed or ():
+            theirs = self.states[other].replicas.get(replica.partition) if other in self.states else None
+            if other not in leading.in_sync_replicas and theirs and theirs.leader_epoch == replica.leader_epoch:
+                # Both, because a late fetch lowers what the leader knows, and a power loss what the follower has.
+                end = max(leading.followers[other].log_end_offset, theirs.log.end_offset)
+                if end < needed:
+                    what = f"proposes {other} for the ISR of {replica.partition} with {end} of {needed} records"
+                    self.broken(name, what, "KIP-497")
+
+    def _commits(self, turn: Turn, state: State, request: OffsetCommitRequest) -> None:
+        partition = partition_of(state, GROUP, request.group)
+        group = state.groups.coordinated.get(partition, {}).get(request.group) if partition else None
+        is_old = group is not None and 0 <= request.generation < group.generation
+        if is_old and state.settings.fence_old_generations and any(type(each) is Append for each in turn.effects):
+            what = f"takes offsets from generation {request.generation} of {request.group}, which has ended"
+            self.broken(turn.node, what, "KAFKA-1740")
+
+    def _marks(self, turn: Turn, state: State, request: WriteTxnMarkersRequest) -> None:
+        """With transaction version 2, no marker is in a log twice."""
+        written = [each.journal for each in turn.effects if type(each) is Append]
+        for partition in request.partitions if state.settings.transaction_version == 2 else ():
+            replica = state.leading(partition)
+            if replica is not None and replica.log.journal in written:
+                markers = (each for each in reversed(replica.log.batches) if each.control)
+                own = (_identity(each) for each in markers if each.producer_id == request.producer_id)
+                if next(own, ()) == next(own, None):
+                    what = f"ends a transaction of producer {request.producer_id} in {partition} with an old marker"
+                    self.broken(turn.node, what, "KIP-890")
+
+
+def _identity(marker: RecordBatch) -> tuple[int, ...]:
+    return marker.producer_epoch, marker.base_sequence

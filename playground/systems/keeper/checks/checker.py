@@ -1,0 +1,161 @@
+"""The judge of a keeper: it checks servers, sessions, watches and recipes during a run.
+
+It only reads the world, and it is not pickled with it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from algorithms.keeper.messages import ClientRequest, ConnectRequest, ConnectResponse, Gone, Reply, WatchEvent
+from algorithms.machine import Record
+from nodes.observation import Booted, Observation, Turn
+from nodes.world import World
+from playground.checks.findings import Findings
+from playground.checks.search import never
+from playground.checks.verdict import CheckResult
+from playground.systems.keeper.checks import names
+from playground.systems.keeper.checks.access import AccessRules
+from playground.systems.keeper.checks.client_logs import Tapes
+from playground.systems.keeper.checks.failures import FailureRules
+from playground.systems.keeper.checks.locks import LockRules
+from playground.systems.keeper.checks.names import NAMES, PROMISES
+from playground.systems.keeper.checks.outcomes import Endings
+from playground.systems.keeper.checks.read_only import ReadOnlyRules
+from playground.systems.keeper.checks.recipes import RecipeRules
+from playground.systems.keeper.checks.servers import ServerRules
+from playground.systems.keeper.checks.sessions import SessionRules
+from playground.systems.keeper.checks.watches import WatchRules
+
+LOOK = 100_000
+"""The minimum virtual time between two comparisons of trees (us)."""
+ZNODES = 200
+"""A larger tree is compared less often, or that would take all the time that real clients need."""
+
+
+class KeeperChecker:
+    """All checks of one keeper; `world.add_observer(judge.observe)`."""
+
+    names = NAMES
+
+    def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
+        self.findings = Findings(world)
+        self.servers = ServerRules(world, service, self.findings)
+        self.sessions = SessionRules(self.servers.sequence, self.findings)
+        self.access = AccessRules(self.servers.sequence, self.findings)
+        self.watches = WatchRules(self.servers.sequence, self.findings, self.access)
+        self.locks = LockRules(world, service, clients, self.servers.sequence, self.findings)
+        self.recipes = RecipeRules(world, service, clients, self.servers.sequence, self.findings)
+        self.failures = FailureRules(self.servers.sequence, self.findings)
+        self.read_only = ReadOnlyRules(world, service, self.sessions, self.findings)
+        self._endings = Endings(service, clients, self._asked, self._ended)
+        self._tapes = Tapes(world, service, clients, self._heard, self._sent, self._begun)
+        self._clients = frozenset(clients)
+        self._looked_at = -LOOK
+
+    def observe(self, observation: Observation) -> None:
+        """Take one observation."""
+        if observation.__class__ is Turn and observation.node in self._clients:
+            self._tapes.observe(observation)
+            self._endings.observe(observation)
+            self.locks.client_turn(observation)
+            self.failures.end_turn()
+            self.read_only.client_turn(observation)
+            return
+        self.servers.observe(observation)
+        self.locks.observe(observation)
+        if observation.__class__ is Turn:
+            return
+        self._tapes.observe(observation)
+        self._endings.observe(observation)
+        if isinstance(observation, Booted):
+            self.recipes.forget(observation.node)
+            self.failures.forget(observation.node)
+
+    def _asked(self, client: str, command: Record) -> None:
+        self.recipes.begun(client, command)
+        self.failures.begun(client, command)
+
+    def _ended(self, client: str, command: Record, outcome: Record) -> None:
+        self.locks.ended(client, command, outcome)
+        self.recipes.ended(client, command, outcome)
+        self.failures.ended(client, command, outcome)
+        self.read_only.ended(client, command, outcome)
+
+    def _sent(self, client: str, session_id: int, payload: Record) -> None:
+        if isinstance(payload, ClientRequest):
+            self.sessions.sent(client, session_id, payload)
+            self.access.sent(client, payload.operation)
+
+    def _begun(self, client: str, session_id: int, cause: Record) -> None:
+        self.sessions.begun(client)
+        if isinstance(cause, ConnectRequest):
+            self.sessions.resumed(client, cause)
+        self.watches.begun(client)
+        self.access.begun(client)
+        if not session_id:
+            self.watches.forget(client)
+
+    def _heard(self, client: str, session_id: int, payload: Record) -> None:
+        match payload:
+            case Reply():
+                request = self.sessions.answered(client, payload)
+                if request is not None:
+                    self.watches.reply(client, request.operation, payload)
+                    self.access.reply(client, request.operation, payload)
+                    if client not in self._clients:
+                        self.locks.reply(client, session_id, request.operation, payload)
+            case WatchEvent():
+                self.sessions.heard(client, session_id, payload)
+                self.watches.event(client, payload)
+                self.access.event(client, payload)
+            case Gone("expired"):
+                self.watches.forget(client)
+            case ConnectResponse(new_id) if not payload.refused and new_id != session_id:
+                self.watches.forget(client)
+                self.sessions.heard(client, session_id, payload)
+            case _:
+                self.sessions.heard(client, session_id, payload)
+
+    def look(self, world: World) -> None:
+        """Compare trees and look for stuck clients, at most every `LOOK` for each `ZNODES` znodes."""
+        if world.now >= self._looked_at + LOOK * max(1, len(self.servers.sequence.tree) // ZNODES):
+            self._looked_at = world.now
+            self.servers.look()
+            self.recipes.look()
+
+    def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
+        self.servers.look()
+        self.recipes.judge()
+        self.failures.judge()
+        return tuple(self.findings.result(name, f"{PROMISES[name]}{self._size(name)}") for name in NAMES)
+
+    def _size(self, name: str) -> str:
+        """How much the check has covered."""
+        match name:
+            case names.TOTAL_ORDER:
+                return f"; {_count(len(self.servers.sequence.order), 'transaction')}"
+            case names.ACKNOWLEDGED:
+                return f"; {_count(self.sessions.acknowledged, 'write')}"
+            case names.FIFO:
+                return f"; {_count(self.sessions.replies, 'reply', 'replies')}"
+            case names.WATCHES:
+                return f"; {_count(self.watches.events, 'event')}"
+            case names.LOCKS:
+                believed = self.locks.two_believers
+                more = f"; {_times(believed)} a client with an expired session still believed it held one"
+                return f"; granted {_times(self.locks.granted)}{more if believed else ''}"
+            case names.ELECTIONS:
+                return f"; won {_times(self.locks.elected)}"
+            case names.FENCING:
+                return f"; {_count(self.locks.guarded, 'guarded write')} accepted"
+            case _:
+                return ""
+
+
+def _count(number: int, thing: str, many: str = "") -> str:
+    return f"{number:,} {thing if number == 1 else many or f'{thing}s'}"
+
+
+def _times(number: int) -> str:
+    return "once" if number == 1 else f"{number:,} times"

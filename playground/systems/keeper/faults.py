@@ -1,0 +1,44 @@
+"""The misfortunes that a storm causes for the clients of a keeper, to test their sessions."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from algorithms.keeper.commands import CloseSession, Reconnect
+from playground.session.language.steps import StepAction, StepActions
+from playground.session.language.values import Ask, Named, OnNodes
+
+if TYPE_CHECKING:
+    from playground.session.plugin.faults import FaultDraws
+    from playground.session.spec import ServiceSpec
+
+
+class KeeperFaults:
+    """The storm on one keeper."""
+
+    kinds = ("pause-client", "kill-client", "reconnect", "close-session")
+
+    def __init__(self, service: str) -> None:
+        self.service = service
+
+    def begin(self, weather: FaultDraws) -> None:
+        """A keeper needs no preparation."""
+
+    def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
+        client = weather.any(weather.clients)
+        who = (Named(client),)
+        match kind:
+            case "pause-client":
+                return StepAction(OnNodes("pause", who)), StepAction(OnNodes("resume", who), lasts)
+            case "kill-client":
+                return StepAction(OnNodes("kill", who)), StepAction(OnNodes("restart", who), lasts)
+            case "reconnect":
+                return (StepAction(Ask(Reconnect(), client, self.service)),)
+            case _:
+                return (StepAction(Ask(CloseSession(), client, self.service)),)
+
+
+def storm(service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
+    """The storm on this service; None if it has no clients."""
+    return KeeperFaults(service.name) if clients else None

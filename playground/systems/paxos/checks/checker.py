@@ -1,0 +1,27 @@
+"""Judges Multi-Paxos: checks its rules during a run, and gives verdicts at the end."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from nodes.observation import Observer
+from nodes.world import World
+from playground.checks.search import never
+from playground.checks.verdict import CheckResult
+from playground.systems.paxos.checks.rules import NAMES, PROMISES, PaxosRules
+
+
+class PaxosChecker:
+    """All rules of one service."""
+
+    names = NAMES
+
+    def __init__(self, world: World, service: str) -> None:
+        self.rules = PaxosRules(world, service)
+        self.observe: Observer = self.rules.observe
+
+    def look(self, world: World) -> None:
+        """Nothing to do: every turn is observed."""
+
+    def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
+        return tuple(self.rules.findings.result(name, PROMISES[name]) for name in NAMES)

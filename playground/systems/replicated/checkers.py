@@ -1,0 +1,48 @@
+"""Judges every key-value store on a replicated log: whether the stores agree, and whether clients saw a single copy."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from nodes.observation import Observer
+from nodes.world import World
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.verdict import LINEARIZABLE, CheckResult, linearizability_result
+from playground.systems.replicated.agreement import SAME_STORE, Agreement
+
+PROMISES = {
+    SAME_STORE: "servers that have applied the same entries hold the same store",
+    LINEARIZABLE: "all answers are possible with a single copy of the data (Herlihy and Wing 1990)",
+}
+
+
+class SameStore:
+    """Checks that servers which have applied the same entries hold the same store."""
+
+    names = (SAME_STORE,)
+    observe: Observer | None = None
+
+    def __init__(self, service: str) -> None:
+        self._agreement = Agreement(service)
+
+    def look(self, world: World) -> None:
+        self._agreement.look(world)
+
+    def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
+        return (self._agreement.result(),)
+
+
+class OneCopy:
+    """Checks that the clients' results are possible with a single copy of the data."""
+
+    names = (LINEARIZABLE,)
+    observe: Observer | None = None
+
+    def __init__(self, history: HistoryRecorder) -> None:
+        self._history = history
+
+    def look(self, world: World) -> None:
+        """Nothing to do: the history is judged at the end."""
+
+    def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
+        return (linearizability_result(self._history.operations, expired),)

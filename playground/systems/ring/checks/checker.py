@@ -1,0 +1,255 @@
+"""Judges a ring store: observes every turn, and passes the relevant ones to the individual checks.
+
+Observing must be cheap. Most turns contain neither a write nor a client request, and are recognized by their effects.
+The judge belongs to one world and is not pickled with it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+
+from algorithms.machine import Erase, Received, Record, Save, Send, TimerFired
+from algorithms.ring.machine import RingMachine
+from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
+from algorithms.ring.preload import preloaded
+from algorithms.ring.settings import RingSettings
+from algorithms.ring.table import Ring
+from algorithms.ring.versions import Versions
+from nodes.faults import Calm, Fault, Kill, PowerLoss, Restart, StopService, WipeDisk
+from nodes.observation import Crashed, Injected, Observation, Turn
+from nodes.world import World
+from playground.checks.search import never
+from playground.checks.verdict import CheckResult
+from playground.systems.ring.checks.acknowledged import ACKNOWLEDGED_WRITES, acknowledged_writes, watch_for_drops
+from playground.systems.ring.checks.durable import DURABLE_COPIES, DurableCopies
+from playground.systems.ring.checks.evidence import Evidence
+from playground.systems.ring.checks.holdings import key_of, versions_in
+from playground.systems.ring.checks.ledger import Written
+from playground.systems.ring.checks.monotonic import MONOTONIC_READS, MonotonicReads
+from playground.systems.ring.checks.movement import LEAST_MOVED, LeastMoved
+from playground.systems.ring.checks.quorums import DISTINCT_REPLICAS, Quorums
+from playground.systems.ring.checks.reads import FRESH_READS, NO_RESURRECTION, Reads
+from playground.systems.ring.checks.replicas import REPLICAS_CONVERGE, REPLICAS_PLACED, Convergence, replicas_placed
+from playground.systems.ring.checks.revivals import Revivals
+from playground.systems.ring.checks.sentences import moment
+from playground.systems.ring.checks.tables import ONE_OWNER
+
+PROMISES = {
+    ACKNOWLEDGED_WRITES: "with R + W > N, an acknowledged write is there in the end, or a write that replaced it is",
+    FRESH_READS: "with R + W > N, a read that begins after an acknowledgement returns that write or a later one",
+    MONOTONIC_READS: "with strict quorums and `blocking_read_repair`, no client reads an older value after a newer one",
+    DISTINCT_REPLICAS: "R or W different replicas confirm each ok, or stand-ins that each keep a hint for one",
+    NO_RESURRECTION: "a value that an acknowledged write or delete has replaced never comes back",
+    REPLICAS_PLACED: "in the end each key is on its N nodes and no other, in different zones if there are enough",
+    REPLICAS_CONVERGE: "within 10 s after everything has healed, the replicas of each key are equal",
+    ONE_OWNER: "each epoch of the ring has one table, so each range has one owner",
+    DURABLE_COPIES: "an acknowledged write always has a durable copy on some disk",
+    LEAST_MOVED: "a change of members moves at most a tenth and one chunk more than necessary",
+}
+NAMES = tuple(PROMISES)
+"""The checks, in the order of a report."""
+
+COLLECTING = "tombstones"
+"""The timer at which a server collects old tombstones."""
+LOOK = 100_000
+"""The minimum virtual time between two comparisons of the replicas (us)."""
+
+
+class RingChecker:
+    """All checks of one ring. Attach it with `world.add_observer(judge.observe)`.
+
+    It can be attached at any time; earlier acknowledgements are not judged. A `live` judge needs bounded memory: it
+    forgets old requests and ignores what reads return, so only its tables, quorums and durable copies have a verdict.
+    """
+
+    names = NAMES
+
+    def __init__(
+        self, world: World, service: str, settings: RingSettings, clients: Iterable[str], live: bool = False
+    ) -> None:
+        self._live = live
+        self.evidence = Evidence(world, service, settings, clients)
+        self.revivals = Revivals(self.evidence)
+        self.reads = Reads(self.evidence, self.revivals)
+        self.monotonic = MonotonicReads(self.evidence)
+        self.quorums = Quorums(self.evidence)
+        self.durable = DurableCopies(self.evidence)
+        self.convergence = Convergence(self.evidence)
+        self.moved = LeastMoved(self.evidence)
+        self._looked_at = 0
+        self._damage: list[tuple[str, str]] = []
+        """Nodes whose disks are affected by the current fault, and how."""
+        for name, node in world.nodes.items():
+            self.evidence.holdings.reread(name, node.disk)
+        if world.now == 0:  # Later, writes that were not observed may have replaced the preloaded values.
+            for key, versions in preloaded(settings.preloaded_keys).items():
+                owner = next(iter(self.evidence.holdings.copies.get(key, ())), "")
+                self.evidence.ledger.preloaded(key, versions.siblings[0], owner)
+        self._ask_what_they_believe()
+        self.convergence.all_is_well()
+
+    # ------------------------------------------------------------ watching
+
+    def observe(self, observation: Observation) -> None:
+        """Take one observation."""
+        if self._damage:
+            self._look_at_damage()
+        if observation.__class__ is Turn:
+            if observation.service != self.evidence.service:
+                return
+            if observation.node in self.evidence.clients:
+                self._client(observation)
+            else:
+                self._server(observation)
+        elif isinstance(observation, Injected):
+            self._fault(observation.fault)
+        elif isinstance(observation, Crashed) and observation.node not in self.evidence.clients:
+            self.moved.ends(observation.node)
+            self._damage.append((observation.node, f"{observation.node} crashed ({observation.reason})"))
+
+    def _client(self, turn: Turn) -> None:
+        event, ledger = turn.event, self.evidence.ledger
+        if type(event) is Received and type(event.message) is RingResponse:
+            self._answered(turn.at, event.source, event.message)
+        for effect in turn.effects:
+            if type(effect) is Send and (type(effect.message) is ReadRequest or type(effect.message) is WriteRequest):
+                request = effect.message
+                if ledger.asked(turn.node, turn.at, request) and isinstance(request, WriteRequest):
+                    self.moved.written(request.key, request.version)
+                if self._live:
+                    ledger.forget_old(self.evidence.holdings)
+
+    def _answered(self, at: int, source: str, response: RingResponse) -> None:
+        asking = self.evidence.ledger.ended(response)
+        if asking is None:
+            return
+        if isinstance(asking.request, WriteRequest):
+            self._acknowledged(self.evidence.ledger.acknowledged(asking.request, source, at))
+        elif not self._live:
+            self.reads.came_back(asking, source, response, at)
+            self.monotonic.came_back(asking, source, response, at)
+
+    def _acknowledged(self, written: Written) -> None:
+        self.durable.acknowledged(written)
+        if self.evidence.last_write_wins:
+            for node, held in self.evidence.at_home(written.key).items():
+                watch_for_drops(self.evidence, node, written.key, held)
+
+    def _server(self, turn: Turn) -> None:
+        event = turn.event
+        if type(event) is Received and (type(event.message) is Stored or type(event.message) is Fetched):
+            self.quorums.answered(turn.node, event.source, event.message)
+        for effect in turn.effects:
+            if type(effect) is Send:
+                if type(effect.message) is RingResponse:
+                    self.quorums.told(turn, effect.message)
+                elif type(effect.message) is Store and effect.message.hint_for:
+                    self.quorums.hinted(turn.node, effect.target, effect.message)
+            elif type(effect) is Save:
+                self._save(turn, effect.cell, effect.value)
+            elif type(effect) is Erase:
+                self._hold(turn, effect.cell, None)
+
+    def _save(self, turn: Turn, cell: str, value: Record) -> None:
+        if isinstance(value, Ring):
+            self._table(turn.node, value)
+        elif (held := versions_in(value)) is not None:
+            self._hold(turn, cell, held)
+
+    def _hold(self, turn: Turn, cell: str, held: Versions | None) -> None:
+        """A cell of a key or a hint was written or erased."""
+        key = key_of(cell)
+        if key is None:
+            return
+        evidence, node = self.evidence, turn.node
+        before = evidence.holdings.put(node, cell, key, held)
+        if before is not None and before != held:
+            self.durable.changed(node, cell, key, before, held)
+            if held is None and isinstance(turn.event, TimerFired) and turn.event.name == COLLECTING:
+                self._collected(turn, key, before)
+        if held is not None and evidence.last_write_wins:
+            watch_for_drops(evidence, node, key, held)
+        if cell == f"key/{key}":
+            if held is not None and not self._live:
+                self.revivals.held(turn, key, before, held)
+            evidence.last_write[key] = turn.at
+            self.convergence.written(key)
+
+    def _collected(self, turn: Turn, key: str, before: Versions) -> None:
+        """A node has collected the key's tombstones, which are recorded here."""
+        known = self.evidence.ledger.writes.get(key, {})
+        for each in before.siblings:
+            if each.deleted and each.dot in known:
+                known[each.dot].forgotten = f"{turn.node} at {moment(turn.at)}"
+
+    def _table(self, node: str, ring: Ring) -> None:
+        tables = self.evidence.tables
+        old = tables.newest
+        if tables.saw(node, ring, self.evidence.world.now):
+            self.moved.table_changed(old, ring)
+            if self.evidence.calm_since is not None:
+                self.convergence.all_is_well()
+
+    # ------------------------------------------------------------ misfortunes
+
+    def _fault(self, fault: Fault) -> None:
+        """Called before the fault is carried out."""
+        evidence = self.evidence
+        if isinstance(fault, Calm):
+            evidence.calm_since = evidence.world.now
+            self.convergence.all_is_well()
+            return
+        evidence.calm_since = None
+        self.convergence.something_is_wrong()
+        if not isinstance(fault, Kill | PowerLoss | Restart | StopService | WipeDisk) or fault.node in evidence.clients:
+            return
+        node, disk = fault.node, evidence.world.node(fault.node).disk
+        if evidence.world.node(node).up:
+            self.moved.ends(node)
+        if isinstance(fault, WipeDisk) or (isinstance(fault, PowerLoss) and disk.lying):
+            self.moved.forgot(node)
+        if isinstance(fault, WipeDisk | PowerLoss):
+            does = "was wiped" if isinstance(fault, WipeDisk) else "lost power"
+            self._damage.append((node, f"{node} {does} at {moment(evidence.world.now)}"))
+
+    def _look_at_damage(self) -> None:
+        """Examine the disks after the fault."""
+        damage, self._damage = self._damage, []
+        for node, what in damage:
+            keys = self.evidence.holdings.reread(node, self.evidence.world.node(node).disk)
+            self.durable.damaged(keys, what)
+
+    # ------------------------------------------------------------ now and then, and in the end
+
+    def look(self, world: World) -> None:
+        """Compare the replicas and the nodes' views of the membership, at most once per 100 ms."""
+        if self._damage:
+            self._look_at_damage()
+        if world.now >= self._looked_at + LOOK:
+            self._looked_at = world.now
+            self._ask_what_they_believe()
+            self.convergence.look()
+
+    def _ask_what_they_believe(self) -> None:
+        world, service = self.evidence.world, self.evidence.service
+        for name in world.nodes:
+            machine = world.machine(name, service)
+            if isinstance(machine, RingMachine):
+                self._table(name, machine.state.ring)
+
+    def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
+        """The current verdicts of all checks, in the order of `names`."""
+        self._looked_at = -LOOK
+        self.look(world)
+        return (
+            acknowledged_writes(self.evidence),
+            self.reads.fresh_reads(),
+            self.monotonic.result(),
+            self.quorums.result(),
+            self.reads.no_resurrection(),
+            replicas_placed(self.evidence),
+            self.convergence.result(),
+            self.evidence.tables.result(),
+            self.durable.result(),
+            self.moved.result(),
+        )

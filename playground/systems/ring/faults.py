@@ -1,0 +1,68 @@
+"""The misfortunes of a ring: members join and leave, and weights change."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import count, islice
+from typing import TYPE_CHECKING
+
+from algorithms.machine import Record
+from algorithms.ring.settings import RingSettings
+from playground.session.language.steps import StepAction, StepActions
+from playground.session.language.values import Ask, Named
+from playground.systems.ring.verbs import AddNode, RemoveNode, SetWeight
+
+if TYPE_CHECKING:
+    from playground.session.plugin.faults import FaultDraws
+    from playground.session.spec import ServiceSpec
+
+NEWCOMERS = 2
+"""The maximum number of nodes that a storm adds to the original ones."""
+WEIGHTS = (0.5, 1.0, 1.5, 2.0, 3.0)
+
+
+class RingFaults:
+    """The misfortunes of a ring.
+
+    The members that may leave are chosen once. The others are as many as a key has replicas, so enough members remain
+    whatever happens to each request.
+    """
+
+    kinds = ("add-node", "remove-node", "weight")
+
+    def __init__(self, service: str, n: int) -> None:
+        self.service, self.n = service, n
+        self.leavers: tuple[str, ...] = ()
+
+    def begin(self, weather: FaultDraws) -> None:
+        names = (f"n{number}" for number in count(1))
+        free = (name for name in names if name not in (*weather.servers, *weather.clients))
+        newcomers = tuple(islice(free, NEWCOMERS))
+        self.leavers = (*weather.shuffled(weather.servers)[self.n :], *newcomers)
+        weather.servers = (*weather.servers, *newcomers)
+        weather.honest = (*weather.honest, *newcomers)
+
+    def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
+        match kind:
+            case "add-node":
+                return (self._ask(AddNode(weather.any(self.leavers)), weather),)
+            case "remove-node":
+                return self._remove_node(lasts, weather)
+            case _:
+                weight = weather.any(WEIGHTS)
+                return (self._ask(SetWeight(Named(weather.any(weather.servers)), weight), weather),)
+
+    def _remove_node(self, lasts: int, weather: FaultDraws) -> StepActions:
+        """Remove a member, which may rejoin after a while."""
+        node = weather.target(self.leavers)
+        gone = self._ask(RemoveNode(Named(node)), weather)
+        return (gone, self._ask(AddNode(node), weather, lasts)) if weather.sometimes(0.5) else (gone,)
+
+    def _ask(self, wish: Record, weather: FaultDraws, delay: int = 0) -> StepAction:
+        client = weather.any(weather.clients) if weather.clients else None
+        return StepAction(Ask(wish, client, self.service), delay)
+
+
+def storm(service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
+    assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
+    return RingFaults(service.name, service.settings.n)

@@ -1,0 +1,35 @@
+"""Judges single-decree Paxos: checks its rules during a run, and gives verdicts at the end.
+
+The judge belongs to one world and is not pickled with it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from algorithms.ballots import Quorums
+from nodes.observation import Observation
+from nodes.world import World
+from playground.checks.search import never
+from playground.checks.verdict import CheckResult
+from playground.systems.synod.checks.rules import NAMES, PROMISES, SynodRules
+
+
+class SynodChecker:
+    """All checks of one service. Attach it with `world.add_observer(judge.observe)`."""
+
+    names = NAMES
+
+    def __init__(self, world: World, service: str, quorums: Quorums) -> None:
+        self.rules = SynodRules(world, service, quorums)
+
+    def observe(self, observation: Observation) -> None:
+        """Take one observation."""
+        self.rules.observe(observation)
+
+    def look(self, world: World) -> None:
+        self.rules.look()
+
+    def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
+        self.rules.look()
+        return tuple(self.rules.findings.result(name, PROMISES[name]) for name in NAMES)

@@ -1,0 +1,54 @@
+"""The steps of the argument in "Paxos Made Simple", section 2.2, for a single decree."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from algorithms.machine import Record
+from algorithms.synod.machine import CELL, SynodMachine
+from algorithms.synod.messages import Accept, Accepted, AcceptorState, Prepare, Promise
+from nodes.observation import Turn
+from nodes.world import World
+from playground.checks.invariants import ProtocolInvariants, sent
+
+PAPER = "Paxos Made Simple"
+
+
+class SynodInvariants(ProtocolInvariants[SynodMachine]):
+    """An acceptor keeps its word, and a proposal rests on a quorum of promises for its own ballot."""
+
+    machine = SynodMachine
+    cell = CELL
+
+    def __init__(self, world: World, service: str) -> None:
+        super().__init__(world, service)
+        self.receiving[Promise] = self._proposes
+
+    def state_of(self, machine: SynodMachine) -> SynodMachine:
+        return machine
+
+    def promised(self, state: SynodMachine) -> AcceptorState:
+        return state.acceptor.state
+
+    def is_binding(self, message: Record, turn: Turn) -> bool:
+        return type(message) in (Prepare, Promise, Accepted)
+
+    def persistent(self, state: SynodMachine) -> Mapping[str, object]:
+        return {"promise and proposal": state.acceptor.state, "last round": state.proposer.ballot.round}
+
+    def promise_changed(self, turn: Turn, state: SynodMachine, before: AcceptorState) -> None:
+        now = state.acceptor.state
+        if now.promised < max(before.promised, now.accepted):
+            self.broken(turn.node, f"promises only {now.promised}, having answered a higher ballot", f"{PAPER}, P1a")
+        elif before.accepted != now.accepted < before.promised:
+            self.broken(turn.node, f"accepts {now.accepted}, having promised {before.promised}", f"{PAPER}, P1a")
+
+    def _proposes(self, turn: Turn, state: SynodMachine, promise: Promise) -> None:
+        accept = next(sent(turn, Accept), None)
+        if accept is None:
+            return
+        promises = [each for each in state.proposer.promises.values() if each.ballot == accept.ballot]
+        if len(promises) < state.quorums.phase_1:
+            self.broken(turn.node, f"proposes in {accept.ballot} without the promises of a quorum", f"{PAPER} 2.2")
+        elif (reported := max(promises, key=lambda each: each.accepted).value) not in (None, accept.value):
+            self.broken(turn.node, f"proposes {accept.value}, though {reported} is reported", f"{PAPER}, P2c")

@@ -1,0 +1,81 @@
+"""A lab is a folder: the handout `README.md`, one Python file as the skeleton, and a folder of scenarios for each part.
+
+Parts and tests are in the order of their names, and every test is worth the same.
+"""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import NamedTuple
+
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import visible
+from playground.io.input_file import read_text
+from playground.io.output_file import Output
+from playground.runs.titles import LABS
+
+HANDOUT = "README.md"
+
+
+class Lab(NamedTuple):
+    """`name` is that of a built-in lab, or the path of a teacher's own."""
+
+    name: str
+    folder: Path
+
+    @property
+    def handout(self) -> str:
+        """As Markdown."""
+        return read_text(self.folder / HANDOUT)
+
+    @property
+    def title(self) -> str:
+        """The handout's heading."""
+        return visible(self.handout.partition("\n")[0].lstrip("# "))
+
+    @property
+    def skeleton(self) -> Path:
+        """A submission is a file of this name."""
+        return min(self.folder.glob("*.py"))
+
+    def parts(self) -> dict[str, list[str]]:
+        """By part, without the number before its name: its tests, as `playground run` finds them."""
+        found: dict[str, list[str]] = {}
+        for path in sorted(self.folder.glob("*/*.toml")):
+            test = path.relative_to(LABS).with_suffix("").as_posix() if self.folder.parent == LABS else str(path)
+            found.setdefault(path.parent.name.lstrip("0123456789-") or path.parent.name, []).append(test)
+        return found
+
+    def hand_out(self, folder: str) -> list[str]:
+        """Copy the handout and the skeleton, and return their new paths. Raises BadInput if either exists."""
+        copies = {os.path.join(folder, each.name): each for each in (self.folder / HANDOUT, self.skeleton)}
+        if taken := next(filter(os.path.lexists, copies), None):
+            raise BadInput(f"{visible(taken)} exists already; choose another folder")
+        os.makedirs(folder or ".", exist_ok=True)
+        for path, original in copies.items():
+            Output("lab", path).write(original.read_bytes())
+        return list(copies)
+
+
+def built_in() -> list[Lab]:
+    """In the order of the numbers in their titles."""
+    return sorted((Lab(each.parent.name, each.parent) for each in LABS.glob(f"*/{HANDOUT}")), key=lambda lab: lab.title)
+
+
+def is_lab(name: str) -> bool:
+    """Whether this is meant as a lab, and not as a lesson."""
+    return name.endswith("-lab") or os.path.isfile(os.path.join(name, HANDOUT))
+
+
+def find(name: str) -> Lab:
+    """The built-in lab of this name, or the lab in this folder. Raises BadInput."""
+    known = {each.name: each for each in built_in()}
+    if name in known:
+        return known[name]
+    if not os.path.isdir(name):
+        raise BadInput(f'there is no lab "{visible(name)}"{nearest(name, known) or "; there are " + ", ".join(known)}')
+    lab = Lab(visible(name), Path(name))
+    if not (lab.parts() and len(list(lab.folder.glob("*.py"))) == 1 and (lab.folder / HANDOUT).exists()):
+        raise BadInput(f"{lab.name} is not a lab, which has a {HANDOUT}, one Python file, and folders of scenarios")
+    return lab

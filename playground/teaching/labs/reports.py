@@ -1,0 +1,79 @@
+"""The marks of a submission for people, as JSON, as JUnit's XML, and as Gradescope's `results.json`."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
+from textwrap import fill, indent
+
+from playground.debug.reports.cases import Case, Suite, junit
+from playground.teaching.labs.grading import Mark
+from playground.teaching.labs.lab import Lab
+
+
+def _score(marks: Sequence[Mark]) -> dict[str, float]:
+    points, worth = sum(each.points for each in marks), sum(each.worth for each in marks)
+    return {"score": round(points, 2), "max_score": round(worth, 2)}
+
+
+def _by_part(marks: Iterable[Mark]) -> dict[str, list[Mark]]:
+    return {part: list(own) for part, own in groupby(marks, key=lambda each: each.part)}
+
+
+def _explanation(mark: Mark) -> str:
+    return "\n".join(filter(None, (mark.complaint, fill(mark.hint, 100), mark.command and f"see it: {mark.command}")))
+
+
+def lines(mark: Mark, earlier: Sequence[Mark]) -> Iterator[str]:
+    """What a person reads of one more test. Only the first failure of each part is explained in full."""
+    own = [each for each in earlier if each.part == mark.part]
+    if not own:
+        yield mark.part
+    yield f"  {'✗' if mark.complaint else '✓'} {mark.title}"
+    if mark.complaint:
+        is_first = not any(each.complaint for each in own)
+        yield indent(_explanation(mark) if is_first else mark.complaint.partition("\n")[0], " " * 6)
+
+
+def summary(marks: Sequence[Mark]) -> str:
+    """The last line: all points, and those of each part."""
+    parts = ", ".join("{} {score:g}/{max_score:g}".format(part, **_score(own)) for part, own in _by_part(marks).items())
+    return "{score:g} of {max_score:g} points ({})".format(parts, **_score(marks))
+
+
+def as_json(lab: Lab, marks: Sequence[Mark]) -> str:
+    """One object, with the parts and their tests."""
+
+    def test(mark: Mark) -> dict[str, object]:
+        failure = {"complaint": mark.complaint, "hint": mark.hint, "command": mark.command} if mark.complaint else {}
+        return {"name": mark.name, "title": mark.title, "passed": not mark.complaint, **_score([mark]), **failure}
+
+    parts = [{"name": part, **_score(own), "tests": list(map(test, own))} for part, own in _by_part(marks).items()]
+    return json.dumps({"lab": lab.name, **_score(marks), "parts": parts})
+
+
+def as_gradescope(lab: Lab, marks: Sequence[Mark]) -> str:
+    """As Gradescope's "Autograder Specifications" describe it."""
+    tests = [
+        {
+            "name": f"{mark.part}: {mark.title}",
+            "number": f"{major}.{minor}",
+            **_score([mark]),
+            "status": "failed" if mark.complaint else "passed",
+            "output": _explanation(mark),
+            "visibility": "visible",
+        }
+        for major, own in enumerate(_by_part(marks).values(), 1)
+        for minor, mark in enumerate(own, 1)
+    ]
+    return json.dumps({"score": _score(marks)["score"], "output": f"{lab.title}: {summary(marks)}", "tests": tests})
+
+
+def as_junit(lab: Lab, marks: Sequence[Mark]) -> str:
+    """A suite for each part."""
+    suites = []
+    for part, own in _by_part(marks).items():
+        cases = [Case(each.name, "fail" if each.complaint else "pass", each.complaint, each.command) for each in own]
+        suites.append(Suite(f"{lab.name}.{part}", len(own), sum(bool(each.complaint) for each in own), 0, 0.0, cases))
+    return b"".join(junit(suites)).decode().rstrip()

@@ -1,0 +1,12 @@
+"""Lessons: texts with a cluster and questions that the cluster answers.
+
+A lesson is a Markdown file in this folder; docs/guide/teach.md describes the format. `parser` makes a `Lesson` of it,
+`LessonPlayer` plays that sans-IO on a `Scene`, and `sheet` says what the reader sees. The screen, `plain`, `check` and
+`grading` all drive the same player.
+"""
+
+from playground.teaching.lessons.lesson import Lesson
+from playground.teaching.lessons.library import course, load, names
+from playground.teaching.lessons.player import LessonPlayer, Stage
+
+__all__ = ["Lesson", "LessonPlayer", "Stage", "course", "load", "names"]

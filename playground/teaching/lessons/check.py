@@ -1,0 +1,277 @@
+"""Proves a lesson: plays it headless under several seeds, and verifies everything that it says.
+
+A question must be a real one. Its conditions depend on the cluster, what is true changes during the run behind it, and
+each option comes true under some seed or in a counter-run. A goal is false before its solution and true after it.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from playground.io.errors import BadInput
+from playground.runs.predicates import calls_in, explain
+from playground.runs.script import named
+from playground.session.failure import crash_handler
+from playground.session.language import write_condition
+from playground.session.language.conditions import Both, Condition, Either, Negation, ValueComparison, Word, asks
+from playground.session.session import Session
+from playground.session.spec import Spec
+from playground.teaching.lessons.lesson import CounterRun, Demonstration, Goal, Lesson, Page, Setup
+from playground.teaching.lessons.parser import SEEDS
+from playground.teaching.lessons.player import LessonPlayer, Stage
+from playground.teaching.lessons.prediction import NO_IDEA, option_of, truths
+from playground.teaching.lessons.scene import Opener, Scene, breach, scene_at
+from playground.teaching.lessons.sheet import sheet
+from playground.teaching.lessons.wording import lacking, unmet
+
+SAMPLE = 20_000
+"""The longest time between two looks whether the truth has changed during a run, microseconds."""
+
+
+class Flaw(Struct):
+    """Something that is wrong with a lesson, near `line` of its file; `seeds` is empty if no seed matters."""
+
+    line: int
+    sentence: str
+    seeds: list[int]
+
+    def __str__(self) -> str:
+        seeds = f" (seed {', '.join(map(str, self.seeds))})" if self.seeds else ""
+        return f"line {self.line}: {self.sentence}{seeds}"
+
+
+class Proof(Struct):
+    """The result of a check. `seen` has a line for each question, counter-run and goal."""
+
+    lesson: str
+    title: str
+    ok: bool
+    seeds: list[int]
+    seen: list[str]
+    flaws: list[Flaw]
+
+    def report(self, whole: bool = True) -> str:
+        """For people; unless `whole`, only the verdict and the flaws."""
+        lines = [*(self.seen if whole else ()), *(f"UNTRUE: {each}" for each in self.flaws)]
+        if whole and self.ok:
+            lines.append(f"all of it is true under seed {', '.join(map(str, self.seeds))}")
+        return "\n  ".join([f"{'✓' if self.ok else '✗'} {self.lesson}: {self.title}", *lines])
+
+
+def prove(lesson: Lesson, seeds: int = SEEDS) -> Proof:
+    """Play a lesson under its first `seeds` seeds, with its counter-runs. Each play bets on another option."""
+    checker = _Checker(lesson, is_strict=True)
+    options = max((len(page.question.options) for page in lesson.pages if page.question), default=0)
+    for number in range(max(seeds, options) if seeds == SEEDS else seeds):
+        checker.play(lesson.seeds[number % SEEDS], number)
+    for index, page in enumerate(lesson.pages):
+        checker.refuse_constants(page)
+        if isinstance(page.task, Demonstration):
+            checker.try_counters(index, page.task)
+        elif isinstance(page.task, Goal):
+            checker.try_without_bug(index, page.task)
+    return checker.proof
+
+
+def play_once(lesson: Lesson) -> Proof:
+    """Verify only what a reader sees: one play under the lesson's own seed."""
+    checker = _Checker(lesson, is_strict=False)
+    checker.play(lesson.seeds[0], 0)
+    return checker.proof
+
+
+@contextmanager
+def guarded(setup: Setup) -> Iterator[Opener]:
+    """An opener, whose newest session is saved if an exception ends the block. Raises RunFailed then."""
+    with crash_handler(setup.spec, setup.seed) as door:
+
+        def opener(spec: Spec, seed: int) -> Session:
+            session = Session(spec, seed)
+            door.recording = session.recording
+            return session
+
+        yield opener
+
+
+def _reseeded(lesson: Lesson, seed: int) -> Lesson:
+    """The seeds of all its clusters move by the same amount."""
+    shift = seed - lesson.seeds[0]
+    pages = (
+        replace(page, setup=replace(page.setup, seed=page.setup.seed + shift)) if page.setup else page
+        for page in lesson.pages
+    )
+    return replace(lesson, pages=tuple(pages))
+
+
+class _Checker:
+    """Plays the part of the reader: it bets, gives up on every goal at once, and lets time pass."""
+
+    def __init__(self, lesson: Lesson, is_strict: bool) -> None:
+        self.lesson, self.is_strict = lesson, is_strict
+        self.proof = Proof(lesson.name, lesson.cover.title, True, [], [], [])
+        self.came_true: defaultdict[int, set[str]] = defaultdict(set)
+        self.seed: int | None = None
+
+    def flaw(self, line: int, sentence: str) -> None:
+        self.proof.ok = False
+        flaw = next((each for each in self.proof.flaws if (each.line, each.sentence) == (line, sentence)), None)
+        if flaw is None:
+            self.proof.flaws.append(flaw := Flaw(line, sentence, []))
+        if self.seed is not None and self.seed not in flaw.seeds:
+            flaw.seeds.append(self.seed)
+
+    def see(self, sentence: str) -> None:
+        if sentence not in self.proof.seen and self.seed in (None, self.lesson.seeds[0]):
+            self.proof.seen.append(sentence)
+
+    # ------------------------------------------------------------ one play
+
+    def play(self, seed: int, bet: int) -> None:
+        self.seed, lesson = seed, _reseeded(self.lesson, seed)
+        self.proof.seeds = list(dict.fromkeys((*self.proof.seeds, seed)))
+        with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
+            while player.stage is not Stage.OVER:
+                self._read(player)
+                if player.asked is not None:
+                    options = len(player.asked.options)
+                    player.answer(str(bet % options + 1) if options else NO_IDEA)
+                if player.goal is not None:
+                    self._reach(player, player.goal)
+                self._go_on(player)
+        self.seed = None
+
+    def _read(self, player: LessonPlayer) -> None:
+        page, scene = player.page, player.scene
+        sheet(player)
+        for premise in page.premises:
+            if self._is_answerable(premise.line, premise.condition, scene) and not scene.holds(premise.condition):
+                found = "; ".join(unmet(premise.condition, scene, player.say))
+                self.flaw(premise.line, f"{write_condition(premise.condition)}: {found}")
+        for gauge in page.focus.gauges:
+            self._is_answerable(page.line, gauge.term, scene)
+        if page.focus.node is not None and not scene.node(page.focus.node):
+            self.flaw(page.line, "the node that this page shows is not there")
+        if abs(page.focus.moment or 0) > scene.now:
+            self.flaw(page.line, "the moment that this page shows is not in the past of its cluster")
+
+    def _is_answerable(self, line: int, condition: Condition, scene: Scene) -> bool:
+        """The player takes a question about something that is not there for false, which would hide a typing error."""
+        try:
+            explain(condition, scene.session, named(scene.names))
+        except BadInput as error:
+            self.flaw(line, f"{write_condition(condition)}: {error}")
+            return False
+        return True
+
+    def _go_on(self, player: LessonPlayer) -> None:
+        page, scene, questions = player.page, player.scene, player.lesson.answered_by(player.number)
+        unchanged = {at: truths(asked, scene) for at, asked in questions.items() if self.is_strict}
+        player.advance()
+        while unchanged := {at: was for at, was in unchanged.items() if truths(questions[at], scene) == was}:
+            if player.stage is not Stage.RUNNING or player.wants_at is None:
+                break
+            player.run_until(min(player.wants_at, scene.now + SAMPLE))
+        player.run_on()
+        if isinstance(page.task, Demonstration):
+            self._failures(scene)
+        for bet in player.decided:
+            line, asked = self.lesson.pages[bet.page].line, bet.asked
+            self.came_true[bet.page].update(bet.truths)
+            self.see(f"{asked.text} -> {' / '.join(option_of(asked, each).text for each in bet.truths) or 'nothing'}")
+            for condition in _asked_in(self.lesson.pages[bet.page]):
+                self._is_answerable(line, condition, scene)
+            if len(bet.truths) != 1:
+                self.flaw(line, f'"{asked.text}" has {len(bet.truths)} right answers')
+            elif bet.page in unchanged:
+                self.flaw(line, f'"{asked.text}" has the same answer before its run and all through it')
+
+    def _failures(self, scene: Scene) -> None:
+        for each in scene.failures:
+            self.flaw(each.line, f"{each.text}: {each.detail}")
+
+    def _reach(self, player: LessonPlayer, goal: Goal) -> None:
+        line = player.page.line
+        if goal.exercise is not None:
+            player.submit(goal.exercise.skeleton)
+            player.run_on()
+        if player.scene.meets(goal):
+            self.flaw(line, f'the goal "{goal.text}" is already reached at the start')
+        if player.is_stuck:
+            player.give_up()
+            player.run_on()
+        self._failures(scene := player.scene)
+        if broken := breach(goal, scene.commands):
+            self.flaw(line, f'the solution of the goal "{goal.text}" breaks its rules: {player.say(*broken)}')
+        elif not scene.is_reached:
+            found = "; ".join(lacking(tuple(replace(each, text="") for each in goal.needs), scene, player.say))
+            self.flaw(line, f'the solution of the goal "{goal.text}" does not reach it: {found}')
+        else:
+            self.see(f"{goal.text} -> reached")
+
+    # ------------------------------------------------------------ whether it could have been otherwise
+
+    def refuse_constants(self, page: Page) -> None:
+        needs = page.task.needs if isinstance(page.task, Goal) else ()
+        conditions = (
+            *_asked_in(page),
+            *(each.condition for each in needs),
+            *(each.condition for each in page.premises),
+        )
+        for part in (part for condition in conditions for part in _constants(condition)):
+            self.flaw(page.line, f'"{write_condition(part)}" is a constant: it does not depend on the cluster')
+
+    def try_counters(self, index: int, run: Demonstration) -> None:
+        for counter in run.counters:
+            self._try_counter(index, counter)
+        for page, asked in self.lesson.answered_by(index).items():
+            for number, option in enumerate(asked.options, 1):
+                if str(number) not in self.came_true[page]:
+                    sentence = f'"{option.text}" is true in no run; add a counter in which it is'
+                    self.flaw(self.lesson.pages[page].line, sentence)
+
+    def _try_counter(self, index: int, counter: CounterRun) -> None:
+        with guarded(counter.setup) as opener, closing(scene_at(self.lesson, index, counter.setup, opener)) as scene:
+            scene.play(counter.lines)
+            for page, asked in self.lesson.answered_by(index).items():
+                found = truths(asked, scene)
+                self.came_true[page].update(found)
+                texts = " / ".join(option_of(asked, each).text for each in found) or "nothing"
+                self.see(f"if {counter.text or f'line {counter.line} is played'} -> {texts}")
+
+    def try_without_bug(self, index: int, goal: Goal) -> None:
+        setup, page = self.lesson.setup_of(index), self.lesson.pages[index]
+        if setup.bug and any(asks(need.condition, ("broken",)) for need in goal.needs):
+            with guarded(setup) as opener:
+                scene = scene_at(self.lesson, index, replace(setup, bug=""), opener)
+                scene.perform(page)
+            if scene.is_reached:
+                self.flaw(page.line, f'the solution of the goal "{goal.text}" reaches it without the bug too')
+
+
+def _asked_in(page: Page) -> list[Condition]:
+    asked = page.question
+    found = [getattr(asked, "term", None), *(option.condition for option in (asked.options if asked else ()))]
+    return [each for each in found if each is not None]
+
+
+def _constants(condition: Condition) -> Iterator[Condition]:
+    """The parts whose truth can be seen without a cluster."""
+    match condition:
+        case Both(parts) | Either(parts):
+            if any(Negation(part) in parts for part in parts):
+                yield condition
+            for part in parts:
+                yield from _constants(part)
+        case Negation(part):
+            yield from _constants(part)
+        case ValueComparison(_, left, right) if left == right:
+            yield condition
+        case ValueComparison(_, Word(), Word()):
+            pass  # Names that `let` has given.
+        case _ if not any(calls_in(condition)):
+            yield condition

@@ -1,0 +1,32 @@
+"""The terms that a reader of a lesson can look up. docs/glossary.md is generated from the same sources."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
+from playground.teaching.lessons.catalogue import HOME
+from playground.teaching.lessons.lesson import ENGLISH
+
+ROW = re.compile(r"^\| ([^|]+) \| ([^|]+\.) \|", re.MULTILINE)
+
+
+@cache
+def general_terms() -> str:
+    """Those that belong to no single system, as Markdown tables."""
+    return (HOME / ENGLISH / "glossary.md").read_text(encoding="utf-8")
+
+
+def terms_of(spec: Spec) -> dict[str, str]:
+    """The general terms and those of this cluster's systems, with their meanings."""
+    own = (row for each in spec.services for row in system_of(each.kind).glossary.items())
+    return dict((*ROW.findall(general_terms()), *own))
+
+
+def terms_in(text: str, terms: dict[str, str]) -> dict[str, str]:
+    """Those that a text uses, in the order of their first use."""
+    text = " ".join(text.split())
+    uses = {term: re.search(rf"\b{re.escape(term)}s?\b", text, re.IGNORECASE | re.ASCII) for term in terms}
+    return {term: terms[term] for _, term in sorted((use.start(), term) for term, use in uses.items() if use)}

@@ -1,0 +1,274 @@
+"""Grades a lesson without a screen: from a learner's commands or code, or from the record of an attempt.
+
+Nothing in a submission is believed. It is played, and the marks are those that the cluster gives.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import closing, suppress
+
+import msgspec
+
+from algorithms.corrections import listening
+from playground.io.amounts import read_whole
+from playground.io.errors import ANOTHER_RUN, BadInput
+from playground.io.escaping import brief, visible
+from playground.io.input_file import MB, read_text
+from playground.io.release import this_release
+from playground.session.language import parse_step
+from playground.session.language.requests import request_of
+from playground.session.language.steps import readers_of_input, requests
+from playground.teaching.lessons.attempt import GOAL_POINTS, Attempt, Move, read_attempt, state_digest
+from playground.teaching.lessons.blocks import Written
+from playground.teaching.lessons.check import guarded
+from playground.teaching.lessons.lesson import Goal, Lesson
+from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
+from playground.teaching.lessons.scene import breach
+from playground.teaching.lessons.wording import lacking
+
+LARGEST = MB
+"""Bytes of a solution or a record."""
+LONGEST = 600_000_000
+"""The virtual time that a submission may let pass in all, microseconds."""
+HEADING = re.compile(r"(goal|answer)\s+(\d{1,4}):?(?:\s+(.*))?")
+
+
+class Item(msgspec.Struct, frozen=True):
+    """One question or goal. `page` counts from 1; `remark` says what is missing."""
+
+    page: int
+    text: str
+    points: int
+    most: int
+    passed: bool
+    remark: str
+
+
+class Grade(msgspec.Struct, frozen=True):
+    """`verified` is whether a record's marks are those of its replay; None for a file of commands.
+
+    `diverges` says why the replay is not the record's run, if it is not. Other marks then prove nothing, so `verified`
+    is None for them. `points` are always those of the replay, and `claimed` those of the record.
+    """
+
+    lesson: str
+    ok: bool
+    points: int
+    most: int
+    verified: bool | None
+    items: list[Item]
+    claimed: int | None = None
+    diverges: str = ""
+
+    @property
+    def code(self) -> int:
+        """The exit code."""
+        return ANOTHER_RUN if self.diverges and not self.verified else int(not self.ok)
+
+    def report(self) -> str:
+        """For people."""
+        lines = []
+        for each in self.items:
+            lines.append(f"{'✓' if each.passed else '✗'} {each.points}/{each.most}  page {each.page}: {each.text}")
+            lines += [f"       {each.remark}"] if each.remark else []
+        if self.diverges and not self.verified:
+            claim = f"the record claims {self.claimed} of {self.most} points, which this release cannot verify"
+            today = f"Its moves earn {self.points} in today's run:"
+            return "\n".join([self.diverges, today, *lines, f"{self.lesson}: {claim}"])
+        if self.diverges:
+            lines = [self.diverges, "Its moves earn the same marks in today's run:", *lines]
+        record = {None: "", True: "; the record replays", False: "; THE RECORD CLAIMS OTHER MARKS THAN IT EARNS"}
+        return "\n".join([*lines, f"{self.lesson}: {self.points} of {self.most} points{record[self.verified]}"])
+
+
+def grade(lesson: Lesson, path: str) -> Grade:
+    """Grade the file at `path`. Raises BadInput."""
+    text, where = read_text(path, LARGEST), visible(path)
+    lesson = msgspec.structs.replace(lesson, is_trusted=False)
+    with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
+        examiner = _Examiner(player, where)
+        if path.endswith(".py"):
+            return examiner.try_code(text)
+        return examiner.verify(text) if text.lstrip().startswith("{") else examiner.judge(text)
+
+
+class _Comparison:
+    """Looks for proof that the replay of a record is another run. A record of this very release needs none."""
+
+    def __init__(self, claimed: Attempt, lesson: Lesson) -> None:
+        self.others = [each for each in claimed.releases if each != this_release()]
+        self._why = ""
+        if any(each.random != this_release().random for each in self.others):
+            self._why = "its random choices cannot be reproduced"
+        elif claimed.edition != lesson.edition:
+            self._why = "the lesson has changed since"
+        self._where = ""
+
+    @property
+    def sentence(self) -> str:
+        """Where and why the runs differ; empty if nothing shows that they do."""
+        if not self.others or not (self._why or self._where):
+            return ""
+        why = self._why or "this one acts otherwise"
+        return f"The record was made by another release ({self.others[0]}), and {why}{self._where}."
+
+    def corrected(self, release: str, now_true: str) -> None:
+        if not self._where and any(each.is_before(release) for each in self.others):
+            self._why = self._why or f"release {release} corrected a bug: {now_true}"
+
+    def look(self, digest: str | None, player: LessonPlayer) -> None:
+        if digest and not self._where and digest != state_digest(player.scene.session.world):
+            self._where = f"; the runs differ on page {player.number + 1}, by {player.scene.now / 1e6:.3f} s"
+
+
+class _Examiner:
+    def __init__(self, player: LessonPlayer, where: str) -> None:
+        self.player, self.where, self.lesson = player, where, player.lesson
+        self.goals = [at for at, page in enumerate(self.lesson.pages) if isinstance(page.task, Goal)]
+        self.questions = [at for at, page in enumerate(self.lesson.pages) if page.question is not None]
+        self.exercises = [at for at in self.goals if getattr(self.lesson.pages[at].task, "exercise", None)]
+        self.remarks: dict[int, str] = {}
+        self.time_left = LONGEST
+
+    def _grade(self, pages: list[int], verified: bool | None) -> Grade:
+        items = []
+        for at in sorted(pages):
+            page, mark = self.lesson.pages[at], self.player.attempt.mark(at)
+            text, most = (page.question.text, 1) if page.question else (getattr(page.task, "text", ""), GOAL_POINTS)
+            remark = self.remarks.get(at, "the solution was shown" if mark.shown else "")
+            items.append(Item(at + 1, text, mark.points, most, mark.points > 0, remark))
+        ok = all(each.passed for each in items) if verified is None else verified
+        points, most = sum(each.points for each in items), sum(each.most for each in items)
+        return Grade(self.lesson.name, ok, points, most, verified, items)
+
+    def _run_until(self, at: int) -> None:
+        scene, began = self.player.scene, self.player.scene.now
+        self.player.run_until(min(at, began + self.time_left))
+        self.time_left -= scene.now - began
+        if self.time_left <= 0:
+            raise BadInput(f"{self.where} lets more than {LONGEST // 60_000_000} minutes of virtual time pass")
+
+    def _refuse_files(self, text: str, line: int = 1) -> None:
+        """A submission must not make the teacher's computer read or write a file."""
+        step = parse_step(text, self.where, line)
+        rows = [row for ask in requests(step) if (row := request_of(type(ask.wish))) and row.read_in]
+        if len(rows) > len(readers_of_input(step)):
+            raise BadInput(f'{self.where}: "{brief(text)}" names a file, and a submission may only use "input"')
+
+    # ------------------------------------------------------------ a record
+
+    def verify(self, text: str) -> Grade:
+        try:
+            claimed = read_attempt(text, self.where)
+        except (msgspec.DecodeError, RecursionError) as error:
+            raise BadInput(f'{self.where} is not a record of "playground learn --record": {error}') from None
+        comparison = _Comparison(claimed, self.lesson)
+        if claimed.edition != self.lesson.edition and (claimed.lesson != self.lesson.name or not comparison.others):
+            other = brief(claimed.lesson) if claimed.lesson != self.lesson.name else "another edition of this lesson"
+            raise BadInput(f"{self.where} is a record of {other}")
+        with listening(comparison.corrected):
+            self._replay(claimed, comparison)
+        earned = self.player.attempt
+        is_earned = (earned.marks, earned.done) == (claimed.marks, claimed.done)
+        found = self._grade(self.goals + self.questions, is_earned)
+        verified = None if comparison.sentence and not is_earned else is_earned
+        points = claimed.score(self.lesson).points
+        return msgspec.structs.replace(found, verified=verified, claimed=points, diverges=comparison.sentence)
+
+    def _replay(self, claimed: Attempt, comparison: _Comparison) -> None:
+        for place, move in enumerate(claimed.moves):
+            self._reach(move.page, move.at)
+            comparison.look(claimed.checkpoints.get(place), self.player)
+            if move.verb in ("command", "step"):
+                self._refuse_files(move.text)
+            with suppress(BadInput):  # It was refused then, too.
+                self._repeat(move)
+        self._reach(claimed.page, claimed.until)
+        comparison.look(claimed.ending, self.player)
+
+    def _reach(self, page: int, at: int) -> None:
+        """The time alone would not do: the next page may have a new cluster, with another clock."""
+        if self.player.stage is Stage.RUNNING and self.player.number != page:
+            self.player.run_on()
+        self._run_until(at)
+
+    def _repeat(self, move: Move) -> None:
+        player = self.player
+        if move.verb == "page":
+            player.turn_to(read_whole(move.text))
+        elif move.verb in ("answer", "command", "step", "submit"):
+            getattr(player, move.verb)(move.text)
+        else:
+            {"next": player.advance, "hint": player.hint, "solution": player.give_up}[move.verb]()
+
+    # ------------------------------------------------------------ a class
+
+    def try_code(self, source: str) -> Grade:
+        player = self.player
+        if not self.exercises:
+            raise BadInput(f"{self.where} is Python, and {self.lesson.name} asks for no code")
+        player.attempt.furthest = self.exercises[-1]
+        for page in self.exercises:
+            player.turn_to(page)
+            player.submit(source)
+            player.run_on()
+            self.remarks[page] = "; ".join(lacking(player.goal.needs if player.goal else (), player.scene, player.say))
+        return self._grade(self.exercises, None)
+
+    # ------------------------------------------------------------ a file of commands
+
+    def judge(self, text: str) -> Grade:
+        """Every goal begins with the cluster as the lesson expects it, so one mistake costs one goal."""
+        (commands, answers), player = self._read(text), self.player
+        while player.stage is not Stage.OVER:
+            if player.goal is not None:
+                self._try(player.goal, commands.get(player.number, commands.get(None, [])))
+                player.turn_to(player.number)
+                player.give_up()
+                player.run_on()
+            elif (answer := answers.get(player.number)) is not None:
+                try:
+                    player.answer(answer.text)
+                except BadInput as error:
+                    raise BadInput(f"{self.where}, line {answer.number}: {error}") from None
+            player.advance()
+            player.run_on()
+        return self._grade(self.goals + (self.questions if answers or not self.goals else []), None)
+
+    def _read(self, text: str) -> tuple[dict[int | None, list[Written]], dict[int, Written]]:
+        """The commands and the answers by page. Commands under no heading are for every goal that has none."""
+        commands: dict[int | None, list[Written]] = {}
+        answers, page = {}, None
+        for number, line in enumerate(map(str.strip, text.splitlines()), 1):
+            if found := HEADING.fullmatch(line):
+                pages = self.goals if found[1] == "goal" else self.questions
+                if not 1 <= int(found[2]) <= len(pages):
+                    sentence = f"there is no {found[1]} {found[2]}; the lesson has {len(pages)}"
+                    raise BadInput(f"{self.where}, line {number}: {sentence}")
+                if found[1] == "goal":
+                    page = pages[int(found[2]) - 1]
+                else:
+                    answers[pages[int(found[2]) - 1]] = Written(number, found[3] or "")
+            elif line and not line.startswith("#"):
+                self._refuse_files(line, number)
+                commands.setdefault(page, []).append(Written(number, line))
+        return commands, answers
+
+    def _try(self, goal: Goal, lines: list[Written]) -> None:
+        player, scene, refused = self.player, self.player.scene, []
+        for line in lines:
+            if player.stage is not Stage.TRYING:
+                break
+            try:
+                (player.step if is_step(line.text) else player.command)(line.text)
+            except BadInput as error:
+                refused.append(f"line {line.number}: {error}")
+            while scene.script is not None and player.wants_at is not None:
+                self._run_until(player.wants_at)
+        if lines:
+            self._run_until(scene.now + goal.within)
+        if not scene.is_reached:
+            broken = breach(goal, scene.commands)
+            missing = [player.say(*broken)] if broken else lacking(goal.needs, scene, player.say)
+            self.remarks[player.number] = "; ".join(refused + missing) if lines else "there are no commands for it"

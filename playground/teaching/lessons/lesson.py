@@ -1,0 +1,204 @@
+"""A lesson as a value: a sequence of pages, each with a text, a question and a task.
+
+Apart from a quiz, a lesson never states outcomes. Answers, goals and claims are conditions of the command language,
+and the cluster answers them while the lesson is played. Times are microseconds; pages are indexed from 0.
+"""
+
+from __future__ import annotations
+
+from algorithms.machine import Record
+from playground.runs.chaos.schedule import Chaos
+from playground.runs.script import Line
+from playground.session.language.conditions import Condition, Term
+from playground.session.language.values import Who
+from playground.session.spec import Spec
+
+ENGLISH = "en"
+
+
+class Setup(Record, frozen=True):
+    """A cluster of a lesson. `bug` names an exhibit of the museum that is planted in it."""
+
+    spec: Spec
+    seed: int
+    chaos: Chaos | None = None
+    bug: str = ""
+
+
+class CounterRun(Record, frozen=True):
+    """Other commands, or another cluster, under which a wrong option comes true. `text` completes "That happens if"."""
+
+    line: int
+    text: str
+    setup: Setup
+    lines: tuple[Line, ...]
+
+
+class Demonstration(Record, frozen=True):
+    """The block `run`: commands that the lesson carries out while the reader watches."""
+
+    lines: tuple[Line, ...]
+    counters: tuple[CounterRun, ...] = ()
+
+
+class Option(Record, frozen=True):
+    """One possible answer. It is right if `condition` holds after the run; with None, if no other option is right."""
+
+    text: str
+    condition: Condition | None
+    why: str = ""
+
+
+class Predict(Record, frozen=True):
+    """A question about the state of the cluster after the next run.
+
+    The reader either chooses one of `options`, or types the value of `term`. A number may be off by the share
+    `tolerance`.
+    """
+
+    text: str
+    options: tuple[Option, ...] = ()
+    term: Term | None = None
+    tolerance: float = 0.0
+    why: str = ""
+
+
+class Quiz(Record, frozen=True):
+    """A question that no cluster can answer. `right` is the number of an option, from 1."""
+
+    text: str
+    options: tuple[Option, ...]
+    right: int
+    why: str = ""
+
+
+class Need(Record, frozen=True):
+    """One part of a goal. Without `text`, the words are made from the condition."""
+
+    text: str
+    condition: Condition
+
+
+class Exercise(Record, frozen=True):
+    """The Python of a block `code`: what the reader's `file` begins as, and a class that passes."""
+
+    file: str
+    skeleton: str
+    reference: str
+
+
+class Goal(Record, frozen=True):
+    """A state that the reader must bring about, with at most `faults` faults and without the `forbidden` words.
+
+    `solution` is one way, which leads there at most `within` after its last line. With an `exercise` the reader writes
+    the servers instead, and `solution` is the run that they have to stand.
+    """
+
+    text: str
+    needs: tuple[Need, ...]
+    within: int
+    hints: tuple[str, ...]
+    solution: tuple[Line, ...]
+    faults: int | None = None
+    forbidden: tuple[str, ...] = ()
+    exercise: Exercise | None = None
+
+
+class Premise(Record, frozen=True):
+    """A line of a `claim`: something that the text relies on, and that must be true when its page is reached."""
+
+    line: int
+    condition: Condition
+
+
+class Gauge(Record, frozen=True):
+    """A value that a page shows, with its label."""
+
+    text: str
+    term: Term
+
+
+class Focus(Record, frozen=True):
+    """The block `show`: what a page speaks of. Whatever is empty stays as it is."""
+
+    service: str = ""
+    pane: str = ""
+    node: Who | None = None
+    key: str = ""
+    events: str = ""
+    moment: int | None = None
+    """An earlier instant for the panes; if negative, counted back from now."""
+    operations: str | None = None
+    """The key whose operations are drawn on the page; empty for all keys."""
+    checks: tuple[str, ...] = ()
+    gauges: tuple[Gauge, ...] = ()
+
+
+class Page(Record, frozen=True):
+    """A text in Markdown, which begins on `line`, and what is asked and done after it. `setup` starts a new cluster."""
+
+    line: int
+    text: str = ""
+    setup: Setup | None = None
+    premises: tuple[Premise, ...] = ()
+    focus: Focus = Focus()
+    question: Predict | Quiz | None = None
+    task: Demonstration | Goal | None = None
+
+
+class Cover(Record, frozen=True):
+    """What a course lists of a lesson. `name` is its name on the command line, `order` its position."""
+
+    name: str
+    title: str
+    about: str
+    order: int
+    minutes: int = 0
+    part: str = ""
+    requires: tuple[str, ...] = ()
+
+
+class Lesson(Record, frozen=True):
+    """A whole lesson. Its first page has a setup."""
+
+    cover: Cover
+    pages: tuple[Page, ...]
+    seeds: tuple[int, ...]
+    """Those under which it is proved, its own first."""
+    edition: str
+    """A hash of its file. Marks and records are valid for one edition."""
+    language: str = ENGLISH
+    is_trusted: bool = False
+    """Whether Python that is tried in it may run in this process, and not in a sandbox."""
+
+    @property
+    def name(self) -> str:
+        return self.cover.name
+
+    @property
+    def spec(self) -> Spec:
+        """Of the first cluster."""
+        return self.setup_of(0).spec
+
+    @property
+    def seed(self) -> int:
+        """Of the first cluster."""
+        return self.setup_of(0).seed
+
+    def opening(self, page: int) -> int:
+        """The page that started the cluster of this one."""
+        return next(each for each in range(page, -1, -1) if self.pages[each].setup is not None)
+
+    def setup_of(self, page: int) -> Setup:
+        """The cluster of this page."""
+        return next(each.setup for each in self.pages[page::-1] if each.setup is not None)
+
+    def next_run(self, page: int) -> tuple[int, Demonstration]:
+        """The run that answers the prediction on this page, with its own page."""
+        tasks = enumerate((each.task for each in self.pages[page:]), page)
+        return next((index, task) for index, task in tasks if isinstance(task, Demonstration))
+
+    def answered_by(self, page: int) -> dict[int, Predict]:
+        """The predictions that the run on this page answers, by their pages."""
+        asked = enumerate(each.question for each in self.pages[: page + 1])
+        return {at: each for at, each in asked if isinstance(each, Predict) and self.next_run(at)[0] == page}

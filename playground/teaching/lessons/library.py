@@ -1,0 +1,115 @@
+"""Finds lessons. A course is a folder of Markdown files; the built-in one is this folder."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Container
+from functools import cached_property
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief, visible, visible_lines
+from playground.io.input_file import read_text
+from playground.teaching.lessons.blocks import EDGE, front_matter
+from playground.teaching.lessons.catalogue import HOME, read_catalogue, translated
+from playground.teaching.lessons.lesson import ENGLISH, Cover, Lesson
+from playground.teaching.lessons.parser import read_cover, read_lesson
+
+ENDING = ".md"
+
+
+class Course:
+    """The lessons in `folder`, by default the built-in ones, in `language` as far as they are translated."""
+
+    def __init__(self, folder: str | None = None, language: str = ENGLISH) -> None:
+        if folder is not None and not os.path.isdir(folder):
+            raise BadInput(f'a course is a folder, and there is no folder "{brief(folder)}"')
+        self.folder = HOME if folder is None else Path(folder)
+        self.language = language
+        known = sorted({each.parent.name for root in (HOME, self.folder) for each in root.glob("*/*.toml")})
+        if language not in known:
+            raise BadInput(f'there is no language "{brief(language)}"; there are {", ".join(known)}')
+
+    @cached_property
+    def covers(self) -> tuple[Cover, ...]:
+        """The lessons in their order. A file without front matter, such as a README, is none. Raises BadInput."""
+        covers = []
+        for path in sorted(self.folder.glob(f"*{ENDING}")):
+            text = visible_lines(read_text(path))
+            if text.startswith(EDGE):
+                cover = read_cover(front_matter(text, _shown(path)), visible(path.stem))
+                covers.append(translated(cover, self.catalogue(str(path))))
+        if not covers:
+            raise BadInput(f'there is no lesson in {visible(str(self.folder))}; "playground learn --new" writes one')
+        return tuple(sorted(covers, key=lambda cover: cover.order))
+
+    def misplaced(self) -> list[str]:
+        """A sentence for each prerequisite that is not an earlier lesson of the course."""
+        order = [cover.name for cover in self.covers]
+        return [
+            f'{cover.name} requires "{brief(each)}", which is no lesson before it{nearest(each, order[:place])}'
+            for place, cover in enumerate(self.covers)
+            for each in cover.requires
+            if each not in order[:place]
+        ]
+
+    def path(self, name: str) -> Path:
+        """The file of a lesson, given by its name, its number in the list or a path. Raises BadInput."""
+        if name.endswith(ENDING):
+            return Path(name)
+        if os.path.isfile(path := self.folder / f"{name}{ENDING}"):
+            return path
+        known = {str(number): cover.name for number, cover in enumerate(self.covers, 1)}
+        if name not in known:
+            hint = nearest(name, known.values()) or '; "playground learn" lists them'
+            raise BadInput(f'there is no lesson "{brief(name)}"{hint}')
+        return self.folder / f"{known[name]}{ENDING}"
+
+    def key(self, name: str) -> str:
+        """What progress is kept under: the name of a built-in lesson, and the absolute path of any other."""
+        path = self.path(name).resolve()
+        return path.stem if path.parent == HOME else visible(str(path))
+
+    def original(self, name: str) -> Lesson:
+        """A lesson as it is written. Raises BadInput."""
+        path = self.path(name)
+        lesson = read_lesson(visible_lines(read_text(path)), visible(path.stem), _shown(path))
+        return replace(lesson, is_trusted=path.parent == HOME)
+
+    def load(self, name: str) -> Lesson:
+        """A lesson in the language of the course. Raises BadInput."""
+        return replace(translated(self.original(name), self.catalogue(name)), language=self.language)
+
+    def catalogue(self, name: str) -> dict[str, str]:
+        """The translation of a lesson, from LANGUAGE/NAME.toml beside it; empty if there is none."""
+        path = self.path(name)
+        return read_catalogue(path.parent / self.language / f"{path.stem}.toml")
+
+    def upcoming(self, done: Container[str], after: str = "") -> Cover | None:
+        """The first lesson whose key is not `done`, and with `after` the first one after that key."""
+        keys = [self.key(cover.name) for cover in self.covers]
+        if after and after not in keys:
+            return None
+        places = range(keys.index(after) + 1 if after else 0, len(keys))
+        return next((self.covers[place] for place in places if keys[place] not in done), None)
+
+
+def _shown(path: Path) -> str:
+    return path.name if path.parent == HOME else visible(str(path))
+
+
+def names() -> tuple[str, ...]:
+    """The names of the built-in lessons, in the order of the course."""
+    return tuple(cover.name for cover in Course().covers)
+
+
+def course() -> tuple[Lesson, ...]:
+    """All built-in lessons, in the order of the course."""
+    return tuple(map(load, names()))
+
+
+def load(name: str) -> Lesson:
+    """The built-in lesson `name`, or the lesson in a file whose path ends in .md. Raises BadInput."""
+    return Course().original(name)

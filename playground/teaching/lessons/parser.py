@@ -1,0 +1,186 @@
+"""Builds a `Lesson` from its blocks.
+
+A text belongs to the question or task that follows it. Whatever cannot be used raises `BadInput` with file and line.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable
+from hashlib import sha256
+
+from msgspec.structs import replace
+
+from playground.io.errors import BadInput
+from playground.io.ranges import WHOLE, Range
+from playground.io.tables import Table, read_toml
+from playground.runs.scenario import read_chaos
+from playground.session.language import names_of
+from playground.session.own_code import is_hosted
+from playground.session.planted_bugs.catalogue import planted_bug
+from playground.session.plugin.registry import OWN_CODE
+from playground.session.spec import read_spec, with_workloads
+from playground.teaching.lessons import tasks
+from playground.teaching.lessons.blocks import Block, Prose, blocks, front_matter
+from playground.teaching.lessons.lesson import Cover, Demonstration, Goal, Lesson, Page, Setup
+from playground.teaching.lessons.tasks import Place
+
+SEEDS = 5
+"""The number of seeds under which a lesson is proved."""
+MINUTES = Range(1, 600)
+FOLLOWS = {"solution": "goal", "counter": "run", "skeleton": "code"}
+"""Blocks that belong to the one before them."""
+
+
+def read_lesson(text: str, name: str, where: str) -> Lesson:
+    """Parse a lesson; `where` is the name of its file in error messages. Raises BadInput."""
+    front = front_matter(text, where)
+    cover, seeds = read_cover(front, name), _seeds(front)
+    pages = _Assembly(blocks(text, where), _setup(front, seeds[0]), where).assemble()
+    if not pages:
+        raise BadInput(f"{where}: there is no text after the front matter")
+    return Lesson(cover, pages, seeds, sha256(text.encode()).hexdigest()[:16])
+
+
+def read_cover(front: Table, name: str) -> Cover:
+    """The part of the front matter that a list needs. It loads no system. Raises BadInput."""
+    title, about, order = front.line("title"), front.line("about"), front.whole("order")
+    minutes, part = front.whole("minutes", 0, MINUTES), front.line("part", "")
+    return Cover(name, title, about, order, minutes, part, front.texts("requires", ()))
+
+
+def _seeds(front: Table) -> tuple[int, ...]:
+    own = front.whole("seed")
+    if not front.has("seeds"):
+        return tuple(range(own, own + SEEDS))
+    others = front.values["seeds"]
+    are_numbers = isinstance(others, list) and all(type(each) is int and each in WHOLE for each in others)
+    if not are_numbers or len({own, *others}) != SEEDS:
+        raise front.wrong("seeds", f'"seeds" must be {SEEDS - 1} different whole numbers other than "seed"')
+    return tuple(dict.fromkeys((own, *others)))
+
+
+def _setup(table: Table, seed: int) -> Setup:
+    spec = read_spec(table.table("cluster"))
+    if table.has("workload"):
+        spec = with_workloads(spec, table.table("workload"))
+    storm = table.table("chaos")
+    chaos = read_chaos(storm, spec) if table.has("chaos") else None
+    storm.finish()
+    setup = Setup(spec, table.whole("seed", seed), chaos, table.text("plant", ""))
+    if setup.bug:
+        try:
+            planted_bug(setup.bug)
+        except BadInput as error:
+            raise table.wrong("plant", str(error)) from None
+    table.finish()
+    return setup
+
+
+class _Assembly:
+    """Collects texts, claims and what to show, until a question or a task ends the page."""
+
+    def __init__(self, parts: Iterable[Prose | Block], setup: Setup, where: str) -> None:
+        self.parts = deque(parts)
+        self.setup = setup
+        self.place = Place(where, names_of(setup.spec))
+        self.pages: list[Page] = []
+        self.page = Page(0, setup=setup)
+        self.predicts: dict[int, Block] = {}
+        """By page. They are parsed after their run, because they may use the names that it gives."""
+
+    def assemble(self) -> tuple[Page, ...]:
+        while self.parts:
+            part = self.parts.popleft()
+            self._change(line=self.page.line or part.line)
+            if isinstance(part, Prose):
+                self._change(text=f"{self.page.text}\n\n{part.text}".strip("\n"))
+            else:
+                self._add(part)
+        self._refuse_open_predicts()
+        return (*self.pages, self.page) if self.page.line else tuple(self.pages)
+
+    def _add(self, block: Block) -> None:
+        if block.kind not in ("claim", "show", "predict", "run", *FOLLOWS):
+            self._refuse_open_predicts()
+        match block.kind:
+            case "claim":
+                self._change(premises=self.page.premises + tasks.premises(block, self.place))
+            case "show":
+                self._change(focus=tasks.focus(block, self.page.focus, self.place))
+            case "cluster":
+                table = read_toml("\n" * block.line + block.source, self.place.where)
+                if self.page.premises or self.page.focus != Page(0).focus:
+                    self._end()
+                self._start(_setup(table, self.setup.seed), block.line)
+            case "code":
+                self._code(block)
+            case "predict":
+                self.predicts[len(self.pages)] = block
+                if not self._comes("run"):
+                    self._end()
+            case "run":
+                self._run(block)
+            case "quiz":
+                self._end(question=tasks.quiz(block, self.place))
+            case "goal":
+                self._end(task=self._goal(block))
+            case _:
+                raise self.place.wrong(block.line, f"a {block.kind} must directly follow its {FOLLOWS[block.kind]}")
+
+    def _start(self, setup: Setup, line: int) -> None:
+        """Give this page a new cluster. The result of the old one's last run is read while that is still there."""
+        if self.pages and isinstance(self.pages[-1].task, Demonstration):
+            self.pages.append(Page(line))
+        self.setup, self.place = setup, Place(self.place.where, names_of(setup.spec))
+        self._change(setup=setup, line=self.page.line or line)
+
+    def _code(self, block: Block) -> None:
+        """The reader's code runs on a cluster of its own, so no other page depends on it."""
+        skeleton, reference, trial = self._take("skeleton"), self._take("solution"), self._take("run")
+        if skeleton is None or reference is None or trial is None:
+            raise self.place.wrong(block.line, "a code must be directly followed by a skeleton, a solution and a run")
+        if not is_hosted(self.setup.spec):
+            raise self.place.wrong(block.line, f'a code needs a cluster with services = ["{OWN_CODE}"]')
+        self._start(self.setup, block.line)
+        self._end(task=tasks.exercise(block, skeleton, reference, tasks.read_lines(trial, self.place)[0], self.place))
+        self._change(setup=self.setup)
+
+    def _run(self, block: Block) -> None:
+        lines, after = tasks.read_lines(block, self.place)
+        counters = []
+        while following := self._take("counter"):
+            if not self.predicts:
+                raise self.place.wrong(following.line, "a counter belongs to a run that answers a predict")
+            counters.append(tasks.counter(following, self.setup, lines, self.place))
+        self.place = after
+        self._end(task=Demonstration(lines, tuple(counters)))
+        for index, asked in self.predicts.items():
+            self.pages[index] = replace(self.pages[index], question=tasks.predict(asked, after))
+        self.predicts = {}
+
+    def _goal(self, block: Block) -> Goal:
+        solution = self._take("solution")
+        if solution is None:
+            raise self.place.wrong(block.line, "a goal must be directly followed by its solution")
+        return tasks.goal(block, tasks.read_lines(solution, self.place)[0], self.place)
+
+    def _refuse_open_predicts(self) -> None:
+        for block in self.predicts.values():
+            raise self.place.wrong(block.line, "a predict must be followed by the run that answers it")
+
+    def _comes(self, kind: str) -> Block | None:
+        part = self.parts[0] if self.parts else None
+        return part if isinstance(part, Block) and part.kind == kind else None
+
+    def _take(self, kind: str) -> Block | None:
+        if block := self._comes(kind):
+            self.parts.popleft()
+        return block
+
+    def _change(self, **fields: object) -> None:
+        self.page = replace(self.page, **fields)
+
+    def _end(self, **fields: object) -> None:
+        self.pages.append(replace(self.page, **fields))
+        self.page = Page(0)

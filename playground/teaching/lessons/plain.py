@@ -1,0 +1,147 @@
+"""Plays a lesson as a dialogue of lines, without a screen: for screen readers, braille displays and pipes.
+
+Nothing is redrawn and nothing is timed. What the map would show is told by the event log.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import closing
+
+from playground.io.amounts import read_whole
+from playground.io.errors import BadInput
+from playground.session.events.lines import text_lines
+from playground.session.events.run_log import RunLog
+from playground.session.failure import crash_handler
+from playground.session.requests import comparable
+from playground.session.session import Session
+from playground.session.spec import Spec
+from playground.teaching.lessons.glossary import terms_in, terms_of
+from playground.teaching.lessons.player import LessonPlayer, Stage, is_step
+from playground.teaching.lessons.prediction import answer_in, rounded
+from playground.teaching.lessons.progress import Sitting
+from playground.teaching.lessons.sheet import Passage, sheet
+from playground.teaching.lessons.text import opening
+
+MOST_EVENTS = 8
+BARS = " ├─┤┄"
+
+
+def converse(sitting: Sitting, lines: Iterable[str], say: Callable[[str], None]) -> None:
+    """Play until the lesson or the reader's `lines` end."""
+    with crash_handler(sitting.lesson.spec, sitting.lesson.seed) as door:
+        dialogue = _Dialogue(sitting, say)
+        door.recording = lambda: dialogue.player.scene.session.recording()
+        with closing(dialogue.player):
+            dialogue.hold(iter(lines))
+
+
+def spoken(passage: Passage) -> str:
+    """A passage without anything that only eyes can read."""
+    if passage.tone in ("code", "drawing"):
+        return "\n".join(f"    {line.lstrip(BARS)}" for line in passage.text.splitlines())
+    return f"{passage.label} {passage.text}".strip()
+
+
+class _Dialogue:
+    def __init__(self, sitting: Sitting, say: Callable[[str], None]) -> None:
+        self.sitting, self.print = sitting, say
+        self.player = LessonPlayer(sitting.lesson, sitting.attempt, self._open)
+        self.say = self.player.say
+        self.visit = 0
+        self.told: tuple[Passage, ...] = ()
+        self.requests: dict[int, str] = {}
+        """The reader's own that have not ended."""
+
+    def _open(self, spec: Spec, seed: int) -> Session:
+        self.log, self.requests = RunLog(spec.services), {}
+        return Session(spec, seed, (self.log,))
+
+    def hold(self, lines: Iterator[str]) -> None:
+        player, sitting = self.player, self.sitting
+        self.print(
+            "\n".join(filter(None, (player.lesson.cover.title, sitting.greeting(player), self.say("plain-help"))))
+        )
+        self._tell_page()
+        while player.stage is not Stage.OVER and (line := next(lines, "quit").strip()) not in ("quit", "q"):
+            log, known = self.log, self.log.total
+            try:
+                self._obey(line)
+            except BadInput as error:
+                self.print(str(error))
+            known = known if log is self.log else self.log.total
+            player.run_on()
+            sitting.save()
+            self._tell_events(known)
+            self._tell_page()
+        self.print(f"\n{sitting.farewell(player)}")
+        if player.stage is Stage.OVER and (following := sitting.following()):
+            self.print(self.say("list-next", f"{opening(sitting.course, following.name)} --plain"))
+
+    def _obey(self, line: str) -> None:
+        player = self.player
+        match line.split():
+            case [] | ["n" | "next"] if player.stage is Stage.CODING:
+                self.print(self.sitting.hand_in(player))
+                self.told = sheet(player).body
+            case [] | ["n" | "next"]:
+                player.step("wait 1s") if player.stage is Stage.TRYING else player.advance()
+            case ["hint" | "i"]:
+                player.hint()
+            case ["solution"]:
+                player.give_up()
+                self.visit = player.visits
+            case ["back" | "b"]:
+                player.turn_to(player.number - 1)
+            case ["repeat" | "R"]:
+                player.repeat()
+            case ["page", number]:
+                player.turn_to(read_whole(number) - 1)
+            case ["?", _, *_] | ["glossary", *_]:
+                terms = terms_in(line.partition(" ")[2] or player.page.text, terms_of(player.scene.setup.spec))
+                self.print("\n".join(f"{term}: {meaning}" for term, meaning in terms.items()) or self.say("no-term"))
+            case ["status" | "help"]:
+                self.told = ()
+                self.print(self.say("plain-help"))
+            case _:
+                self._answer_or_act(line)
+
+    def _answer_or_act(self, line: str) -> None:
+        player, asked = self.player, self.player.asked
+        if asked is not None and (" " not in line or answer_in(asked, line)):
+            player.answer(line)
+            player.advance()
+        elif is_step(line):
+            player.step(line)
+        else:
+            done = player.command(line)
+            if done.request_id is not None:
+                self.requests[done.request_id] = done.text
+                self.print(done.text)
+
+    def _tell_events(self, known: int) -> None:
+        session, new = self.player.scene.session, [each for each in self.log.lines if each.number > known]
+        telling = [each for each in new if each.loud] if len(new) > MOST_EVENTS else new
+        if last := (telling or new)[-MOST_EVENTS:]:
+            self.print(self.say("plain-events", len(last), len(new)))
+            self.print("\n".join(text_lines(last, len(session.spec.services), rules=False)))
+        session.answers.look(session.world)
+        for number in list(self.requests):
+            ask, outcome = session.answers.requests[number], session.answers.outcome(number)
+            if outcome is not None:
+                result = comparable(ask, outcome, session.system(ask.service or ""))
+                self.print(f"{self.requests.pop(number)}: {rounded(result)}")
+
+    def _tell_page(self) -> None:
+        """A new page whole, and of the same page what has changed."""
+        player = self.player
+        body, task = sheet(player)
+        if self.visit != player.visits:
+            place = "" if player.stage is Stage.OVER else self.say("page", player.number + 1, len(player.lesson.pages))
+            lines = ["", place, *map(spoken, body), "", *map(spoken, task)]
+            lines += [self.say("plain-goal")] if player.stage is Stage.TRYING else []
+        else:
+            lines = [spoken(each) for each in (*body, *task) if each not in self.told]
+        self.visit, self.told = player.visits, (*body, *task)
+        if lines:
+            self.print("\n".join(lines).rstrip())

@@ -1,0 +1,208 @@
+"""Remembers attempts, in an SQLite database in the user's data folder.
+
+Each save is one transaction, so a crash loses at most the last move, and several screens may be open at once.
+"""
+
+from __future__ import annotations
+
+import csv
+import io
+import os
+import sqlite3
+import time
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
+from pathlib import Path
+
+import msgspec
+
+from playground.io.errors import BadInput
+from playground.io.escaping import as_cell, visible
+from playground.io.folders import data_folder
+from playground.io.input_file import read_text
+from playground.io.output_file import Output
+from playground.teaching.lessons.attempt import Attempt, Score, read_attempt
+from playground.teaching.lessons.consent import ask_about_programs
+from playground.teaching.lessons.lesson import Cover, Lesson
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.player import LessonPlayer
+
+SCHEMA = "CREATE TABLE IF NOT EXISTS attempts (lesson TEXT PRIMARY KEY, standing TEXT NOT NULL, attempt TEXT NOT NULL)"
+VERSION = 2
+"""The database's `user_version`. In version 1 that was not set, and the attempts were records of version 1."""
+LONGEST_THOUGHT = 300.0
+"""Seconds. Of a longer time without a move only this much counts: the reader was away."""
+
+
+class AttemptSummary(msgspec.Struct, frozen=True):
+    """The summary of an attempt, which can be listed without reading the lesson. `page` counts from 1."""
+
+    done: bool = False
+    page: int = 0
+    pages: int = 0
+    seconds: int = 0
+    score: Score = Score(0, 0, 0, 0, 0, 0, 0, 0)
+
+
+class ProgressStore:
+    """The database at `path`. Its methods raise BadInput if it cannot be used. Only `save` creates it."""
+
+    def __init__(self, path: Path | None = None) -> None:
+        self.path = path or data_folder() / "progress.sqlite"
+
+    @contextmanager
+    def _opened(self, create: bool = False) -> Iterator[sqlite3.Connection]:
+        try:
+            if create:
+                self.path.parent.mkdir(parents=True, exist_ok=True)
+            with closing(sqlite3.connect(self.path if create or os.path.exists(self.path) else ":memory:")) as db, db:
+                (version,) = db.execute("PRAGMA user_version").fetchone()
+                if version > VERSION:
+                    sentence = f"it has version {version} of the format, and this playground reads up to {VERSION}"
+                    raise BadInput(f"{self._name} was saved by a newer playground: {sentence}")
+                db.execute(SCHEMA)
+                if create and version < VERSION:
+                    self._migrate(db)
+                yield db
+        except (sqlite3.Error, OSError, msgspec.DecodeError) as error:
+            reason = getattr(error, "strerror", None) or error
+            raise BadInput(f"your progress cannot be kept in {visible(str(self.path))}: {reason}") from None
+
+    @property
+    def _name(self) -> str:
+        return f"your progress in {visible(str(self.path))}"
+
+    def _migrate(self, db: sqlite3.Connection) -> None:
+        """Part of the first save's transaction. Reading needs no migration, so it works on a read-only disk."""
+        db.execute("BEGIN IMMEDIATE")
+        for key, text in db.execute("SELECT lesson, attempt FROM attempts").fetchall():
+            with suppress(msgspec.DecodeError):  # One damaged attempt must not keep the others from being saved.
+                today = msgspec.json.encode(read_attempt(text, self._name)).decode()
+                db.execute("UPDATE attempts SET attempt = ? WHERE lesson = ?", (today, key))
+        db.execute(f"PRAGMA user_version = {VERSION}")
+
+    def standings(self) -> dict[str, AttemptSummary]:
+        """Of all lessons that were begun, by `Course.key`."""
+        with self._opened() as db:
+            rows = db.execute("SELECT lesson, standing FROM attempts")
+            return {key: msgspec.json.decode(text, type=AttemptSummary) for key, text in rows}
+
+    def attempt(self, key: str) -> Attempt | None:
+        """The newest attempt at a lesson, if there is one."""
+        with self._opened() as db:
+            row = db.execute("SELECT attempt FROM attempts WHERE lesson = ?", (key,)).fetchone()
+            return read_attempt(row[0], self._name) if row else None
+
+    def save(self, key: str, lesson: Lesson, attempt: Attempt) -> None:
+        """Replace what is known of a lesson."""
+        score = attempt.score(lesson)
+        standing = AttemptSummary(attempt.done, attempt.page + 1, len(lesson.pages), round(attempt.seconds), score)
+        texts = [msgspec.json.encode(each).decode() for each in (standing, attempt)]
+        with self._opened(create=True) as db:
+            db.execute("REPLACE INTO attempts VALUES (?, ?, ?)", (key, *texts))
+
+
+class Sitting:
+    """One reader at one lesson of a course. Without `progress` nothing is remembered. Raises BadInput.
+
+    A database that fails does not end the lesson; `trouble` says why nothing is kept.
+    """
+
+    def __init__(self, course: Course, name: str, progress: ProgressStore | None = None, restart: bool = False) -> None:
+        self.course, self.name, self.progress = course, name, progress
+        self.lesson, self.key = course.load(name), course.key(name)
+        ask_about_programs(self.lesson, lambda sentence: False)  # The screen cannot ask about the next lesson.
+        self.attempt = Attempt(self.lesson.name, self.lesson.edition)
+        self.trouble = ""
+        self.is_watched = False
+        """Whether its author wants it reloaded when its file changes."""
+        self._done: set[str] = set()
+        if progress is not None:
+            with self._spared():
+                self._done = {key for key, each in progress.standings().items() if each.done}
+                self._resume(None if restart else progress.attempt(self.key))
+        self._since = time.monotonic()
+
+    def _resume(self, earlier: Attempt | None) -> None:
+        """A finished lesson opens at its first page and keeps its marks."""
+        if earlier is not None and earlier.edition == self.lesson.edition:
+            self.attempt = earlier
+            if earlier.done and earlier.page + 1 == len(self.lesson.pages):
+                earlier.page = 0
+
+    @contextmanager
+    def _spared(self) -> Iterator[None]:
+        try:
+            yield
+        except BadInput as error:
+            self.trouble = str(error)
+
+    def save(self) -> None:
+        """Remember the attempt and the time spent on it. Merely opening a lesson replaces nothing."""
+        now = time.monotonic()
+        self.attempt.seconds, self._since = self.attempt.seconds + min(now - self._since, LONGEST_THOUGHT), now
+        if self.progress is not None and self.attempt.moves:
+            with self._spared():
+                self.progress.save(self.key, self.lesson, self.attempt)
+                self.trouble = ""
+
+    def hand_in(self, player: LessonPlayer) -> str:
+        """Try the reader's file in the current folder, or write its skeleton and say so. Raises BadInput."""
+        exercise = player.exercise
+        assert exercise is not None, "Code is handed in on a page that asks for it."
+        if os.path.lexists(exercise.file):
+            player.submit(read_text(exercise.file))
+            return ""
+        Output("a lesson", exercise.file).write(exercise.skeleton.encode())
+        return player.say("skeleton", exercise.file)
+
+    def reread(self) -> Sitting:
+        """The lesson as its file is now, at the same page and with all pages open. Raises BadInput."""
+        other = Sitting(self.course, self.name)
+        other.is_watched, other.attempt.furthest = True, len(other.lesson.pages) - 1
+        other.attempt.page = min(self.attempt.page, other.attempt.furthest)
+        return other
+
+    def following(self) -> Cover | None:
+        """The next lesson of the course that is not finished."""
+        with suppress(BadInput):  # Another lesson's file is broken.
+            return self.course.upcoming(self._done, self.key)
+        return None
+
+    def greeting(self, player: LessonPlayer) -> str:
+        """What to say when the lesson opens; often nothing."""
+        if self.trouble or self.progress is None:
+            return self.trouble
+        if player.number:
+            return player.say("resumed", player.number + 1)
+        done = {Path(key).stem for key in self._done}
+        missing = [name for name in self.lesson.cover.requires if name not in done]
+        return player.say("requires", ", ".join(missing)) if missing else ""
+
+    def farewell(self, player: LessonPlayer) -> str:
+        """Save, and say what is kept."""
+        self.save()
+        if self.trouble or self.progress is None or not self.attempt.moves:
+            return self.trouble or player.say("nothing-kept")
+        score, lesson = self.attempt.score(self.lesson), self.lesson
+        points = player.say("points", score.points, score.most)
+        return player.say("kept-done" if self.attempt.done else "kept", lesson.name, points, player.number + 1)
+
+
+def rows(course: Course, progress: ProgressStore, names: tuple[str, ...] = ()) -> list[dict[str, object]]:
+    """A flat record for each of these lessons, or for all of the course. One that was not begun has zeros."""
+    standings, found = progress.standings(), []
+    for name in names or (cover.name for cover in course.covers):
+        fields = msgspec.to_builtins(standings.get(course.key(name), AttemptSummary()))
+        score = fields.pop("score")
+        found.append({"lesson": name, **fields, **score})
+    return found
+
+
+def as_csv(records: list[dict[str, object]]) -> str:
+    """The records with a line of headings."""
+    text = io.StringIO()
+    writer = csv.DictWriter(text, list(records[0]), lineterminator="\n")
+    writer.writeheader()
+    writer.writerows({name: as_cell(value) for name, value in each.items()} for each in records)
+    return text.getvalue().rstrip("\n")

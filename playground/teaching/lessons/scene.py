@@ -1,0 +1,217 @@
+"""The cluster of a lesson, with everything that acts on it by itself: a run, a storm, the watch for a goal.
+
+A scene is sans-IO. It acts only at instants that it has asked for (`wants_at`), so a lesson has the same history on the
+screen and headless. An earlier page is reached by playing a new scene up to it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack
+from copy import copy
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import NamedTuple
+
+from nodes.dice import Dice
+from playground.io.errors import BadInput
+from playground.runs.chaos.schedule import storm
+from playground.runs.meter import breaks_something
+from playground.runs.predicates import Value, evaluate, look_up
+from playground.runs.script import GRID, Claim, Line, Script, named
+from playground.session.language.conditions import Condition, Term, asks
+from playground.session.language.resolve import bind_node, resolve_node
+from playground.session.language.values import Group, Who
+from playground.session.own_code import hosting, with_node
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.session import Session
+from playground.session.spec import Spec
+from playground.teaching.lessons.consent import must_be_allowed
+from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Page, Setup
+
+COSTLY = ("broken", "latency", "rate", "requests")
+"""Questions that go through the whole history."""
+COARSE = 50_000
+"""The time between two looks at a goal that asks one of them, and the longest for any other; microseconds."""
+WHERE = "the lesson"
+
+Opener = Callable[[Spec, int], Session]
+"""Makes the session of a spec and a seed, with whatever observers its caller needs."""
+
+
+class Submission(NamedTuple):
+    """Python for the servers. Unless it `is_trusted`, it runs in a sandbox."""
+
+    file: str
+    source: str
+    is_trusted: bool
+
+    def admit(self, spec: Spec, stack: ExitStack) -> Spec:
+        """The cluster with these servers, for as long as `stack` is open. Raises BadInput."""
+        if self.is_trusted:
+            return with_node(spec, self.file, self.source)
+        path = Path(stack.enter_context(TemporaryDirectory())) / self.file
+        path.write_text(self.source, encoding="utf-8")
+        return stack.enter_context(hosting().confined(str(path)))(spec)
+
+
+class Scene:
+    """A cluster at time 0. Its bug stays planted, in the whole process, until `close`."""
+
+    def __init__(self, setup: Setup, opener: Opener = Session, code: Submission | None = None) -> None:
+        must_be_allowed(setup)
+        self.setup, self.code = setup, code
+        with ExitStack() as planting:
+            planting.enter_context(with_bug(setup.bug))
+            self.session = opener(code.admit(setup.spec, planting) if code else setup.spec, setup.seed)
+            gusts = storm(setup.chaos, setup.seed, setup.spec, ()) if setup.chaos else ()
+            self._planting = planting.pop_all()
+        self._storm = Script(self.session, (), WHERE, gusts)
+        self._storm.advance()
+        self.names: dict[str, Group] = {}
+        """The names that the lesson has given to nodes, and `it`."""
+        self.script: Script | None = None
+        self.began = 0
+        """The instant at which the last script began."""
+        self.failures: list[Claim] = []
+        """The steps of the last script that did not come true."""
+        self.goal: Goal | None = None
+        """The goal that is being watched for."""
+        self.is_reached = False
+        self.commands: list[str] = []
+        """What has been done for the goal, resolved. The storm's commands are not the reader's."""
+        self._counted = self._look_at = 0
+        self._deadline: int | None = None
+        self._patience: int | None = None
+
+    def close(self) -> None:
+        """Remove the bug, and end the sandbox. Closing twice is fine."""
+        self._planting.close()
+
+    def fork(self) -> Scene:
+        """An idle scene's copy, without the rest of its storm. It has the bug for as long as this one is open."""
+        other = copy(self)
+        other.session, other.names, other.commands = self.session.fork(), dict(self.names), []
+        other._storm, other._planting = Script(other.session, (), WHERE), ExitStack()
+        return other
+
+    # ------------------------------------------------------------ questions
+
+    @property
+    def now(self) -> int:
+        return self.session.world.now
+
+    def holds(self, condition: Condition) -> bool:
+        """Whether the condition holds. It does not if it names something that is not there, or not yet."""
+        try:
+            return evaluate(condition, self.session, named(self.names))
+        except BadInput:
+            return False
+
+    def value(self, term: Term) -> Value:
+        """The value of a term; None if it names something that is not there."""
+        try:
+            return look_up(term, self.session, named(self.names))
+        except BadInput:
+            return None
+
+    def node(self, who: Who) -> str:
+        """The node that `who` denotes; empty if there is none. It has dice of its own, as looking changes nothing."""
+        try:
+            return resolve_node(bind_node(who, self.names), self.session.world, self.setup.spec, Dice(0, "shown"))
+        except BadInput:
+            return ""
+
+    def meets(self, goal: Goal) -> bool:
+        """Whether everything holds that the goal needs."""
+        return all(self.holds(need.condition) for need in goal.needs)
+
+    # ------------------------------------------------------------ being driven
+
+    def start(self, lines: tuple[Line, ...], patience: int | None = None) -> None:
+        """Begin these steps. With `patience`, they are a solution: the goal must hold that soon after the last one."""
+        self.script, self.failures = Script(self.session, lines, WHERE, names=self.names), []
+        self._patience, self.began = patience, self.now
+        self.look()
+
+    def watch(self, goal: Goal | None) -> None:
+        """Watch for a goal from now on, or for none."""
+        self.goal, self.is_reached, self.commands = goal, False, []
+        self.script = self._deadline = self._patience = None
+        self._counted, self._look_at = len(self.session.interventions), self.now + GRID
+
+    @property
+    def wants_at(self) -> int | None:
+        """The instant at which to call `look` next; None if nothing runs and no goal is open."""
+        own = [self.script.next_at()] if self.script else []
+        own += [self._look_at] if self._is_watching else []
+        return min(at for at in (*own, self._storm.next_at()) if at is not None) if own else None
+
+    @property
+    def _is_watching(self) -> bool:
+        """A solution is played to its end even if it passes through the goal, because the next page relies on it."""
+        return self.goal is not None and not (self.script and self._patience is not None)
+
+    def look(self) -> None:
+        """Carry out what is due, and see whether the goal is reached."""
+        if self.script is not None:
+            self.script.advance()
+            if self.script.next_at() is None:
+                self.failures, self.script = [each for each in self.script.judged() if not each.held], None
+                self._deadline = None if self._patience is None else self.now + self._patience
+        self.commands += [each.text for each in self.session.interventions[self._counted :]]
+        self._storm.advance()
+        self._counted = len(self.session.interventions)
+        if self.goal is not None and self._is_watching:
+            self._see(self.goal)
+
+    def _see(self, goal: Goal) -> None:
+        self.is_reached = self.meets(goal) and not breach(goal, self.commands)
+        if self.is_reached or (self._deadline is not None and self.now >= self._deadline):
+            self.goal = self.script = None
+        elif any(asks(need.condition, COSTLY) for need in goal.needs):
+            self._look_at = self.now + COARSE
+        else:
+            self._look_at = min(self.now + COARSE, max(self.now + GRID, self.session.world.next_at() or 0))
+
+    # ------------------------------------------------------------ at full speed
+
+    def play(self, lines: tuple[Line, ...], patience: int | None = None) -> None:
+        """Like `start`, to the end."""
+        self.start(lines, patience)
+        while (at := self.wants_at) is not None:
+            self.session.run_until(at)
+            self.look()
+
+    def perform(self, page: Page) -> None:
+        """Do the task of a page in the lesson's own way."""
+        self.watch(page.task if isinstance(page.task, Goal) else None)
+        if isinstance(page.task, Demonstration):
+            self.play(page.task.lines)
+        elif isinstance(page.task, Goal):
+            self.play(page.task.solution, page.task.within)
+
+
+def scene_at(lesson: Lesson, page: int, setup: Setup | None = None, opener: Opener = Session) -> Scene:
+    """The cluster as the lesson expects it at the top of this page; with `setup`, that one after the same steps."""
+    scene = Scene(setup or lesson.setup_of(page), opener)
+    try:
+        for each in lesson.pages[lesson.opening(page) : page]:
+            scene.perform(each)
+    except BaseException:
+        scene.close()
+        raise
+    return scene
+
+
+def faults_in(commands: Iterable[str]) -> int:
+    """How much of a budget these resolved commands use."""
+    return sum(map(breaks_something, commands))
+
+
+def breach(goal: Goal, commands: list[str]) -> tuple[str, object] | None:
+    """The rule of the goal that these resolved commands break, as the id of a sentence and what fills its gap."""
+    for word in goal.forbidden:
+        if any(word in each.split() for each in commands):
+            return "forbidden", word
+    return ("over-budget", goal.faults) if goal.faults is not None and faults_in(commands) > goal.faults else None

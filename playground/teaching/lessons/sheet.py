@@ -1,0 +1,281 @@
+"""What the reader of a lesson sees at one moment, as a value. The screen, the plain form and the web pages draw it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache
+from typing import Literal, NamedTuple
+
+from msgspec.structs import replace
+
+from playground.checks.drawing import words
+from playground.checks.histories.history import Operation
+from playground.checks.verdict import CheckResult
+from playground.debug.causes.diagram import Diagram
+from playground.debug.causes.graph import Graph
+from playground.io.amounts import duration
+from playground.io.escaping import brief
+from playground.runs.meter import judged
+from playground.runs.predicates import calls_in
+from playground.runs.script import Line
+from playground.session.language import write_step
+from playground.session.language.conditions import Condition
+from playground.session.language.steps import Expect, ExpectFor, Show, Wait
+from playground.session.planted_bugs.catalogue import planted_bug
+from playground.session.session import Session
+from playground.teaching.lessons.catalogue import Phrases
+from playground.teaching.lessons.lesson import Demonstration, Goal, Predict, Quiz
+from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
+from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
+from playground.teaching.lessons.scene import breach, faults_in
+from playground.teaching.lessons.wording import lacking, number_of
+
+MOST_OPERATIONS = 8
+"""In one drawing."""
+
+Tone = Literal["prose", "code", "drawing", "ask", "option", "chosen", "good", "bad", "plain", "muted", "gap"]
+
+
+class Passage(NamedTuple):
+    """A paragraph, with a `label` before it. `prose` is Markdown; the others know only `code spans`."""
+
+    tone: Tone
+    text: str = ""
+    label: str = ""
+
+
+GAP = Passage("gap")
+
+
+class Sheet(NamedTuple):
+    """`body` is to be read; `task` is what runs, what is asked and what is left to do."""
+
+    body: tuple[Passage, ...]
+    task: tuple[Passage, ...]
+
+
+def sheet(player: LessonPlayer) -> Sheet:
+    """The current page; after the last one, the score."""
+    verdicts = [verdict(bet, player.say) for bet in player.decided]
+    if player.stage is Stage.OVER:
+        return Sheet(_spaced(*verdicts, _ending(player)), _spaced(_changes(player)))
+    text = [Passage("prose", player.page.text)] if player.page.text else []
+    body = _spaced(*verdicts, text, exhibits(player))
+    task = _spaced(_commands(player), *_questions(player), _goal(player), _changes(player))
+    return Sheet(body if body or task else (Passage("muted", player.say("look")),), task)
+
+
+def _spaced(*groups: Iterable[Passage]) -> tuple[Passage, ...]:
+    """The passages of all groups, with a gap between those that have any."""
+    return tuple(each for group in map(list, groups) if group for each in (GAP, *group))[1:]
+
+
+def code(lines: tuple[Line, ...]) -> str:
+    """Steps in the command language."""
+    return "\n".join(write_step(line.step) for line in lines)
+
+
+def preview(run: Demonstration) -> str:
+    """What a run does, without what it expects: that would give the answer away."""
+    steps = []
+    for step in (line.step for line in run.lines if not isinstance(line.step, Expect | Show)):
+        if isinstance(step, ExpectFor):
+            step = Wait(step.duration)
+        elif deeds := getattr(step, "deeds", ()):
+            step = replace(step, deeds=tuple(replace(each, refused=False) for each in deeds))
+        steps.append(write_step(step))
+    return "\n".join(steps)
+
+
+# ---------------------------------------------------------------- questions
+
+
+def _commands(player: LessonPlayer) -> Iterator[Passage]:
+    if isinstance(player.page.task, Demonstration) or isinstance(player.page.question, Predict):
+        yield Passage("muted", player.say("running" if player.stage is Stage.RUNNING else "runs-next"))
+        yield Passage("code", preview(player.lesson.next_run(player.number)[1]))
+
+
+def _questions(player: LessonPlayer) -> Iterator[Iterable[Passage]]:
+    if player.asked is not None:
+        yield question(player.asked, player.say, player.bets.get(player.number))
+        return
+    for page, asked in player.lesson.answered_by(player.number).items():
+        given = player.bets.get(page, NO_IDEA)
+        yield Passage("ask", asked.text), Passage("chosen", _answer(asked, given, player.say), player.say("your-bet"))
+
+
+def question(asked: Predict | Quiz, say: Phrases, given: str | None = None) -> Iterator[Passage]:
+    """A question with its options, of which the `given` one is marked."""
+    yield Passage("ask", asked.text, say("predict" if isinstance(asked, Predict) else "quiz"))
+    for number, option in enumerate(asked.options, 1):
+        yield Passage("chosen" if given == str(number) else "option", option.text, str(number))
+    if asked.options:
+        yield Passage("chosen" if given == NO_IDEA else "option", say("no-idea"), "0")
+    elif given is not None:
+        yield Passage("chosen", _answer(asked, given, say), say("your-bet"))
+
+
+def _answer(asked: Predict | Quiz, answer: str, say: Phrases) -> str:
+    return say("no-idea") if answer == NO_IDEA else option_of(asked, answer).text
+
+
+def verdict(bet: Bet, say: Phrases) -> Iterator[Passage]:
+    """The question, what was right and why, and why a wrong bet was wrong."""
+    asked, right = bet.asked, [option_of(bet.asked, each) for each in bet.truths]
+    label = say(f"{'predict' if isinstance(asked, Predict) else 'quiz'}-{'right' if bet.is_right else 'truth'}")
+    yield Passage("muted", asked.text)
+    yield Passage("good" if bet.is_right else "plain", " / ".join(each.text for each in right) or say("none"), label)
+    yield from (Passage("plain", why) for why in (*(each.why for each in right), asked.why) if why)
+    if not bet.is_right and bet.given != NO_IDEA:
+        wrong = option_of(asked, bet.given)
+        yield Passage("bad", wrong.text, say("your-bet"))
+        if wrong.why:
+            yield Passage("plain", wrong.why)
+
+
+# ---------------------------------------------------------------- goals
+
+
+def _goal(player: LessonPlayer) -> Iterator[Passage]:
+    goal, say, scene = player.goal, player.say, player.scene
+    if goal is None:
+        return
+    yield Passage("good", goal.text, say("done")) if scene.is_reached else Passage("ask", goal.text, say("your-turn"))
+    if player.is_shown:
+        yield from (Passage("muted", say("solution")), solution(goal))
+    if scene.is_reached:
+        for check in _broken_in((need.condition for need in goal.needs), player):
+            yield from _check(check, player)
+    elif not player.is_shown:
+        yield from _standing(goal, player) if goal.exercise is None else _trial(goal, goal.exercise.file, player)
+        for number, hint in enumerate(goal.hints[: player.hints], 1):
+            yield Passage("plain", hint, say("hint", number, len(goal.hints)))
+
+
+def solution(goal: Goal) -> Passage:
+    """The lesson's own commands, or its own class."""
+    if goal.exercise is None:
+        return Passage("code", code(goal.solution))
+    return Passage("prose", f"```python\n{goal.exercise.reference}```")
+
+
+def _trial(goal: Goal, file: str, player: LessonPlayer) -> Iterator[Passage]:
+    """What the reader's code has to stand, and how its last try has failed."""
+    yield from (Passage("muted", player.say("trial", file)), Passage("code", code(goal.solution)))
+    if player.scene.code is not None and player.stage is Stage.CODING:
+        failing = _broken_in((need.condition for need in goal.needs), player)
+        yield from _check(failing[0], player) if failing else _standing(goal, player)
+
+
+def _standing(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+    say, scene = player.say, player.scene
+    for need in goal.needs:
+        number = number_of(need, scene) if need.text else ""
+        for each in lacking((need,), scene, say):
+            yield Passage(
+                "plain", say("now", each, number) if number else each, say("to-do" if need.text else "not-yet")
+            )
+    yield from (Passage("bad", say("step-fails", one.text, one.detail)) for one in scene.failures if one.line == TYPED)
+    yield from rules(goal, say, faults_in(scene.commands))
+    if broken := breach(goal, scene.commands):
+        yield Passage("bad", say(*broken))
+
+
+def rules(goal: Goal, say: Phrases, used: int = 0) -> Iterator[Passage]:
+    """The budget of a goal and what it forbids."""
+    if goal.faults is not None:
+        yield Passage("muted", say("budget", used, goal.faults))
+    if goal.forbidden:
+        yield Passage("muted", say("without", ", ".join(goal.forbidden)))
+
+
+def _changes(player: LessonPlayer) -> Iterator[Passage]:
+    if player.changes:
+        yield Passage("bad", "", player.say("changed"))
+        yield from (Passage("option", each, "-") for each in player.changes[:3])
+        yield Passage("muted", player.say("put-right"))
+
+
+def _ending(player: LessonPlayer) -> Iterator[Passage]:
+    say, score = player.say, player.attempt.score(player.lesson)
+    yield Passage("good", say("points", score.points, score.most), say("finished"))
+    yield Passage("plain", say("score-questions", score.right, score.questions))
+    yield Passage("plain", say("score-goals", score.reached, score.goals))
+    yield Passage("plain", say("score-help", score.hints, score.shown))
+    for bug in dict.fromkeys(page.setup.bug for page in player.lesson.pages if page.setup and page.setup.bug):
+        yield from (GAP, Passage("plain", planted_bug(bug).mutation.forgets, say("bug")))
+        yield Passage("code", f"playground museum show {bug}")
+
+
+# ---------------------------------------------------------------- what a page shows of the cluster
+
+
+def exhibits(player: LessonPlayer) -> Iterator[Passage]:
+    """The values, operations and checks on the page. A failing check that a bet was about is among them."""
+    focus, scene = player.page.focus, player.scene
+    if focus.moment is not None and player.stage is not Stage.RUNNING:
+        yield Passage("muted", player.say("moment", duration(moment_of(player))))
+    for gauge in focus.gauges:
+        value = scene.value(gauge.term)
+        yield Passage("plain", "-" if value is None else rounded(value), f"{gauge.text}:")
+    if focus.operations is not None:
+        run = judged(scene.session)
+        operations = run.histories[focus.service] if focus.service else run.operations
+        chosen = [each for each in operations if focus.operations in ("", str(each.key))]
+        yield Passage("drawing", _bars(chosen)) if chosen else Passage("muted", player.say("no-operations"))
+    conditions = (option.condition for bet in player.decided for option in bet.asked.options)
+    for check in dict.fromkeys((*focus.checks, *_broken_in(conditions, player))):
+        yield from _check(check, player)
+
+
+def moment_of(player: LessonPlayer) -> int:
+    """The instant that the page shows, microseconds."""
+    moment, now = player.page.focus.moment, player.scene.now
+    return now if moment is None else max(0, now + moment) if moment < 0 else min(now, moment)
+
+
+def diagram_of(player: LessonPlayer) -> Diagram:
+    """The last run in space and time, or everything since the page's `moment`."""
+    scene, focus = player.scene, player.page.focus
+    since = scene.began if focus.moment is None else moment_of(player)
+    return Diagram(Graph.of(scene.session.recording()), since, max(scene.now, since + 1), focus.service)
+
+
+def _broken_in(conditions: Iterable[Condition | None], player: LessonPlayer) -> list[str]:
+    calls = dict.fromkeys(call for each in conditions if each is not None for call in calls_in(each))
+    failing = (call for call in calls if call.function == "broken" and player.scene.holds(call))
+    return [str(player.scene.value(call.arguments[0])) for call in failing]
+
+
+def _check(name: str, player: LessonPlayer) -> Iterator[Passage]:
+    session = player.scene.session
+    result = _results(session, session.world.now, len(session.interventions))[name]
+    if not result.violations:
+        yield Passage("plain", player.say(f"check-{result.verdict}", name))
+        return
+    first = result.violations[0]
+    yield Passage("bad", str(first), player.say("check-fail", name))
+    if operations := [each for each in first.evidence if isinstance(each, Operation)]:
+        yield Passage("drawing", _bars(operations))
+
+
+@lru_cache(maxsize=1)
+def _results(session: Session, now: int, commands: int) -> dict[str, CheckResult]:
+    """Judging is costly, and a page is drawn many times in one state. The numbers tell the states apart."""
+    return {each.name: each for each in judged(session).result().checks}
+
+
+def _bars(operations: Sequence[Operation]) -> str:
+    """The last operations as bars in the order of time, narrow enough for the lesson's column."""
+    spans = [(each.invoked_at or 0, None if each.outcome == "info" else each.ended_at, each) for each in operations]
+    spans = sorted(spans, key=lambda span: span[0])[-MOST_OPERATIONS:]
+    instants = sorted({at for began, ended, _ in spans for at in (began, ended) if at is not None})
+    scale = max(1, 2 * MOST_OPERATIONS // len(instants))
+    width, lines = scale * (len(instants) - 1) + 2, []
+    for began, ended, each in spans:
+        left, right = scale * instants.index(began), width - 1 if ended is None else scale * instants.index(ended)
+        bar = f"{' ' * left}├{'─' * (right - left - 1)}{'┄' if ended is None else '┤'}"
+        verb, _, rest = words(each).partition(" ")
+        lines.append(f"{bar:{width}} {str(each.process).partition('/')[0]} {brief(f'{verb} {each.key} {rest}')}")
+    return "\n".join(lines)

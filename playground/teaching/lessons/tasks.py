@@ -1,0 +1,308 @@
+"""Parses the fenced blocks: lines to run, questions, goals, claims and what to show.
+
+Questions to the cluster are conditions in braces, at the end of a line.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from algorithms.machine import Record
+from playground.io.amounts import read_whole
+from playground.io.errors import BadInput
+from playground.io.ranges import Range
+from playground.runs.script import Line
+from playground.session.language import Names, Term, introduced, parse_condition, parse_step, read_duration, read_share
+from playground.session.language.conditions import Both, Call, Condition, Constant, Negation
+from playground.session.language.names import no_such
+from playground.session.language.steps import Let
+from playground.session.planted_bugs.catalogue import planted_bug
+from playground.session.recording import Recording
+from playground.teaching.lessons.blocks import Block, Written
+from playground.teaching.lessons.lesson import (
+    CounterRun,
+    Exercise,
+    Focus,
+    Gauge,
+    Goal,
+    Need,
+    Option,
+    Predict,
+    Premise,
+    Quiz,
+    Setup,
+)
+
+OTHERWISE = "otherwise"
+RIGHT = "{right}"
+MOST_OPTIONS = 9
+"""Each has a digit."""
+BUDGET = Range(0, 1_000)
+PATIENCE = 10_000_000
+"""The default time limit of a solution: ten virtual seconds."""
+PANES = ("tile", "map", "overview", "service", "events", "inspect", "time", "diagram")
+SHOWABLE = ("service", "pane", "node", "key", "events", "moment", "diagram", "operations", "check", "value")
+SETTING = re.compile(r"set\s+[\w.]+\s*=")
+"""A command may begin with `set` too."""
+
+
+class Entry(NamedTuple):
+    """A line of a block with those that continue it. `word` is its keyword, or empty for free text."""
+
+    number: int
+    word: str
+    text: str
+
+
+class Place(Record, frozen=True):
+    """The file that is being read, and the nodes and services that its sentences may name."""
+
+    where: str
+    names: Names
+
+    def wrong(self, line: int, sentence: str) -> BadInput:
+        """An error on this line, to be raised by the caller."""
+        return BadInput(f"{self.where}, line {line}: {sentence}")
+
+    @contextmanager
+    def at(self, line: int) -> Iterator[None]:
+        """Add the file and the line to an error inside the block."""
+        try:
+            yield
+        except BadInput as error:
+            raise self.wrong(line, str(error)) from None
+
+    def condition(self, text: str, line: int) -> Condition:
+        """Parse a condition."""
+        return parse_condition(text, self.where, line, self.names)
+
+    def braces(self, entry: Entry) -> tuple[str, str]:
+        """The text before the braces that end a line, and the text in them."""
+        before, brace, inside = entry.text.rpartition("{")
+        if not brace or not inside.endswith("}"):
+            raise self.wrong(entry.number, "the line must end with a condition in braces")
+        return before.strip(), inside[:-1].strip()
+
+    def term(self, entry: Entry) -> Term:
+        """The question in the braces that end a line."""
+        found = self.condition(self.braces(entry)[1], entry.number)
+        if not isinstance(found, Term):
+            raise self.wrong(entry.number, f'"{entry.word}" takes a question like {{role(n1)}}, not a comparison')
+        return found
+
+    def known(self, entry: Entry, known: tuple[str, ...]) -> str:
+        """The text of a line, which must be one of `known`."""
+        if entry.text not in known:
+            raise self.wrong(entry.number, no_such(entry.word, entry.text, known, known))
+        return entry.text
+
+
+def _entries(block: Block, keywords: tuple[str, ...]) -> list[Entry]:
+    entries: list[Entry] = []
+    for line in _meant(block.lines):
+        word, _, rest = line.text.partition(" ")
+        continues = line.is_indented and bool(entries)
+        if word in keywords and not (continues and word not in ("-", "why", "hint")):
+            entries.append(Entry(line.number, word, rest.strip()))
+        elif continues:
+            entries[-1] = entries[-1]._replace(text=f"{entries[-1].text} {line.text}")
+        else:
+            entries.append(Entry(line.number, "", line.text))
+    return entries
+
+
+def _meant(lines: Iterable[Written]) -> list[Written]:
+    return [line for line in lines if not line.text.startswith("#")]
+
+
+# ---------------------------------------------------------------- run, solution, counter
+
+
+def read_steps(written: Iterable[Written], place: Place) -> tuple[tuple[Line, ...], Place]:
+    """The steps, and a `Place` with the names that they give to nodes."""
+    lines = []
+    for each in _meant(written):
+        step = parse_step(each.text, place.where, each.number, place.names)
+        place = Place(place.where, place.names.and_nodes(introduced(step)))
+        lines.append(Line(each.number, step))
+    return tuple(lines), place
+
+
+def read_lines(block: Block, place: Place) -> tuple[tuple[Line, ...], Place]:
+    """The same for a block, which must not be empty."""
+    if not _meant(block.lines):
+        raise place.wrong(block.line, f"this {block.kind} is empty")
+    return read_steps(block.lines, place)
+
+
+def counter(block: Block, setup: Setup, usual: tuple[Line, ...], place: Place) -> CounterRun:
+    """Parse `if TEXT`, `set KEY=VALUE`, `plant BUG`, `seed NUMBER`, and steps that replace the `usual` ones."""
+    text, steps, settings = "", [], []
+    for line in block.lines:
+        word, _, rest = (part.strip() for part in line.text.partition(" "))
+        with place.at(line.number):
+            if word == "if":
+                text = rest.rstrip(".")
+            elif word == "seed":
+                setup = replace(setup, seed=read_whole(rest))
+            elif word == "plant":
+                setup = replace(setup, bug="" if rest == "nothing" else planted_bug(rest).mutation.name)
+            elif SETTING.match(line.text):
+                settings.append(rest)
+            else:
+                steps.append(line)
+    if settings:
+        from playground.debug.travel.comparison import with_settings  # It loads all judges.
+
+        with place.at(block.line):
+            setup = replace(setup, spec=with_settings(Recording(setup.spec, setup.seed, (), 0), settings).spec)
+        place = Place(place.where, place.names.and_nodes((*setup.spec.nodes, *setup.spec.clients)))
+    return CounterRun(block.line, text, setup, read_steps(steps, place)[0] or usual)
+
+
+# ---------------------------------------------------------------- claim and show
+
+
+def premises(block: Block, place: Place) -> tuple[Premise, ...]:
+    """Parse a block with one condition per line."""
+    return tuple(Premise(line.number, place.condition(line.text, line.number)) for line in _meant(block.lines))
+
+
+def focus(block: Block, shown: Focus, place: Place) -> Focus:
+    """Add the lines of a `show` to what is `shown` already."""
+    for entry in _entries(block, SHOWABLE):
+        shown = replace(shown, **_shown(entry, shown, place))
+    return shown
+
+
+def _shown(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
+    match entry.word:
+        case "service":
+            return {"service": place.known(entry, place.names.services)}
+        case "pane":
+            return {"pane": place.known(entry, PANES)}
+        case "diagram":
+            return {"pane": entry.word}
+        case "key" | "events" | "operations":
+            return {entry.word: entry.text}
+        case "node":
+            step = parse_step(f"let shown_node = {entry.text}", place.where, entry.number, place.names)
+            assert isinstance(step, Let), "A line that begins with let is one."
+            return {"node": step.who}
+        case "moment":
+            with place.at(entry.number):
+                return {"moment": read_duration(entry.text)}
+        case "check":
+            return {"checks": (*shown.checks, place.known(entry, place.names.checks))}
+        case "value":
+            return {"gauges": (*shown.gauges, Gauge(place.braces(entry)[0], place.term(entry)))}
+        case _:
+            raise place.wrong(entry.number, no_such("thing to show", entry.text.split()[0], SHOWABLE, SHOWABLE))
+
+
+# ---------------------------------------------------------------- predict and quiz
+
+
+def predict(block: Block, place: Place) -> Predict:
+    """Parse the question, followed by `- TEXT {CONDITION}` for each option, or by `answer {TERM}`."""
+    entries = _entries(block, ("-", "why", "answer", "tolerance"))
+    text, why, offered = _question(block, entries, place)
+    options = []
+    for entry, reason in offered:
+        before, inside = place.braces(entry)
+        options.append(Option(before, None if inside == OTHERWISE else place.condition(inside, entry.number), reason))
+    term, tolerance = None, 0.0
+    for entry in entries:
+        if entry.word == "answer":
+            term = place.term(entry)
+        elif entry.word == "tolerance":
+            with place.at(entry.number):
+                tolerance = read_share(entry.text)
+    if len(options) == 1 or bool(options) == (term is not None):
+        sentence = 'a predict has options ("- TEXT {CONDITION}", two or more) or one "answer {TERM}"'
+        raise place.wrong(block.line, sentence)
+    return Predict(text, tuple(options), term, tolerance, why)
+
+
+def quiz(block: Block, place: Place) -> Quiz:
+    """Parse the question, followed by `- TEXT` for each option, of which one ends with `{right}`."""
+    text, why, offered = _question(block, _entries(block, ("-", "why")), place)
+    right = [number for number, (entry, _) in enumerate(offered, 1) if entry.text.endswith(RIGHT)]
+    if len(offered) < 2 or len(right) != 1:
+        raise place.wrong(block.line, f'a quiz has two or more options ("- TEXT"), and exactly one ends with {RIGHT}')
+    options = tuple(Option(entry.text.removesuffix(RIGHT).strip(), None, reason) for entry, reason in offered)
+    return Quiz(text, options, right[0], why)
+
+
+def _question(block: Block, entries: list[Entry], place: Place) -> tuple[str, str, list[tuple[Entry, str]]]:
+    """The question, its own `why`, and each option with the `why` that follows it."""
+    offered: list[Entry] = []
+    reasons = [""]
+    for entry in entries:
+        if entry.word == "-":
+            offered.append(entry)
+            reasons.append("")
+        elif entry.word == "why":
+            reasons[-1] = f"{reasons[-1]} {entry.text}".strip()
+        elif not entry.word and offered:
+            raise place.wrong(entry.number, 'after an option comes "why TEXT", another option, or an indented line')
+    text = " ".join(entry.text for entry in entries if not entry.word)
+    if not text:
+        raise place.wrong(block.line, f"this {block.kind} asks nothing")
+    if len(offered) > MOST_OPTIONS:
+        raise place.wrong(block.line, f"a {block.kind} has {MOST_OPTIONS} options at most")
+    return text, reasons[0], list(zip(offered, reasons[1:], strict=True))
+
+
+# ---------------------------------------------------------------- goal
+
+
+def goal(block: Block, solution: tuple[Line, ...], place: Place) -> Goal:
+    """Parse the task in words, `{CONDITION}`, `need TEXT {CONDITION}`, `faults`, `forbid`, `hint` and `within`."""
+    entries = _entries(block, ("need", "faults", "forbid", "hint", "within"))
+    return _filled(Goal("", (), PATIENCE, (), solution), entries, block, place)
+
+
+def exercise(block: Block, skeleton: Block, reference: Block, trial: tuple[Line, ...], place: Place) -> Goal:
+    """Parse the task in words, `file NAME.py`, `hint` and `need`. Every check of the cluster must hold too."""
+    entries = _entries(block, ("file", "need", "hint"))
+    file = next((each.text for each in entries if each.word == "file"), "")
+    if not re.fullmatch(r"\w{1,40}\.py", file, re.ASCII):
+        raise place.wrong(block.line, 'a code names the file of the reader, without a folder, as in "file echo.py"')
+    checks = tuple(Need("", Negation(Call("broken", (Constant(each),)))) for each in place.names.checks)
+    found = Goal("", checks, 0, (), trial, exercise=Exercise(file, f"{skeleton.source}\n", f"{reference.source}\n"))
+    return _filled(found, [each for each in entries if each.word != "file"], block, place)
+
+
+def _filled(found: Goal, entries: list[Entry], block: Block, place: Place) -> Goal:
+    for entry in entries:
+        if entry.word == "need" or (not entry.word and entry.text.startswith("{")):
+            text, inside = place.braces(entry)
+            whole = place.condition(inside, entry.number)
+            parts = whole.conditions if isinstance(whole, Both) and not text else (whole,)
+            found = replace(found, needs=(*found.needs, *(Need(text, part) for part in parts)))
+        else:
+            with place.at(entry.number):
+                found = _with(found, entry)
+    if not found.needs or not found.text:
+        raise place.wrong(block.line, "a goal needs a task in words, and in braces the condition that ends it")
+    return found
+
+
+def _with(found: Goal, entry: Entry) -> Goal:
+    match entry.word:
+        case "hint":
+            return replace(found, hints=(*found.hints, entry.text))
+        case "within":
+            return replace(found, within=read_duration(entry.text))
+        case "faults":
+            return replace(found, faults=read_whole(entry.text, BUDGET))
+        case "forbid":
+            return replace(found, forbidden=(*found.forbidden, *entry.text.replace(",", " ").split()))
+        case _:
+            return replace(found, text=f"{found.text} {entry.text}".strip())

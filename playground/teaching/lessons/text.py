@@ -1,0 +1,75 @@
+"""Lessons as text: the list of a course, and a lesson for reading without a cluster."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterator, Mapping
+
+from playground.io.escaping import as_argument
+from playground.teaching.lessons.catalogue import HOME, Phrases
+from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Lesson, Page, Predict
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.progress import AttemptSummary
+from playground.teaching.lessons.sheet import preview, rules
+
+
+def list_text(course: Course, standings: Mapping[str, AttemptSummary]) -> str:
+    """The course, with a line for each lesson, a tick at the finished ones, and the lesson to take next."""
+    say, lines, part = Phrases(course.language), [], ""
+    width = max(len(cover.name) for cover in course.covers)
+    for number, cover in enumerate(course.covers, 1):
+        if cover.part not in ("", part):
+            lines += ["", part := cover.part]
+        at = standings.get(course.key(cover.name), AttemptSummary())
+        state = say("list-done", at.score.points, at.score.most) if at.done else say("list-page", at.page, at.pages)
+        minutes = say("minutes", cover.minutes) if cover.minutes else ""
+        line = f"{'✓' if at.done else ' '}{number:3}  {cover.name:{width}} {minutes}  {cover.title}"
+        lines.append(f"{line} ({state})" if at.page else line)
+    upcoming = course.upcoming({key for key, each in standings.items() if each.done})
+    end = say("list-next", opening(course, upcoming.name)) if upcoming else say("list-end")
+    return "\n".join([*lines, "", end]).lstrip("\n")
+
+
+def opening(course: Course, name: str) -> str:
+    """The command that opens a lesson."""
+    folder = f" --course {as_argument(str(course.folder))}" if course.folder != HOME else ""
+    language = f" --lang {course.language}" if course.language != ENGLISH else ""
+    return f"playground learn {as_argument(name)}{folder}{language}"
+
+
+def table_text(records: list[dict[str, object]]) -> str:
+    """The rows of `progress.rows` for people."""
+    forms = {
+        "lesson": "{lesson}",
+        "page": "{page}/{pages}",
+        "points": "{points}/{most}",
+        "answers": "{right}/{questions}",
+        "goals": "{reached}/{goals}",
+        "hints": "{hints}",
+        "shown": "{shown}",
+        "seconds": "{seconds}",
+    }
+    table = [list(forms), *([form.format(**each) for form in forms.values()] for each in records if each["page"])]
+    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
+    lines = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in table] if table[1:] else []
+    return "\n".join([*lines, f"{sum(bool(each['done']) for each in records)} of {len(records)} lessons finished"])
+
+
+def text_of(lesson: Lesson) -> str:
+    """The lesson as Markdown, without answers, hints and solutions."""
+    parts = (part for page in lesson.pages for part in _parts(page, Phrases(lesson.language)))
+    return "\n\n".join([f"# {lesson.cover.title}", f"*{lesson.cover.about}*", *filter(None, parts)])
+
+
+def _parts(page: Page, say: Phrases) -> Iterator[str]:
+    yield page.text
+    if isinstance(page.task, Demonstration):
+        yield say("runs-next")
+        yield textwrap.indent(preview(page.task), "    ")
+    if page.question is not None:
+        yield f"**{say('predict' if isinstance(page.question, Predict) else 'quiz')}** {page.question.text}"
+        yield "\n".join(f"{number}. {option.text}" for number, option in enumerate(page.question.options, 1))
+    if isinstance(page.task, Goal):
+        yield f"**{say('your-turn')}** {page.task.text}"
+        demands = (*(need.text for need in page.task.needs), *(each.text for each in rules(page.task, say)))
+        yield "\n".join(f"- {each}" for each in demands if each)

@@ -1,0 +1,181 @@
+"""A lesson as one web page that needs no server.
+
+Every run is recorded when the page is made. A bet reveals its verdict and plays what happens; a wrong one also offers
+the counter-run in which it would have been right. Without JavaScript the whole text is there, and nothing is played.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from contextlib import closing
+from html import escape
+
+from markdown_it import MarkdownIt
+
+from playground.debug.causes.diagram import as_svg
+from playground.debug.export.page import assets, embed
+from playground.teaching.lessons.catalogue import HOME, Phrases
+from playground.teaching.lessons.check import guarded
+from playground.teaching.lessons.glossary import terms_in, terms_of
+from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Predict, Quiz
+from playground.teaching.lessons.player import LessonPlayer, Stage
+from playground.teaching.lessons.prediction import NO_IDEA, Bet, truths
+from playground.teaching.lessons.scene import Scene, scene_at
+from playground.teaching.lessons.sheet import (
+    Passage,
+    diagram_of,
+    exhibits,
+    moment_of,
+    preview,
+    rules,
+    solution,
+    verdict,
+)
+
+MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")
+PAGE = """<!doctype html>
+<html lang="{language}"><meta charset="utf-8">
+<meta name="viewport" content="width=device-width,initial-scale=1">
+<meta http-equiv="Content-Security-Policy"
+ content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
+<title>{title}</title>
+{assets}
+<style>{style}</style>
+<body><main><h1>{title}</h1><p class="muted">{about}</p>
+{sections}
+<nav>{links}</nav></main>
+<script>{script}</script></body></html>
+"""
+
+
+def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = ()) -> str:
+    """The HTML of a lesson. `links`, as texts and addresses, follow its end."""
+    counters = _counters(lesson)
+    with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
+        sections = "\n".join(_Author(player, counters).sections())
+    return PAGE.format(
+        language=escape(lesson.language),
+        title=escape(lesson.cover.title),
+        about=escape(lesson.cover.about),
+        assets=assets(),
+        style=(HOME / "web.css").read_text(encoding="utf-8"),
+        script=(HOME / "web.js").read_text(encoding="utf-8"),
+        sections=sections,
+        links="".join(f'<a href="{escape(address)}">{escape(text)}</a>' for text, address in links),
+    )
+
+
+def _counters(lesson: Lesson) -> dict[tuple[int, str], str]:
+    """By page and answer: the run in which it comes true. They are made first, as each may plant another bug."""
+    say, found = Phrases(lesson.language), dict[tuple[int, str], str]()
+    for index, page in enumerate(lesson.pages):
+        for counter in page.task.counters if isinstance(page.task, Demonstration) else ():
+            with closing(scene_at(lesson, index, counter.setup)) as scene:
+                began = scene.now
+                scene.play(counter.lines)
+                caption = say("web-counter", counter.text) if counter.text else say("web-other")
+                commands = _html([Passage("code", preview(Demonstration(counter.lines)))])
+                clip = _folded(caption, commands + _clip(scene, began))
+                for at, asked in lesson.answered_by(index).items():
+                    found = {(at, answer): clip for answer in truths(asked, scene)} | found
+    return found
+
+
+class _Author:
+    """Plays the lesson in its own way, and writes down what a reader would see."""
+
+    def __init__(self, player: LessonPlayer, counters: dict[tuple[int, str], str]) -> None:
+        self.player, self.say, self.counters = player, player.say, counters
+
+    def sections(self) -> Iterator[str]:
+        """A section that asks something hides all later ones until it is answered."""
+        player = self.player
+        while player.stage is not Stage.OVER:
+            page, scene, began = player.page, player.scene, player.scene.now
+            parts = [*self._text()]
+            if isinstance(page.task, Demonstration) or isinstance(page.question, Predict):
+                run = player.lesson.next_run(player.number)[1]
+                parts.append(_html([Passage("muted", self.say("runs-next")), Passage("code", preview(run))]))
+            if page.question is not None:
+                parts.append(self._question(page.question))
+            if player.goal is not None:
+                parts += self._goal(player.goal)
+            yield f"<section>{''.join(parts)}</section>"
+            player.advance()
+            player.run_on()
+            clip = _clip(scene, began, page.focus.service) if isinstance(page.task, Demonstration) else ""
+            yield f"<section>{''.join(each for bet in player.decided for each in self._verdicts(bet))}{clip}</section>"
+
+    def _text(self) -> Iterator[str]:
+        player, page = self.player, self.player.page
+        yield MARKDOWN.render(page.text)
+        if terms := terms_in(page.text, terms_of(player.scene.setup.spec)):
+            meanings = (Passage("plain", meaning, f"{term}:") for term, meaning in terms.items())
+            yield _folded(f"? {', '.join(terms)}", _html(meanings), "terms")
+        yield _html(exhibits(player))
+        if page.focus.moment is not None:
+            yield _clip(player.scene, moment_of(player), page.focus.service, "Home")
+        if page.focus.pane == "diagram":
+            yield f"<figure>{as_svg(diagram_of(player))}</figure>"
+
+    def _question(self, asked: Predict | Quiz) -> str:
+        label = self.say("predict" if isinstance(asked, Predict) else "quiz")
+        answers = {str(number): option.text for number, option in enumerate(asked.options, 1)}
+        answers[NO_IDEA] = self.say("no-idea" if asked.options else "web-reveal")
+        line = "" if asked.options else f'<input aria-label="{escape(self.say("your-bet"))}">'
+        buttons = (f'<button value="{answer}">{_inline(text)}</button>' for answer, text in answers.items())
+        ask = _html([Passage("ask", asked.text, label)])
+        return f'<fieldset data-page="{self.player.number}">{ask}{line}{"".join(buttons)}</fieldset>'
+
+    def _verdicts(self, decided: Bet) -> Iterator[str]:
+        for given in (NO_IDEA, *map(str, range(1, len(decided.asked.options) + 1))):
+            bet = Bet(decided.page, decided.asked, given, decided.truths)
+            counter = "" if bet.is_right else self.counters.get((bet.page, given), "")
+            marks = f'data-of="{bet.page}" data-bet="{given}"{"" if given == NO_IDEA else " hidden"}'
+            yield f"<aside {marks}>{_html(verdict(bet, self.say))}{counter}</aside>"
+
+    def _goal(self, goal: Goal) -> Iterator[str]:
+        player, say, began = self.player, self.say, self.player.scene.now
+        needs = (Passage("plain", need.text, say("to-do")) for need in goal.needs if need.text)
+        live = Passage("muted", say("web-try", f"playground learn {player.lesson.name}"))
+        yield "<aside>" + _html([Passage("ask", goal.text, say("your-turn")), *needs, *rules(goal, say), live])
+        for number, hint in enumerate(goal.hints, 1):
+            yield _folded(say("hint", number, len(goal.hints)), _html([Passage("plain", hint)]))
+        player.give_up()
+        player.run_on()
+        yield _folded(say("solution"), _html([solution(goal)]) + _clip(player.scene, began)) + "</aside>"
+
+
+def _clip(scene: Scene, since: int, service: str = "", rest: str = "End") -> str:
+    """What has happened in a scene since that instant; nothing if no time has passed.
+
+    It shows `service`, or that of the last request. Until it is played it is where the player's key `rest` leads.
+    """
+    if scene.now <= since:
+        return ""
+    names = [each.name for each in scene.setup.spec.services]
+    asked = (ask.service for ask in reversed(scene.session.answers.requests.values()))
+    number = names.index(service or next(asked, None) or names[0])
+    player = embed(scene.session.recording(), since=since)
+    return f'<div class="clip" data-service="{number}" data-rest="{rest}">{player}</div>'
+
+
+def _folded(summary: str, content: str, kind: str = "") -> str:
+    return f'<details class="{kind}"><summary>{_inline(summary)}</summary>{content}</details>'
+
+
+def _html(passages: Iterable[Passage]) -> str:
+    parts = []
+    for tone, text, label in passages:
+        if tone == "prose":
+            parts.append(MARKDOWN.render(text))
+        elif tone in ("code", "drawing"):
+            parts.append(f'<pre class="{tone}">{escape(text)}</pre>')
+        else:
+            parts.append(f'<p class="{tone}"><b>{escape(label)}</b> {_inline(text)}</p>')
+    return "".join(parts)
+
+
+def _inline(text: str) -> str:
+    return re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))

@@ -1,0 +1,50 @@
+"""Says in words which parts of a condition do not hold, and what is the case instead."""
+
+from __future__ import annotations
+
+from playground.session.language import write_condition, write_term
+from playground.session.language.conditions import Both, Call, Condition, Either, Negation, Sum, Term, ValueComparison
+from playground.teaching.lessons.catalogue import Phrases
+from playground.teaching.lessons.lesson import Need
+from playground.teaching.lessons.prediction import rounded
+from playground.teaching.lessons.scene import Scene
+
+OPPOSITE = {"==": "!=", "!=": "==", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
+
+
+def unmet(condition: Condition, scene: Scene, say: Phrases, wanted: bool = True) -> list[str]:
+    """A clause for each part that keeps the condition from being as `wanted`; none if it is."""
+    if scene.holds(condition) == wanted:
+        return []
+    match condition:
+        case Both(parts) | Either(parts):
+            found = [clause for part in parts for clause in unmet(part, scene, say, wanted)]
+        case Negation(part):
+            found = unmet(part, scene, say, not wanted)
+        case ValueComparison(operator, left, right):
+            relation = say(f"must{operator if wanted else OPPOSITE[operator]}", rounded(scene.value(right)))
+            found = [say("but", _state(left, scene, say), relation)]
+        case Call(function, arguments) if (id := f"{'no' if wanted else 'yes'}-{function}") in say:
+            found = [say(id, *(rounded(scene.value(each)) for each in arguments))]
+        case _:
+            found = [_state(condition, scene, say)]
+    return list(dict.fromkeys(found)) or [say("untrue", write_condition(condition))]
+
+
+def _state(term: Term, scene: Scene, say: Phrases) -> str:
+    value = scene.value(term)
+    return say("has-no-value", write_term(term)) if value is None else say("is", write_term(term), rounded(value))
+
+
+def number_of(need: Need, scene: Scene) -> str:
+    """The current value of the number that a need wants reached; empty if it is not about one."""
+    if not isinstance(need.condition, ValueComparison) or not isinstance(need.condition.left, Call | Sum):
+        return ""
+    value, wanted = scene.value(need.condition.left), scene.value(need.condition.right)
+    return rounded(value) if type(value) in (int, float) and not isinstance(wanted, str) else ""
+
+
+def lacking(needs: tuple[Need, ...], scene: Scene, say: Phrases) -> list[str]:
+    """What a goal still lacks: in the lesson's words where it has any."""
+    missing = (need for need in needs if not scene.holds(need.condition))
+    return [each for need in missing for each in ([need.text] if need.text else unmet(need.condition, scene, say))]

@@ -1,0 +1,110 @@
+"""Runs as lines and scenarios, their differences, their keyframes, and their smallest failing part."""
+
+from __future__ import annotations
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from msgspec.structs import replace
+
+from playground.debug.travel.comparison import divergence, figures, median_interval, with_settings
+from playground.debug.travel.keyframes import CLOSE, VALUE, Keyframe, Keyframes
+from playground.debug.travel.sharing import as_line, as_scenario, from_line, named, played
+from playground.io.errors import BadInput
+from playground.runs.scenario import load, read_scenario
+from playground.session.recording import Intervention, Recording
+from playground.session.session import Session
+from playground.session.spec import Spec
+
+SECOND = 1_000_000
+RUN = Recording(Spec(), 7, (Intervention(SECOND, "kill n1"),), 2 * SECOND)
+
+
+def test_a_line_survives_being_wrapped() -> None:
+    line = as_line(RUN)
+    assert from_line(line) == named(f"{line[:70]}\n {line[70:]}\n") == RUN
+
+
+@given(st.integers(0, 500), st.text(max_size=3))
+def test_a_line_that_is_cut_short_is_refused(length: int, end: str) -> None:
+    with pytest.raises(BadInput):
+        from_line(as_line(RUN)[:length] + end)
+
+
+def test_a_line_of_a_newer_playground_is_refused_as_that() -> None:
+    with pytest.raises(BadInput, match="version 2"):
+        from_line("playground2:abc")
+
+
+@pytest.mark.parametrize(
+    "name", ["keeper-acl-by-address", "raft-figure-8", "ring-join", "broker-zombie-producer", "file-on-three-nodes"]
+)
+def test_a_run_written_as_a_scenario_has_the_same_history(name: str) -> None:
+    first = played(load(name))
+    text = as_scenario(first.story, "Again", first.scenario.expect.settle)
+    assert played(read_scenario(text, name, name)).digest == first.digest
+
+
+def test_two_runs_part_at_the_first_thing_that_differs() -> None:
+    assert divergence(RUN, RUN) is None
+    found = divergence(RUN, replace(RUN, interventions=(Intervention(SECOND, "pause n1"),)))
+    assert found is not None
+    assert found[1:] == ("1.000000 s  n1 killed", "1.000000 s  n1 process paused", SECOND)
+
+
+def test_a_workload_without_a_service_is_that_of_the_first() -> None:
+    scenario = load("raft-leader-crash")
+    assert with_settings(scenario, ["workload.rate=5"]).spec.workload == replace(scenario.spec.workload, rate=5)
+
+
+def test_a_setting_mends_what_a_scenario_shows() -> None:
+    broken = load("raft-lease-on-the-wall-clock")
+    assert "linearizable fails" in figures(broken)
+    assert "linearizable fails" not in figures(with_settings(broken, ["raft.lease_clock=monotonic"]))
+
+
+@pytest.mark.parametrize(
+    "setting", ["raft.prevote=false", "raft.pre_vote", "nodes.x.y=1", "raft.reads=3", "workload=1"]
+)
+def test_a_wrong_setting_is_bad_input(setting: str) -> None:
+    with pytest.raises(BadInput, match="--set"):
+        with_settings(RUN, [setting])
+
+
+@pytest.mark.parametrize(("count", "ranks"), [(5, None), (6, (1, 6)), (20, (6, 15)), (100, (40, 61))])
+def test_the_interval_of_a_median_has_the_ranks_of_the_sign_test(count: int, ranks: tuple[int, int] | None) -> None:
+    assert median_interval(range(1, count + 1)) == ranks
+
+
+def test_keyframes_over_their_budget_are_thinned_out_evenly() -> None:
+    session = Session(Spec(), 1)
+    session.run_until(SECOND)
+    keyframes = Keyframes(budget=Keyframe(session).size * 9)
+    for second in range(2, 42):
+        session.run_until(second * SECOND)
+        keyframes.add(Keyframe(session))
+    times = [0, *(each.at // SECOND for each in keyframes.kept)]
+    assert len(keyframes.kept) <= 9
+    assert max(map(int.__sub__, times[1:], times)) <= 10
+    assert keyframes.before(40 * SECOND, RUN.interventions) is None
+
+
+@pytest.mark.parametrize(("is_compacted", "kept"), [(False, 6), (True, 3)])
+def test_records_that_only_a_keyframe_keeps_alive_count_against_the_budget(is_compacted: bool, kept: int) -> None:
+    session, log = Session(Spec(), 1), list[str]()
+    keyframes = Keyframes(budget=25_000 * VALUE)
+    for number in range(6):
+        session.world.turns += CLOSE
+        log[0 if is_compacted else len(log) :] = [f"{number} {each}" for each in range(10_000)]
+        keyframes.add(Keyframe(session, log))
+    assert len(keyframes.kept) == kept
+
+
+def test_a_keyframe_shares_nothing_that_can_change_and_keeps_one_list_one() -> None:
+    log, nested = list(range(20)), [(number, []) for number in range(20)]
+    keyframe = Keyframe(Session(Spec(), 1), (log, log, nested))
+    for _ in range(2):
+        log.clear()
+        nested[0][1].append("later")
+        log, same, nested = keyframe.restore()[1]
+        assert (log, same is log, nested[0]) == (list(range(20)), True, (0, []))

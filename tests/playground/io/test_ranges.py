@@ -1,0 +1,85 @@
+"""Every setting of every system, at both ends of its range, is either accepted by a working cluster or refused."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any, get_type_hints
+
+import msgspec
+import pytest
+
+from algorithms.machine import Microseconds
+from playground.io.errors import BadInput
+from playground.io.ranges import Range, Ranges, range_of
+from playground.runs.run import Run
+from playground.runs.scenario import Scenario, read_scenario
+from playground.session.language import write_duration
+from playground.session.plugin.registry import names as systems
+from playground.session.plugin.registry import system_of
+from playground.session.workload import RANGES as WORKLOAD
+from playground.session.workload import WorkloadSpec
+
+
+def numbers(settings: type, ranges: Ranges) -> Iterator[tuple[str, bool, Range]]:
+    """Each setting that is a number, whether it is a time, and its range."""
+    hints = get_type_hints(settings, include_extras=True)
+    for field in msgspec.structs.fields(settings):
+        kind = hints[field.name]
+        if kind in (int, float, Microseconds):
+            yield field.name, kind == Microseconds, range_of(ranges, field.name, kind == Microseconds)
+
+
+def places(system: str) -> Iterator[tuple[str, type, Ranges]]:
+    """The tables that contain a system's settings, each with its record and its ranges."""
+    kind = system_of(system)
+    yield f"cluster.{system}", kind.settings, kind.ranges
+    yield f"cluster.{system}.client", kind.client_settings, kind.client_ranges
+    if kind.demo_workload is not None:  # Clients of the other services send no requests by themselves.
+        yield "workload", WorkloadSpec, WORKLOAD
+
+
+def scenario(system: str, table: str, name: str, value: Any) -> Scenario:
+    return read_scenario(
+        f'title = "At an end"\nsteps = "wait 20ms"\n[cluster]\nnodes = 3\nservices = ["{system}"]\n'
+        f"[{table}]\n{name} = {value}\n",
+        "end",
+        "end.toml",
+    )
+
+
+def written(value: float, is_time: bool) -> Any:
+    return f'"{write_duration(int(value))}"' if is_time else value
+
+
+CASES = [
+    pytest.param(system, table, name, is_time, allowed, id=f"{system}-{table.rpartition('.')[2]}-{name}")
+    for system in systems()
+    for table, settings, ranges in places(system)
+    for name, is_time, allowed in numbers(settings, ranges)
+]
+
+
+@pytest.mark.parametrize(("system", "table", "name", "is_time", "allowed"), CASES)
+def test_a_cluster_lives_with_a_setting_at_either_end(
+    system: str, table: str, name: str, is_time: bool, allowed: Range
+) -> None:
+    """Another setting may forbid the value (a shortest time above the longest one), which gives a sentence, too."""
+    for end in allowed:
+        with suppress(BadInput):
+            Run(scenario(system, table, name, written(end, is_time))).session.run_until(150_000)
+
+
+@pytest.mark.parametrize(("system", "table", "name", "is_time", "allowed"), CASES)
+def test_beyond_its_ends_a_setting_is_refused(
+    system: str, table: str, name: str, is_time: bool, allowed: Range
+) -> None:
+    for beyond in (allowed.least - 1, allowed.most + 1):
+        with pytest.raises(BadInput, match=r"^end.toml, line 7: "):
+            scenario(system, table, name, written(beyond, is_time))
+
+
+@pytest.mark.parametrize("system", systems())
+def test_a_system_has_ranges_only_of_settings_that_it_has(system: str) -> None:
+    for _, settings, ranges in places(system):
+        assert [name for name in ranges if name not in settings.__struct_fields__] == []

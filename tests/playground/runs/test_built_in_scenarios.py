@@ -1,0 +1,87 @@
+"""The built-in scenarios hold, and a storm finds planted bugs."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator
+
+import msgspec
+import pytest
+from digests import DIGITS, OTHER_SEEDS, TABLE
+
+from algorithms.raft.settings import RaftSettings
+from algorithms.replicated.client_settings import LogClientSettings
+from playground.runs.chaos.schedule import Chaos
+from playground.runs.run import Run, RunResult
+from playground.runs.scenario import Scenario, built_in, load
+from playground.session.spec import ServiceSpec
+
+SECOND = 1_000_000
+
+
+def result_of(scenario: Scenario, seed: int | None = None) -> RunResult:
+    run = Run(scenario, seed)
+    for _ in run.go_on():
+        pass
+    return run.result()
+
+
+def failed(result: RunResult) -> list[tuple[str, str]]:
+    return [(check.name, check.detail) for check in result.checks if check.verdict != "pass"]
+
+
+HEAVY = ("ring-hot-key", "ring-cascade", "broker-hot-partition", "broker-consume-process-produce", "balancer-policies")
+"""These take seconds for their amount of data, so their other seeds are long tests."""
+
+
+def stories() -> Iterator[object]:
+    """Tests of one scenario share its runs, so they must run in the same process."""
+    for name in built_in():
+        for seed in (None, *OTHER_SEEDS):
+            marks = [pytest.mark.xdist_group(name), *([pytest.mark.long] if seed and name in HEAVY else [])]
+            yield pytest.param(name, seed, marks=marks, id=f"{name}-{seed or 'its own seed'}")
+
+
+@pytest.mark.parametrize(("name", "seed"), list(stories()))
+def test_a_story_is_true(story: Callable[..., RunResult], name: str, seed: int | None) -> None:
+    """A scenario must hold for other seeds than its own. `make stories` tries fifty."""
+    result = story(name, seed)
+    assert (result.verdict, failed(result)) == ("pass", [])
+
+
+@pytest.mark.parametrize(("name", "seed"), list(stories()))
+def test_a_story_has_the_same_history_as_before(story: Callable[..., RunResult], name: str, seed: int | None) -> None:
+    """If a change is intended, `make digests` updates the table, and the commit says why."""
+    result = story(name, seed)
+    assert result.digest[:DIGITS] == json.loads(TABLE.read_text(encoding="utf-8"))[name][str(result.seed)]
+
+
+# ---------------------------------------------------------------- storms
+
+
+def shortened(service: ServiceSpec, seconds: int = 15) -> Scenario:
+    """The scenario of random chaos with another Raft service and a shorter duration."""
+    whole = load("raft-random-chaos")
+    spec = msgspec.structs.replace(whole.spec, services=(service,))
+    return msgspec.structs.replace(whole, spec=spec, chaos=Chaos(duration=seconds * SECOND, profile="uniform"))
+
+
+SAFE = load("raft-random-chaos").spec.services[0]
+
+
+@pytest.mark.parametrize("seed", [1, 2])
+def test_a_storm_passes_where_nothing_is_planted(seed: int) -> None:
+    result = result_of(shortened(SAFE), seed)
+    assert (result.verdict, failed(result)) == ("pass", [])
+
+
+@pytest.mark.parametrize(
+    "service",
+    [
+        msgspec.structs.replace(SAFE, settings=RaftSettings(reads="local")),
+        msgspec.structs.replace(SAFE, client=LogClientSettings(sessions=False)),
+    ],
+    ids=["reads that ask nobody", "retries without sessions"],
+)
+def test_a_storm_finds_a_planted_weakness(service: ServiceSpec) -> None:
+    assert any("linearizable" in dict(failed(result_of(shortened(service), seed))) for seed in range(1, 6))

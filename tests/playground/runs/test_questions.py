@@ -1,0 +1,40 @@
+"""Each question declared by a room is answered in that room."""
+
+from __future__ import annotations
+
+from importlib import import_module
+
+import msgspec
+import pytest
+
+from algorithms.raft.settings import RaftSettings
+from playground.runs import meter
+from playground.runs.inquiry import ANSWERS, EXTREMES
+from playground.runs.predicates import evaluate
+from playground.session.language import QUESTIONS, parse_condition
+from playground.session.language.table import OF_SYSTEMS
+from playground.session.plugin.registry import forms
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
+
+
+@pytest.mark.parametrize("room", [name for name, there in forms().items() if there.questions])
+def test_a_room_answers_the_questions_of_its_forms_and_no_others(room: str) -> None:
+    answers = import_module(f"playground.systems.{room}.questions").ANSWERS
+    assert sorted(answers) == sorted(each.name for each in forms()[room].questions)
+
+
+def test_the_other_questions_are_answered_for_any_cluster() -> None:
+    general = {each.name for each in QUESTIONS if each not in OF_SYSTEMS}
+    assert {*ANSWERS, *meter.ANSWERS, *EXTREMES, "count"} == general
+
+
+def test_only_a_leader_that_heard_a_majority_lately_has_a_lease() -> None:
+    raft = msgspec.structs.replace(service_of("raft"), settings=RaftSettings(reads="lease"))
+    session = Session(Spec(services=(raft,)), 1)
+    session.run_until(1_000_000)
+    leader = session.leader("raft")
+    assert [name for name in session.spec.nodes if evaluate(parse_condition(f"lease({name})"), session)] == [leader]
+    session.do(f"isolate {leader}")
+    session.run_until(1_400_000)
+    assert not evaluate(parse_condition(f"lease({leader})"), session)

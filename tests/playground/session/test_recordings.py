@@ -1,0 +1,137 @@
+"""A recording from another source is either valid or refused in one sentence."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+
+from playground.io.errors import BadInput
+from playground.runs.scenario import built_in, load
+from playground.session.default_cluster import side_by_side, working
+from playground.session.recording import Recording, must_be_possible, save
+from playground.session.recording import load as load_recording
+from playground.session.session import Session, play_again
+from playground.session.spec import Spec
+from playground.teaching.lessons import course
+
+USUAL_CLIENT = {"type": "LogClientSettings"}
+
+SPECS = {
+    **{name: load(name).spec for name in built_in()},
+    **{lesson.name: lesson.spec for lesson in course()},
+    "default": Spec(),
+    "play": side_by_side(),
+    "working": working(),
+}
+
+
+@pytest.mark.parametrize("name", SPECS)
+def test_every_cluster_that_we_ship_can_be_told_as_a_scenario(name: str) -> None:
+    must_be_possible(SPECS[name], name)
+
+
+def recorded() -> dict[str, Any]:
+    session = Session(Spec(), 1)
+    session.run_until(1_000)
+    session.do("kill n1")
+    session.run_until(2_000)
+    session.do("restart n1")
+    found: dict[str, Any] = json.loads(save(session.recording()))
+    return found
+
+
+def test_a_recording_that_makes_sense_is_played_again() -> None:
+    recording = load_recording(json.dumps(recorded()).encode(), "run.json")
+    session = Session(recording.spec, recording.seed)
+    play_again(session, recording)
+    assert session.recording() == recording
+
+
+def spec(**changes: Any) -> Callable[[dict[str, Any]], None]:
+    return lambda found: found["spec"].update(changes)
+
+
+def service(**changes: Any) -> Callable[[dict[str, Any]], None]:
+    return lambda found: found["spec"]["services"][0].update(changes)
+
+
+def settings(**changes: Any) -> Callable[[dict[str, Any]], None]:
+    return lambda found: found["spec"]["services"][0]["settings"].update(changes)
+
+
+@pytest.mark.parametrize(
+    ("change", "sentence"),
+    [
+        (spec(nodes=["n1", "n1"]), '"nodes" must be different names'),
+        (spec(nodes=[]), '"nodes" must be between 1 and 50, not 0'),
+        (spec(nodes=["all"]), '"nodes": "all" is a reserved word of the command language'),
+        (spec(nodes=[f"n{number}" for number in range(1_000)]), '"nodes" must be between 1 and 50, not 1000'),
+        (spec(services=[]), '"services" must be one or more different names'),
+        (spec(service_time=-5), '"service_time" must be at least 0us, not -5us'),
+        (spec(network={"type": "NetworkSpec", "latency": {"type": "Constant", "latency": -5}}), "is not a latency"),
+        (
+            spec(network={"type": "NetworkSpec", "latency": {"type": "Uniform", "shortest": 9, "longest": 1}}),
+            "no scenario could describe the cluster",
+        ),
+        (service(kind="rong"), 'there is no service of kind "rong"'),
+        (service(kind="ring"), '"raft" has settings that no ring has: '),
+        (service(settings={"type": "RingSettings"}), '"raft" has settings that no raft has: '),
+        (
+            service(special=[{"type": "ClientSpec", "client": "c9", "settings": USUAL_CLIENT}]),
+            'no setting "raft.client.c9"',
+        ),
+        (lambda found: found.update(format="picture"), "its format is 'picture', not \"cluster-playground recording\""),
+        (lambda found: found.update(version=4), "was saved by a newer playground: it has version 4 of the format"),
+        (settings(heartbeat_interval=0), '"heartbeat_interval" must be at least 1ms, not 0us'),
+        (settings(max_batch=0), '"max_batch" must be at least 1, not 0'),
+        (lambda found: found.update(until=-1), "the times of what was done must go up"),
+        (lambda found: found.update(until=10**19), "run.json"),
+        (lambda found: found.update(seed=2**64), "run.json"),
+        (lambda found: found["interventions"].reverse(), "the times of what was done must go up"),
+        (lambda found: found["interventions"][0].update(at=-1), "the times of what was done must go up"),
+    ],
+)
+def test_a_recording_that_makes_no_sense_is_refused(change: Callable[[dict[str, Any]], None], sentence: str) -> None:
+    found = recorded()
+    change(found)
+    with pytest.raises(BadInput) as caught:
+        load_recording(json.dumps(found).encode(), "run.json")
+    assert sentence in str(caught.value)
+    assert str(caught.value).startswith("run.json")
+
+
+@pytest.mark.parametrize(
+    ("text", "sentence"),
+    [
+        ("topic create orders", "raft has no command"),
+        ("ring: get x", 'there is no service "ring"'),
+        ("kill n9", 'there is no node "n9"'),
+        (f"put x {2**64}", "out of range"),
+    ],
+)
+def test_what_could_not_have_been_done_is_reported_with_its_number(text: str, sentence: str) -> None:
+    found = recorded()
+    found["interventions"][1]["text"] = text
+    recording = load_recording(json.dumps(found).encode(), "run.json")
+    with pytest.raises(BadInput) as caught:
+        play_again(Session(recording.spec, recording.seed), recording)
+    assert sentence in str(caught.value)
+
+
+def test_a_recording_says_what_it_is_in_its_first_lines() -> None:
+    lines = save(Recording(Spec(), 1, (), 0)).decode().splitlines()
+    assert lines[1:4] == [' "type": "Recording",', ' "format": "cluster-playground recording",', ' "version": 1,']
+
+
+def test_a_recording_from_before_there_were_versions_is_still_read() -> None:
+    found = recorded()
+    del found["format"], found["version"]
+    assert load_recording(json.dumps(found).encode(), "run.json") == load_recording(json.dumps(recorded()).encode(), "")
+
+
+def test_json_without_end_is_no_recording() -> None:
+    with pytest.raises(BadInput, match=r"^run\.json is not a recording"):
+        load_recording(b'{"type": "Recording", "strange": ' + b"[" * 100_000, "run.json")

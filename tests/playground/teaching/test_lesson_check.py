@@ -1,0 +1,53 @@
+"""`learn --check` finds each kind of untruth that is planted in a lesson."""
+
+from __future__ import annotations
+
+import pytest
+from helpers.lesson_texts import AIM, ASK, COUNTER, ELECT, lesson
+
+from playground.teaching.lessons.check import play_once, prove
+
+
+def test_a_true_lesson_passes() -> None:
+    proof = prove(lesson(ELECT + "```claim\nleader(raft)\n```\n" + ASK + COUNTER + AIM))
+    assert (proof.flaws, proof.seeds) == ([], [3, 4, 5, 6, 7])
+    assert proof.seen == ["Will n1 be up? -> no", "Stop n2. -> reached", "if n2 is killed -> yes"]
+
+
+PLANTS = {
+    "an untrue claim": (ELECT + "```claim\nup(n1) and not up(n2)\n```\n", "line 11: up(n1) and not up(n2): n2 is up"),
+    "an expectation that is not met": ("```run\nkill n1\nexpect up(n1)\n```\nSo.\n", "line 9: expect up(n1)"),
+    "a wait that is in vain": ("```run\nwait until not up(n1) within 1s\n```\nSo.\n", "line 8"),
+    "a command that cannot be carried out": ("```run\nkill leader(raft)\n```\nSo.\n", "there is no leader"),
+    "a question with two right answers": (ASK.replace("{up(n1)}", "{up(n3)}"), "2 right"),
+    "a question without a right answer": (ASK.replace("not up(n1)", "not up(n2)"), "0 right"),
+    "an option that never comes true": (ASK, '"yes" is true in no run'),
+    "a counter-run that changes nothing": (ASK + COUNTER.replace("n2", "n1"), '"yes" is true in no run'),
+    "an answer that is known before": (ASK.replace("kill n1", "kill n4"), "the same answer before its run"),
+    "a constant": (ASK.replace("{up(n1)}", "{up(n1) and 1 == 2}"), '"1 == 2" is a constant'),
+    "a tautology": ("```claim\nup(n1) or not up(n1)\n```\n", "is a constant"),
+    "a solution that misses its goal": (AIM.replace("kill n2", "kill n4"), "does not reach it: n2 is up"),
+    "a solution over the budget": (AIM.replace("hint First.", "faults 0"), "breaks its rules"),
+    "a goal that is reached already": (AIM.replace("not up(n2)", "up(n1)"), "already reached at the start"),
+    "a node to show that is not there": ("```show\nnode leader(raft)\n```\n", "is not there"),
+    "a moment to show that is to come": ("```show\nmoment 1s\n```\n", "is not in the past"),
+}
+
+
+@pytest.mark.parametrize("plant", PLANTS)
+def test_the_checker_finds(plant: str) -> None:
+    body, told = PLANTS[plant]
+    proof = prove(lesson(body), seeds=1)
+    assert not proof.ok
+    assert told in proof.report()
+
+
+def test_what_is_true_by_luck_fails_under_another_seed() -> None:
+    claims = (lesson(f"{ELECT}```claim\nleader(raft) == n{number}\n```\n") for number in range(1, 6))
+    lucky = next(each for each in claims if play_once(each).ok)
+    assert {seed for flaw in prove(lucky).flaws for seed in flaw.seeds} & {4, 5, 6, 7}
+
+
+def test_a_hunt_must_need_its_bug() -> None:
+    hunt = lesson(AIM.replace("and up(n3)", "or broken(election-safety)"), 'plant = "vote-not-saved"\n')
+    assert "without the bug too" in prove(hunt, seeds=1).report()

@@ -1,0 +1,53 @@
+"""Every built-in lesson is true, and can be read."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from playground.teaching.lessons import load, names
+from playground.teaching.lessons.catalogue import drift, interface
+from playground.teaching.lessons.check import play_once, prove
+from playground.teaching.lessons.lesson import Goal
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.text import text_of
+
+SHIPPED = names()
+
+
+def test_the_course_has_one_order_in_which_prerequisites_come_first() -> None:
+    course = Course()
+    assert SHIPPED[0] == "first-look"
+    assert len({cover.order for cover in course.covers}) == len(SHIPPED)
+    assert course.misplaced() == []
+
+
+@pytest.mark.parametrize("name", SHIPPED)
+def test_a_lesson_asks_lets_one_try_and_is_true_as_the_reader_sees_it(name: str) -> None:
+    lesson = load(name)
+    assert any(page.question for page in lesson.pages)
+    assert any(isinstance(page.task, Goal) for page in lesson.pages)
+    assert text_of(lesson).startswith(f"# {lesson.cover.title}")
+    proof = play_once(lesson)
+    assert proof.ok, proof.report()
+
+
+@pytest.mark.parametrize("name", SHIPPED[:8])
+def test_the_first_lessons_are_in_chinese_as_they_are_now(name: str) -> None:
+    assert drift(load(name), Course(language="zh").catalogue(name)) == []
+
+
+def test_the_chinese_interface_has_the_same_sentences_with_the_same_gaps() -> None:
+    english, chinese = (
+        {id: sorted(re.findall(r"\{\d", text)) for id, text in interface(each).items() if not id.startswith("label-")}
+        for each in ("en", "zh")
+    )
+    assert chinese == english
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", SHIPPED)
+def test_a_lesson_is_proved_under_five_seeds(name: str) -> None:
+    proof = prove(load(name))
+    assert proof.ok, proof.report()
