@@ -54,7 +54,7 @@ PROVISIONAL = {
     "load_scenario": "playground.runs.scenario:load",
     "run_scenario": "playground.runs.run:run",
     "Scenario": "playground.runs.scenario:Scenario",
-    "RunResult": "playground.runs.run:RunResult",
+    "RunResult": "playground.runs.result:RunResult",
     "CheckResult": "playground.checks.verdict:CheckResult",
     "Session": "playground.session.session:Session",
     "System": "playground.session.plugin.system:System",
@@ -104,7 +104,7 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
     from playground.checks.models import check as check_history
     from playground.checks.verdict import CheckResult
     from playground.io.errors import BadInput
-    from playground.runs.run import RunResult
+    from playground.runs.result import RunResult
     from playground.runs.run import run as run_scenario
     from playground.runs.scenario import Scenario
     from playground.runs.scenario import load as load_scenario

@@ -9,7 +9,8 @@ import msgspec
 from playground.checks.verdict import CheckResult
 from playground.debug.travel.sharing import played
 from playground.io.errors import BadInput, NothingFails
-from playground.runs.run import STEPS, Run, played_by_itself
+from playground.runs.result import STEPS
+from playground.runs.run import Run, played_by_itself
 from playground.runs.scenario import Expectations, Scenario
 from playground.session.failure import crash_handler
 from playground.session.recording import Recording

@@ -40,6 +40,10 @@ class RunFailed(Exception):
         super().__init__(sentence)
         self.again = again
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """An exception that cannot be unpickled would break the pool of the worker that raises it."""
+        return RunFailed, (str(self), self.again)
+
 
 def nearest(word: str, known: Iterable[str]) -> str:
     """`; did you mean "..."?` with the known word most similar to `word`, or an empty text if none is similar."""

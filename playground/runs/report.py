@@ -13,7 +13,7 @@ from rich.text import Text
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
-from playground.runs.run import LIVENESS, RunResult
+from playground.runs.result import LIVENESS, RunResult
 from playground.runs.scoreboard import HEADINGS
 from playground.runs.shown import ReportBlock
 from playground.session.language import write_duration

@@ -1,36 +1,35 @@
-"""Runs a scenario and judges it.
+"""`Run` plays a scenario, a recording or a bare cluster, and checks it.
 
-After the steps, all faults are healed and the cluster must make progress; then the judges decide. A scenario that
-demonstrates a weakness lists the checks that must fail; it fails if they pass.
+    result = played(scenario_or_recording).result()
+
+After a scenario's steps, all faults are healed and the cluster must make progress; then the checkers give their
+verdicts. A scenario that demonstrates a weakness lists the checks that must fail; it fails if they pass.
 """
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from functools import partial
-from typing import Any
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 
-import msgspec
+from msgspec.structs import replace
 
-from algorithms.machine import Record
-from algorithms.units import SECOND
 from nodes.observation import Observer, Watch
-from playground.checks.histories.history import HistoryRecorder, NotDone, Operation
+from playground.checks.histories.history import HistoryRecorder, Operation
 from playground.checks.invariants import INVARIANTS
 from playground.checks.search import never
-from playground.checks.verdict import CheckResult, Finding
+from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput, nearest
-from playground.io.escaping import as_argument
-from playground.runs.chaos.profiles import AT_THE_BUDGET, CORE_TIMEOUTS
-from playground.runs.scenario import Expectations, Scenario
+from playground.runs.chaos.profiles import AT_THE_BUDGET
+from playground.runs.result import LIVENESS, STEPS, RunResult, expected
+from playground.runs.scenario import Scenario
 from playground.runs.scoreboard import Tally, scoreboard
 from playground.runs.script import Line, Script, failed_steps
+from playground.runs.settling import wait_until_settled, with_core
 from playground.runs.shown import ReportBlock
-from playground.runs.statistics import LeaderTerm, Statistics, Stats, longest_outage
+from playground.runs.statistics import Statistics, longest_outage
 from playground.runs.status.outages import patience_on
 from playground.session.digest import Digest
-from playground.session.language import write_duration
+from playground.session.failure import crash_handler
 from playground.session.language.steps import readers_of_input
 from playground.session.language.validity import checks_of
 from playground.session.plugin.registry import system_of
@@ -40,79 +39,31 @@ from playground.session.session import Session
 from playground.session.spec import Spec
 
 LOOK = 100_000
-"""Virtual time between two inspections of the world by the judges, microseconds."""
-GRID = 5_000
-"""Virtual time between two checks whether the cluster has settled, microseconds."""
+"""Virtual time between two inspections of the world by the checkers, microseconds."""
 
-LIVENESS = "liveness"
-STEPS = "steps"
-FAILS = "fails, as it"
-"""The first words of the detail of a check that fails as expected. Code asks `is_expected_failure` instead."""
+Source = Scenario | Recording | Spec
+"""What a run can be made of."""
 
 
-class RunResult(Record, frozen=True):
-    """The result of a run. `verdict` is `pass` or `fail`; times are microseconds of virtual time."""
-
-    scenario: str
-    title: str
-    seed: int | str
-    verdict: str
-    digest: str
-    turns: int
-    messages: int
-    virtual_time: int
-    checks: tuple[CheckResult, ...]
-    stats: Stats
-    leaders: tuple[LeaderTerm, ...]
-    because: str = ""
-    interrupted: bool = False
-    typed: str = ""
-    """The argument with which `playground run` finds the scenario."""
-    given: str = ""
-    """The path of the run's input file."""
-    sections: tuple[Section, ...] = ()
-    """Parts of the report that concern single services."""
-    shown: tuple[ReportBlock, ...] = ()
-    """The tables and answers that `show` steps requested."""
-    files: tuple[str, ...] = ()
-    """For each file that was read, whether it came back unchanged."""
-    not_done: tuple[NotDone, ...] = ()
-    """The scenario's own commands that were refused or have an unknown outcome."""
-    warnings: tuple[str, ...] = ()
-    """Risks that commands have taken, such as what a forced recovery may have lost."""
-    drawn: tuple[str, ...] = ()
-    """What the seed has drawn, unless the storm is `uniform`."""
-    sometimes: tuple[tuple[str, bool], ...] = ()
-    """Each `sometimes` step, and whether its condition has held."""
-
-    @property
-    def held(self) -> bool | None:
-        """Whether every checked property held, whatever was expected; None if none failed and one is undecided."""
-        found = [check.held for check in self.checks]
-        return False if False in found else None if None in found else True
-
-    @property
-    def is_undecided(self) -> bool:
-        """Whether the run has not passed although no check has failed."""
-        return self.verdict != "pass" and all(each.verdict != "fail" for each in self.checks)
-
-    @property
-    def repeat(self) -> str:
-        """The command that repeats the run."""
-        given = f" --input {as_argument(self.given)}" if self.given else ""
-        return f"playground run {self.typed} --seed {self.seed}{given}"
-
-
-class Judged:
-    """A service in a run, with its history and its judges."""
+class CheckedService:
+    """A service in a run, with its history and its checkers."""
 
     def __init__(self, name: str, kind: System, history: HistoryRecorder) -> None:
         self.name, self.kind, self.history = name, kind, history
-        self.judges: tuple[Checker, ...] = ()
+        self.checkers: tuple[Checker, ...] = ()
+
+    @property
+    def judges(self) -> tuple[Checker, ...]:
+        """The released name of `checkers`."""
+        return self.checkers
 
 
 class Run:
-    """One scenario with one seed. Iterate over `go_on()` to the end, then call `result()`.
+    """One cluster with one seed, and its checkers.
+
+    Make one with `of` or `guarded`, drive it with `play` or `play_to`, then call `result`. `go_on`, `follow` and
+    `settle` are for callers that show progress or may stop early: they yield the virtual time at intervals. All times
+    are microseconds. Whatever a machine or a checker raises passes through, unless a `guard` makes it a `Crash`.
 
     `given` is the path of the file that steps call `input`. If it is empty, the file is generated from the seed.
     `observers` see everything, from the first boot on.
@@ -133,7 +84,7 @@ class Run:
         self.given = given
         self._digest = Digest()
         spec = scenario.spec
-        self._services = [_judged(spec, each.name, system_of(each.kind)) for each in spec.services]
+        self._services = [_checked_service(spec, each.name, system_of(each.kind)) for each in spec.services]
         leading = next((each for each in self._services if each.kind.roles), None)
         self._statistics = Statistics(leading.name, leading.kind.of_leaders) if leading else Statistics()
         clients = frozenset(spec.clients)
@@ -149,21 +100,74 @@ class Run:
             *observers,
         )
         self.session = Session(spec, self.seed, watching, given)
-        self._appoint_judges()
+        self._attach_checkers()
         self._script = Script(self.session, scenario.lines, scenario.where, scenario.storm(self.seed))
+        self._recorded: Recording | None = None
+        """The recording that takes the place of steps."""
+        self._repeated = 0
         self._liveness: CheckResult | None = None
         self._looked_at = 0
         self._last_step = (0, 0)
         """The number of interventions and the time when the settle phase began."""
 
-    def _appoint_judges(self) -> None:
-        """Attach the judges. They observe everything after the boot."""
+    def _attach_checkers(self) -> None:
+        """They observe everything after the boot."""
         world, spec = self.session.world, self.scenario.spec
         for service, each in zip(spec.services, self._services, strict=True):
-            each.judges = each.kind.judges(world, service, spec.clients, each.history)
-            for judge in each.judges:
-                if judge.observe is not None:
-                    world.add_observer(Watch(judge.observe, service.name))
+            each.checkers = each.kind.judges(world, service, spec.clients, each.history)
+            for checker in each.checkers:
+                if checker.observe is not None:
+                    world.add_observer(Watch(checker.observe, service.name))
+
+    @classmethod
+    def of(
+        cls,
+        source: Source,
+        seed: int | str | None = None,
+        *,
+        observers: Iterable[Observer | Watch] = (),
+        given: str = "",
+        settle: int | None = None,
+    ) -> Run:
+        """A run at time 0, by default with the source's own `seed` and time to `settle`.
+
+        The run of a recording repeats its commands and ends where it ends, without a settle phase; the caller plants
+        its bug. The run of a spec has no steps: the caller gives commands to `session`.
+        """
+        if isinstance(source, Scenario):
+            scenario = source
+        else:
+            scenario = Scenario.of_spec(source.spec if isinstance(source, Recording) else source)
+        if settle is not None:
+            scenario = replace(scenario, expect=replace(scenario.expect, settle=settle))
+        running = cls(scenario, _seed_of(source, seed), given, tuple(observers))
+        if isinstance(source, Recording):
+            running._recorded = source
+        return running
+
+    @classmethod
+    @contextmanager
+    def guarded(
+        cls,
+        source: Source,
+        seed: int | str | None = None,
+        *,
+        observers: Iterable[Observer | Watch] = (),
+        given: str = "",
+        settle: int | None = None,
+    ) -> Iterator[Run]:
+        """Like `of`, with a `guard` around the boot and the block."""
+        with crash_handler(source if isinstance(source, Spec) else source.spec, _seed_of(source, seed)):
+            running = cls.of(source, seed, observers=observers, given=given, settle=settle)
+        with running.guard():
+            yield running
+
+    @contextmanager
+    def guard(self) -> Iterator[None]:
+        """Turn every exception in the block except `BadInput` into a `Crash` that has the run up to that moment."""
+        with crash_handler(self.scenario.spec, self.seed) as handler:
+            handler.recording = self.session.recording
+            yield
 
     @property
     def operations(self) -> tuple[Operation, ...]:
@@ -181,18 +185,48 @@ class Run:
         return self.session.recording()
 
     @property
-    def story(self) -> Recording:
+    def recording_before_settling(self) -> Recording:
         """The recording of a run that has ended, without its settle phase."""
         (count, until), whole = self._last_step, self.recording
-        return msgspec.structs.replace(whole, interventions=whole.interventions[:count], until=until)
+        return replace(whole, interventions=whole.interventions[:count], until=until)
+
+    story = recording_before_settling
 
     @property
     def digest(self) -> str:
         """The digest of everything that has happened so far."""
         return self._digest.hexdigest()
 
+    # ------------------------------------------------------------ playing
+
+    def play(self) -> Run:
+        """Run to the end. Returns the run itself."""
+        _exhaust(self.go_on())
+        return self
+
+    def play_to(self, until: int) -> None:
+        """Carry out the steps or the recorded commands up to and including the instant `until`."""
+        self._script.play_to(until, lambda at: _exhaust(self._go_to(at)))
+        self.replay(self._recorded_until(until), until)
+
+    def replay(self, interventions: Iterable[Intervention], until: int) -> None:
+        """Instead of any steps, repeat these commands and run to the instant `until`."""
+        _exhaust(self.follow(interventions, until))
+
+    def finish(self) -> None:
+        """End the run here: heal all faults, and wait until the cluster has settled."""
+        _exhaust(self.settle())
+
+    def continue_with(self, lines: tuple[Line, ...], storm: Iterable[Line]) -> None:
+        """Replace what is left to play by these steps and, as `storm`, timed faults. Their times count from now."""
+        self._script, self._recorded = Script(self.session, lines, self.scenario.where, storm), None
+
     def go_on(self) -> Iterator[int]:
-        """Run to the end. Yields the virtual time at intervals, microseconds."""
+        """`play`, in stages."""
+        if self._recorded is not None:
+            until = max(self._now, self._recorded.until)
+            yield from self.follow(self._recorded_until(until), until)
+            return
         while (at := self._script.next_at()) is not None:
             yield from self._go_to(at)
             self._script.advance()
@@ -200,27 +234,27 @@ class Run:
         self._script.miss()
         yield from self.settle()
 
-    def play_to(self, until: int) -> None:
-        """Carry out the steps up to the instant `until`, for a caller that decides how fast time passes."""
-        self._script.play_to(until, lambda at: deque(self._go_to(at), maxlen=0))
-        deque(self._go_to(until), maxlen=0)
-
-    def settle(self) -> Iterator[int]:
-        """End all faults and wait for progress. Yields like `go_on`."""
-        self._last_step = len(self.session.interventions), self._now
-        self.session.do("calm", "the settle phase")
-        yield from self._settle()
-
-    def follow(self, interventions: Sequence[Intervention], until: int) -> Iterator[int]:
-        """Instead of any steps, repeat these commands and run to the instant `until`. Yields like `go_on`."""
+    def follow(self, interventions: Iterable[Intervention], until: int) -> Iterator[int]:
+        """`replay`, in stages."""
         for each in interventions:
             yield from self._go_to(each.at)
             self.session.repeat(each, "the recording")
         yield from self._go_to(until)
 
-    def continue_with(self, lines: tuple[Line, ...], storm: Iterable[Line]) -> None:
-        """Replace the steps and the storm that `go_on` will play. Their times count from now."""
-        self._script = Script(self.session, lines, self.scenario.where, storm)
+    def settle(self) -> Iterator[int]:
+        """`finish`, in stages."""
+        self._last_step = len(self.session.interventions), self._now
+        self.session.do("calm", "the settle phase")
+        liveness = yield from wait_until_settled(self.session, self.scenario.expect.settle, self.look)
+        self._liveness = with_core(liveness, self._script.storm, self.histories)
+
+    def _recorded_until(self, until: int) -> Iterator[Intervention]:
+        """The recorded commands that are due by `until`. One counts as repeated only when the next is asked for,
+        because a caller may stop `follow` while it is still on its way to the command."""
+        commands = self._recorded.interventions if self._recorded else ()
+        while self._repeated < len(commands) and commands[self._repeated].at <= until:
+            yield commands[self._repeated]
+            self._repeated += 1
 
     def _go_to(self, at: int) -> Iterator[int]:
         while self._now + LOOK < at:
@@ -235,60 +269,14 @@ class Run:
     def _now(self) -> int:
         return self.session.world.now
 
-    # ------------------------------------------------------------ liveness
-
-    def _settle(self) -> Iterator[int]:
-        """Wait until every service has made progress and settled, up to the time limit."""
-        repair = max(each.kind.repair_time(self.session.world, each.name) for each in self._services)
-        began, limit = self._now, self._now + self.scenario.expect.settle + repair
-        waiting = {each.name: each.kind.settling(self.session, each.name) for each in self._services}
-        found: dict[str, str] = {}
-        while self._now < limit:
-            for name in [each for each in waiting if each not in found]:
-                if detail := waiting[name].look():
-                    found[name] = f"{detail} {write_duration(self._now - began)} after everything healed"
-            if len(found) == len(waiting):
-                self._liveness = self._with_core(self._joined(found))
-                return
-            self.session.run_until(min(self._now + GRID, limit))
-            self.look()
-            yield self._now
-        within = write_duration(limit - began)
-        late = {name: waiting[name].why_not() for name in waiting if name not in found}
-        sentence = f"{within} after everything healed {self._joined(late)}"
-        self._liveness = CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, self._now),), rule=LIVENESS)
-        excuses = [each.kind.excuse(self.session.world, each.name) for each in self._services if each.name in late]
-        if excuses and all(excuses):
-            self._liveness = CheckResult(LIVENESS, "unknown", f"{excuses[0]}; {sentence}", rule=LIVENESS)
-
-    def _with_core(self, healed: str) -> CheckResult:
-        """The cluster has recovered. If the storm left only a core healthy for a while, that had to work as well."""
-        storm = self._script.storm
-        if not storm.core:
-            return CheckResult(LIVENESS, "pass", healed)
-        until = storm.core_time.stop
-        core = f"while only {' '.join(storm.core)} were healthy, for {CORE_TIMEOUTS} election timeouts"
-        for service, operations in self.histories.items():
-            done = (each for each in operations if each.outcome == "ok" and (each.ended_at or 0) <= until)
-            if not any((each.invoked_at or 0) in storm.core_time for each in done):
-                sentence = f"{service} served no client {core}"
-                return CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, until, storm.core),), rule=LIVENESS)
-        return CheckResult(LIVENESS, "pass", f"{healed}; clients were also served {core}")
-
-    def _joined(self, sentences: dict[str, str]) -> str:
-        """Join the sentences, with the name of each service if there are several."""
-        if len(self._services) == 1:
-            return next(iter(sentences.values()))
-        return "; ".join(f"{name}: {sentence}" for name, sentence in sentences.items())
+    # ------------------------------------------------------------ checking
 
     def look(self) -> None:
-        """Let the judges inspect the world. Whoever drives the session itself calls this every `LOOK`."""
+        """Let the checkers inspect the world. Whoever drives the session itself calls this every `LOOK`."""
         self._looked_at = self._now
         for service in self._services:
-            for judge in service.judges:
-                judge.look(self.session.world)
-
-    # ------------------------------------------------------------ judging
+            for checker in service.checkers:
+                checker.look(self.session.world)
 
     def result(self, expired: Callable[[], bool] = never, interrupted: bool = False) -> RunResult:
         """The verdict on the run so far; `expired` can end the search for a linearization."""
@@ -299,50 +287,49 @@ class Run:
             self._steps(),
         ]
         checks = tuple(expected(check, expect.fails, self._may_fail()) for check in found)
-        good = all(check.verdict == "pass" for check in checks)
         return RunResult(
-            self.scenario.name,
-            self.scenario.title,
-            self.seed,
-            "pass" if good else "fail",
-            self.digest,
-            world.turns,
-            world.messages,
-            world.now,
-            checks,
-            self._statistics.stats(world.messages, self.operations, self._longest_outage()),
-            tuple(self._statistics.leaders),
-            expect.because,
-            interrupted,
-            self.scenario.typed,
-            self.given,
-            tuple(filter(None, map(self._section, self._services))),
-            (*self._script.shown, *self._compared()),
-            self.session.remarks(),
-            self._script.not_done(),
-            self.session.remarks(warnings=True),
-            tuple(self.scenario.climate.lines()) if self.scenario.climate else (),
-            self._sometimes(),
+            scenario=self.scenario.name,
+            title=self.scenario.title,
+            seed=self.seed,
+            verdict="pass" if all(check.verdict == "pass" for check in checks) else "fail",
+            digest=self.digest,
+            turns=world.turns,
+            messages=world.messages,
+            virtual_time=world.now,
+            checks=checks,
+            stats=self._statistics.stats(world.messages, self.operations, self._longest_outage()),
+            leaders=tuple(self._statistics.leaders),
+            because=expect.because,
+            interrupted=interrupted,
+            typed=self.scenario.typed,
+            given=self.given,
+            sections=tuple(filter(None, map(self._section, self._services))),
+            shown=(*self._script.shown, *self._compared()),
+            files=self.session.remarks(),
+            not_done=self._script.not_done(),
+            warnings=self.session.remarks(warnings=True),
+            drawn=tuple(self.scenario.climate.lines()) if self.scenario.climate else (),
+            sometimes=self._sometimes(),
         )
 
     def _may_fail(self) -> tuple[str, ...]:
         """Where a guarantee is shown to fail, so may the steps of its proof."""
         expect, chaos = self.scenario.expect, self.scenario.chaos
-        lemmas = [each for each in checks_of(self.scenario.spec) if each.endswith(INVARIANTS) and expect.fails]
-        return (*expect.may_fail, *lemmas, *([LIVENESS] if chaos and chaos.unfair else []))
+        invariants = [each for each in checks_of(self.scenario.spec) if each.endswith(INVARIANTS) and expect.fails]
+        return (*expect.may_fail, *invariants, *([LIVENESS] if chaos and chaos.unfair else []))
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         used = self._script.storm.used_its_budget
         return (*self._script.sometimes.items(), *([] if used is None else [(AT_THE_BUDGET, used)]))
 
     def is_broken(self, check: str) -> bool:
-        """Whether a check of `checks_of` fails on what has happened so far. Only its own judge is asked."""
+        """Whether a check of `checks_of` fails on what has happened so far. Only its own checker is asked."""
         service, _, name = check.rpartition(":")
-        judges = (judge for each in self._services if service in ("", each.name) for judge in each.judges)
-        results = (each for judge in judges if name in judge.names for each in judge.results(self.session.world, never))
+        checkers = (one for each in self._services if service in ("", each.name) for one in each.checkers)
+        results = (each for one in checkers if name in one.names for each in one.results(self.session.world, never))
         return any(each.name == name and each.verdict == "fail" for each in results)
 
-    def _section(self, service: Judged) -> Section | None:
+    def _section(self, service: CheckedService) -> Section | None:
         return service.kind.section(self.session.world, service.name, self.session.ledgers.get(service.name))
 
     def _compared(self) -> tuple[ReportBlock, ...]:
@@ -354,14 +341,14 @@ class Run:
         return max(longest_outage(each.history.operations, each.kind, patience) for each in self._services)
 
     def _verdicts(self, expired: Callable[[], bool]) -> Iterator[CheckResult]:
-        """The results of the judges, under the names in `check_names`."""
+        """The results of the checkers, under the names in `check_names`."""
         kinds = {service.name: service.kind.name for service in self._services}
-        judges = ((service.name, judge) for service in self._services for judge in service.judges)
-        found = ((name, check) for name, judge in judges for check in judge.results(self.session.world, expired))
+        checkers = ((service.name, each) for service in self._services for each in service.checkers)
+        found = ((name, check) for name, each in checkers for check in each.results(self.session.world, expired))
         for name, (service, check) in zip(check_names(self.scenario.spec), found, strict=False):
-            assert name.endswith(check.name), f"The judge of {name} has judged {check.name}."
+            assert name.endswith(check.name), f"The checker of {name} has reported {check.name}."
             rule = f"{kinds[service]}.{check.name}"
-            yield msgspec.structs.replace(check, name=name, service=service, rule=rule)
+            yield replace(check, name=name, service=service, rule=rule)
 
     def _steps(self) -> CheckResult:
         claims = self._script.judged()
@@ -372,32 +359,33 @@ class Run:
         return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
 
 
-def expected(check: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ...]) -> CheckResult:
-    """Adjust a check's result for a scenario that demonstrates a weakness."""
-    replace = partial(msgspec.structs.replace, check, found=check.verdict)
-    if check.name in fails:
-        if check.verdict == "fail":
-            return replace(expected="fail", verdict="pass", detail=f"{FAILS} must here: {check.detail}")
-        instead = "it held" if check.held else "that was not decided"
-        detail = f"this scenario must break it, and {instead}: {check.detail}"
-        return replace(expected="fail", verdict="fail", detail=detail)
-    if check.name in may_fail and check.verdict == "fail":
-        return replace(expected="either", verdict="pass", detail=f"{FAILS} may here: {check.detail}")
-    return replace(expected="either") if check.name in may_fail else check
+def _exhaust(instants: Iterator[int]) -> None:
+    for _ in instants:
+        pass
 
 
-def _judged(spec: Spec, name: str, kind: System) -> Judged:
+def _seed_of(source: Source, seed: int | str | None) -> int | str:
+    return seed if seed is not None else 1 if isinstance(source, Spec) else source.seed
+
+
+def _checked_service(spec: Spec, name: str, kind: System) -> CheckedService:
     history = HistoryRecorder(name, spec.clients, kind.reading)
     presets = (each for each in spec.presets if spec.service_of(each).name == name)
     for _, _, command in dict.fromkeys(entry for each in presets for entry in each.entries()):
         if command is not None:
             history.assume(command)
-    return Judged(name, kind, history)
+    return CheckedService(name, kind, history)
+
+
+def played(scenario: Scenario | Recording, observers: Iterable[Observer | Watch] = ()) -> Run:
+    """The run of a scenario or a recording, at its end. Raises BadInput and Crash."""
+    with Run.guarded(scenario, observers=observers) as running:
+        return running.play()
 
 
 def played_by_itself(spec: Spec, seed: int | str, observers: tuple[Observer, ...] = ()) -> Run:
-    """A run without steps, whose session is driven by the caller while all judges observe it."""
-    return Run(Scenario("", "recording", "", "", 0, spec, (), None, Expectations()), seed, observers=observers)
+    """The released spelling of `Run.of(spec, seed, observers=observers)`."""
+    return Run.of(spec, seed, observers=observers)
 
 
 def run(
@@ -406,16 +394,13 @@ def run(
     patience: Callable[[], Callable[[], bool]] = lambda: never,
     given: str = "",
 ) -> RunResult:
-    """Run a scenario and judge it. `patience()` is called when the judging begins; it returns a function that tells
+    """Run a scenario and check it. `patience()` is called when the checking begins; it returns a function that tells
     when to stop."""
-    running = Run(scenario, seed, given)
-    for _ in running.go_on():
-        pass
-    return running.result(patience())
+    return Run(scenario, seed, given).play().result(patience())
 
 
 def check_names(spec: Spec) -> tuple[str, ...]:
-    """The names of the checks that judge a run, in the order of the report."""
+    """The names of the checks of a run, in the order of the report."""
     return (*checks_of(spec), LIVENESS, STEPS)
 
 
@@ -436,62 +421,3 @@ def _refuse_useless_input(scenario: Scenario, given: str) -> None:
     for each in readers:
         if each.check_input is not None:
             each.check_input(given)
-
-
-def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] | None = None) -> bytes:
-    """The report as one JSON object. Optional fields come last; `counted` is added to the statistics."""
-    return msgspec.json.encode(
-        {
-            "scenario": result.scenario,
-            "seed": result.seed,
-            "verdict": result.verdict,
-            "held": result.held,
-            "digest": result.digest,
-            "turns": result.turns,
-            "messages": result.messages,
-            "virtual_seconds": result.virtual_time / SECOND,
-            "wall_seconds": round(wall_seconds, 6),
-            "checks": [_check(check) for check in result.checks],
-            "stats": {
-                **msgspec.structs.asdict(result.stats),
-                "operations_failed": result.stats.operations_failed,
-                **(counted or {}),
-            },
-            **_further(result),
-        }
-    )
-
-
-def _check(check: CheckResult) -> dict[str, Any]:
-    """With its findings, if it has any, and when, where and on what evidence the first one was made."""
-    told: dict[str, Any] = {"name": check.name, "verdict": check.verdict, "detail": check.detail}
-    told |= {"held": check.held, "expected": check.expected}
-    if not check.findings:
-        return told
-    first = check.findings[0]
-    found = [
-        {"sentence": each.sentence, "at": each.at, "nodes": each.nodes, "cause": each.cause} for each in check.findings
-    ]
-    facts = {"at": first.at, "nodes": first.nodes, "rule": check.rule, "promise": check.promise}
-    return told | facts | {"evidence": plain(first.evidence), "findings": found}
-
-
-def _further(result: RunResult) -> dict[str, Any]:
-    """The optional fields: details of services, shown values, files, and commands that did not succeed."""
-    found = {
-        "services": {each.service: plain(each.facts) for each in result.sections},
-        "shown": [plain(each) for each in result.shown],
-        "files": list(result.files),
-        "warnings": list(result.warnings),
-        "drawn": list(result.drawn),
-        "sometimes": dict(result.sometimes),
-        "not_done": [plain(each) for each in result.not_done],
-    }
-    return {key: value for key, value in found.items() if value}
-
-
-def plain(value: Any) -> Any:
-    """A record as a JSON object, without its type's name."""
-    if isinstance(value, Record):
-        return {key: plain(each) for key, each in msgspec.structs.asdict(value).items()}
-    return [plain(each) for each in value] if isinstance(value, tuple) else value

@@ -34,6 +34,9 @@ from playground.session.spec import Spec, read_spec, with_workloads
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
 
+SETTLE = 5_000_000
+"""Microseconds that a healed cluster has to make progress, unless its scenario says otherwise."""
+
 
 class Expectations(Record, frozen=True):
     """The expected verdict. Times are microseconds.
@@ -43,7 +46,7 @@ class Expectations(Record, frozen=True):
     `settle`.
     """
 
-    settle: int = 5_000_000
+    settle: int = SETTLE
     fails: tuple[str, ...] = ()
     may_fail: tuple[str, ...] = ()
     because: str = ""
@@ -70,6 +73,14 @@ class Scenario(Record, frozen=True):
     typed: str = ""
     climate: SwarmDraw | None = None
     """What `under` has drawn."""
+
+    @classmethod
+    def of_spec(cls, spec: Spec, name: str = "", title: str = "", settle: int = SETTLE) -> Scenario:
+        """A scenario without steps and without random faults."""
+        expect, where = Expectations(settle), name or "recording"
+        return cls(
+            name=name, where=where, title=title, story="", seed=1, spec=spec, lines=(), chaos=None, expect=expect
+        )
 
     def with_profile(self, profile: str | None) -> Scenario:
         """The scenario with this profile, if one is given; it gets a storm if it has none. Raises BadInput."""

@@ -19,7 +19,8 @@ from typing import Any, TypeVar
 
 from msgspec.structs import replace
 
-from playground.runs.run import Run, RunResult, played_by_itself
+from playground.runs.result import RunResult
+from playground.runs.run import Run, played_by_itself
 from playground.runs.scenario import Scenario
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.server import Server, warm_up

@@ -10,7 +10,8 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.checks.search import never
-from playground.runs.run import Run, RunResult
+from playground.runs.result import RunResult
+from playground.runs.run import Run
 from playground.serving.ports import Ports
 from playground.serving.real_time import RealTime, marked
 

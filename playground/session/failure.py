@@ -1,7 +1,8 @@
 """How a bug of the playground ends a run, with or without the screen.
 
 Wherever the exception was raised (in a machine, a check, a ledger, the history or a pane), the run up to that moment is
-saved as a recording, and the person gets one sentence and the command that repeats the run.
+saved as a recording, and the person gets one sentence and the command that repeats the run. A search that expects
+exceptions, as from a planted bug, catches the `Crash` and treats it as a failed check; nothing is saved then.
 """
 
 from __future__ import annotations
@@ -10,15 +11,40 @@ import shlex
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import cached_property
 from pathlib import Path
 
 from nodes.world import MachineFailed
+from playground.checks.verdict import CheckResult, Finding
 from playground.io.errors import BadInput, RunFailed
 from playground.session.recording import Recording
 from playground.session.saved_files import keep_recording
 from playground.session.spec import Spec
 
 PACKAGES = Path(__file__).parents[2]
+
+EXCEPTION = "exception"
+"""The name of the check that a crash fails."""
+
+
+class Crash(RunFailed):
+    """The `error` that has ended a run, and the `recording` up to that moment."""
+
+    def __init__(self, error: Exception, recording: Recording) -> None:
+        Exception.__init__(self, sentence(error, recording))
+        self.error, self.recording = error, recording
+
+    @cached_property
+    def again(self) -> str:  # type: ignore[override]
+        """How to repeat the run. The recording is saved when this is first read."""
+        return how_to_see(self.recording)
+
+    def as_check(self) -> CheckResult:
+        """A failed check, whose `rule` tells this crash from one at another place."""
+        cause = self.error.__cause__ or self.error
+        place = traceback.extract_tb(cause.__traceback__)[-1]
+        rule = f"{type(cause).__name__} in {place.name}, line {place.lineno}"
+        return CheckResult(EXCEPTION, "fail", str(self), (Finding(str(self), self.recording.until),), rule=rule)
 
 
 class CrashHandler:
@@ -30,15 +56,14 @@ class CrashHandler:
 
 @contextmanager
 def crash_handler(spec: Spec, seed: int | str) -> Iterator[CrashHandler]:
-    """Turn every exception except `BadInput` into `RunFailed`."""
-    door = CrashHandler(spec, seed)
+    """Turn every exception except `BadInput` into `Crash`. Code that has a `Run` uses its `guard` instead."""
+    handler = CrashHandler(spec, seed)
     try:
-        yield door
+        yield handler
     except (BadInput, RunFailed):
         raise
     except Exception as error:
-        recording = door.recording()
-        raise RunFailed(sentence(error, recording), how_to_see(recording)) from error
+        raise Crash(error, handler.recording()) from error
 
 
 def how_to_see(recording: Recording) -> str:

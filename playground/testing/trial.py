@@ -16,7 +16,8 @@ from nodes.host.batches import seeded_batches
 from nodes.observation import Observer, Watch
 from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.graph import Graph
-from playground.runs.run import LIVENESS, LOOK, STEPS, Run, RunResult
+from playground.runs.result import LIVENESS, STEPS, RunResult
+from playground.runs.run import LOOK, Run
 from playground.runs.scenario import Scenario
 from playground.runs.script import Line, Script
 from playground.session.cluster import Cluster

@@ -20,7 +20,8 @@ from playground.io.escaping import visible
 from playground.io.output_file import Output, outputs
 from playground.io.release import this_release
 from playground.io.terminal import confirm, tell
-from playground.runs.run import LIVENESS, STEPS, Run, played_by_itself
+from playground.runs.result import LIVENESS, STEPS
+from playground.runs.run import Run, played_by_itself
 from playground.session.failure import crash_handler
 from playground.session.language import read_duration
 from playground.session.plugin.registry import system_of

@@ -23,7 +23,8 @@ from playground.io.output_file import Output, outputs
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
 from playground.runs.report import print_report
-from playground.runs.run import Run, RunResult, as_json, run
+from playground.runs.result import RunResult, as_json
+from playground.runs.run import Run, run
 from playground.runs.scenario import Scenario, load
 from playground.session.failure import crash_handler
 from playground.session.language import read_duration

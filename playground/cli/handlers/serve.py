@@ -28,7 +28,8 @@ from playground.io.output_file import Output, outputs
 from playground.io.signals import handled, interrupts_noted
 from playground.io.terminal import say, say_json, tell
 from playground.runs.report import print_report
-from playground.runs.run import Run, as_json
+from playground.runs.result import as_json
+from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.serving.cluster import served_scenario
 from playground.serving.ports import LOOPBACK, Binding, Limits, Ports

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
-from playground.runs.run import RunResult
+from playground.runs.result import RunResult
 from playground.runs.scenario import Scenario
 
 

@@ -12,7 +12,8 @@ from playground.checks.verdict import CheckResult
 from playground.debug.reports.cases import complaint_of
 from playground.io.escaping import brief
 from playground.io.release import this_release
-from playground.runs.run import LIVENESS, STEPS, Run, RunResult, played_by_itself
+from playground.runs.result import LIVENESS, STEPS, RunResult
+from playground.runs.run import Run, played_by_itself
 from playground.session.digest import Digest
 from playground.session.events.lines import json_lines
 from playground.session.events.run_log import RunLog, together, violations

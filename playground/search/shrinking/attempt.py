@@ -15,7 +15,8 @@ from algorithms.machine import Invoke, Record, TimerFired
 from nodes.observation import Observation, Turn, Watch
 from playground.checks.verdict import CheckResult, Finding
 from playground.io.errors import BadInput
-from playground.runs.run import STEPS, Run
+from playground.runs.result import STEPS
+from playground.runs.run import Run
 from playground.runs.scenario import Expectations, Scenario
 from playground.search.shrinking.edits import command_of, is_request, renamed, with_only, workloads
 from playground.session.failure import sentence

@@ -1,0 +1,149 @@
+"""The result of a run, what a scenario's expectations make of its checks, and its JSON form."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+from typing import Any
+
+import msgspec
+
+from algorithms.machine import Record
+from algorithms.units import SECOND
+from playground.checks.histories.history import NotDone
+from playground.checks.verdict import CheckResult
+from playground.io.escaping import as_argument
+from playground.runs.shown import ReportBlock
+from playground.runs.statistics import LeaderTerm, Stats
+from playground.session.plugin.system import Section
+
+LIVENESS = "liveness"
+STEPS = "steps"
+FAILS = "fails, as it"
+"""How the text of an expected failure begins. To recognise one, ask `CheckResult.is_expected_failure`."""
+
+
+class RunResult(Record, frozen=True):
+    """The result of a run. `verdict` is `pass` or `fail`; times are microseconds of virtual time."""
+
+    scenario: str
+    title: str
+    seed: int | str
+    verdict: str
+    digest: str
+    turns: int
+    messages: int
+    virtual_time: int
+    checks: tuple[CheckResult, ...]
+    stats: Stats
+    leaders: tuple[LeaderTerm, ...]
+    because: str = ""
+    interrupted: bool = False
+    typed: str = ""
+    """The argument with which `playground run` finds the scenario."""
+    given: str = ""
+    """The path of the run's input file."""
+    sections: tuple[Section, ...] = ()
+    """Parts of the report that concern single services."""
+    shown: tuple[ReportBlock, ...] = ()
+    """The tables and answers that `show` steps requested."""
+    files: tuple[str, ...] = ()
+    """For each file that was read, whether it came back unchanged."""
+    not_done: tuple[NotDone, ...] = ()
+    """The scenario's own commands that were refused or have an unknown outcome."""
+    warnings: tuple[str, ...] = ()
+    """Risks that commands have taken, such as what a forced recovery may have lost."""
+    drawn: tuple[str, ...] = ()
+    """What the seed has drawn, unless the profile of the random faults is `uniform`."""
+    sometimes: tuple[tuple[str, bool], ...] = ()
+    """Each `sometimes` step, and whether its condition has held."""
+
+    @property
+    def held(self) -> bool | None:
+        """Whether every checked property held, whatever was expected; None if none failed and one is undecided."""
+        found = [check.held for check in self.checks]
+        return False if False in found else None if None in found else True
+
+    @property
+    def is_undecided(self) -> bool:
+        """Whether the run has not passed although no check has failed."""
+        return self.verdict != "pass" and all(each.verdict != "fail" for each in self.checks)
+
+    @property
+    def repeat(self) -> str:
+        """The command that repeats the run."""
+        given = f" --input {as_argument(self.given)}" if self.given else ""
+        return f"playground run {self.typed} --seed {self.seed}{given}"
+
+
+def expected(check: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ...]) -> CheckResult:
+    """Adjust a check's result for a scenario that demonstrates a weakness."""
+    replace = partial(msgspec.structs.replace, check, found=check.verdict)
+    if check.name in fails:
+        if check.verdict == "fail":
+            return replace(expected="fail", verdict="pass", detail=f"{FAILS} must here: {check.detail}")
+        instead = "it held" if check.held else "that was not decided"
+        detail = f"this scenario must break it, and {instead}: {check.detail}"
+        return replace(expected="fail", verdict="fail", detail=detail)
+    if check.name in may_fail and check.verdict == "fail":
+        return replace(expected="either", verdict="pass", detail=f"{FAILS} may here: {check.detail}")
+    return replace(expected="either") if check.name in may_fail else check
+
+
+def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] | None = None) -> bytes:
+    """The report as one JSON object. Optional fields come last; `counted` is added to the statistics."""
+    return msgspec.json.encode(
+        {
+            "scenario": result.scenario,
+            "seed": result.seed,
+            "verdict": result.verdict,
+            "held": result.held,
+            "digest": result.digest,
+            "turns": result.turns,
+            "messages": result.messages,
+            "virtual_seconds": result.virtual_time / SECOND,
+            "wall_seconds": round(wall_seconds, 6),
+            "checks": [_check(check) for check in result.checks],
+            "stats": {
+                **msgspec.structs.asdict(result.stats),
+                "operations_failed": result.stats.operations_failed,
+                **(counted or {}),
+            },
+            **_further(result),
+        }
+    )
+
+
+def _check(check: CheckResult) -> dict[str, Any]:
+    """With its findings, if it has any, and when, where and on what evidence the first one was made."""
+    told: dict[str, Any] = {"name": check.name, "verdict": check.verdict, "detail": check.detail}
+    told |= {"held": check.held, "expected": check.expected}
+    if not check.findings:
+        return told
+    first = check.findings[0]
+    found = [
+        {"sentence": each.sentence, "at": each.at, "nodes": each.nodes, "cause": each.cause} for each in check.findings
+    ]
+    facts = {"at": first.at, "nodes": first.nodes, "rule": check.rule, "promise": check.promise}
+    return told | facts | {"evidence": plain(first.evidence), "findings": found}
+
+
+def _further(result: RunResult) -> dict[str, Any]:
+    """The optional fields: details of services, shown values, files, and commands that did not succeed."""
+    found = {
+        "services": {each.service: plain(each.facts) for each in result.sections},
+        "shown": [plain(each) for each in result.shown],
+        "files": list(result.files),
+        "warnings": list(result.warnings),
+        "drawn": list(result.drawn),
+        "sometimes": dict(result.sometimes),
+        "not_done": [plain(each) for each in result.not_done],
+    }
+    return {key: value for key, value in found.items() if value}
+
+
+def plain(value: Any) -> Any:
+    """A record as a JSON object, without its type's name."""
+    if isinstance(value, Record):
+        return {key: plain(each) for key, each in msgspec.structs.asdict(value).items()}
+    return [plain(each) for each in value] if isinstance(value, tuple) else value
