@@ -1,0 +1,78 @@
+"""Makes the hashes of `None` and of plain objects the same in every process, and with them the order of sets.
+
+`PYTHONHASHSEED` pins only the hashes of texts and bytes. An object without a `__hash__` of its own is hashed by its
+address, and so is `None` before Python 3.12. A set of tasks, of connections or of tuples with a `None` in them would
+then be visited in another order in each process.
+
+Python offers no switch for this, so `pin` changes two slots of the interpreter. It is only for the processes in which
+simulated programs run, and must come before their other imports: a dictionary cannot find a key whose hash has changed.
+"""
+
+import ctypes
+import gc
+import sys
+from _weakref import ref
+from itertools import count
+
+HASH_OF_NONE = 0xFCA86420
+"""The constant of Python 3.12."""
+SLOTS_SEARCHED = 32
+
+_counter = count(1)
+
+
+def pin() -> None:
+    """From now on, instances of newly defined classes are numbered in the order in which they are first hashed."""
+    if sys.implementation.name != "cpython":
+        return
+    by_address, earlier = object.__hash__, _all_classes()
+    numbers: dict[int, tuple[int, object]] = {}
+
+    def by_number(self: object) -> int:
+        address = id(self)
+        if (known := numbers.get(address)) is not None:
+            return known[0]
+        if id(type(self)) in earlier or not type(self).__weakrefoffset__:
+            # It may be a key already, or nothing would tell us when its address is given to another object.
+            return by_address(self)
+        numbers[address] = next(_counter), ref(self, lambda _: numbers.pop(address, None))
+        return numbers[address][0]
+
+    _set_hash(object, by_number)
+    if sys.version_info < (3, 12):
+        _set_hash(type(None), lambda self: HASH_OF_NONE)
+
+
+def count_anew() -> None:
+    """Let the next numbers be independent of how many objects the start of this process has hashed."""
+    global _counter
+    _counter = count(1 << 20)
+
+
+def _all_classes() -> dict[int, type]:
+    found: dict[int, type] = {}
+    waiting: list[type] = [object]
+    while waiting:
+        each = waiting.pop()
+        if id(each) not in found:
+            found[id(each)] = each
+            waiting += type.__subclasses__(each)
+    return found
+
+
+def _set_hash(kind: type, function: object) -> None:
+    """Do what `kind.__hash__ = function` would, if built-in types allowed it."""
+
+    class Model:
+        def __hash__(self) -> int:
+            return 0
+
+    def slots(of: type) -> "ctypes.Array[ctypes.c_void_p]":
+        return (ctypes.c_void_p * SLOTS_SEARCHED).from_address(id(of))
+
+    # A list is unhashable, so the slot in which it has this function is `tp_hash`.
+    unhashable = ctypes.cast(ctypes.pythonapi.PyObject_HashNotImplemented, ctypes.c_void_p).value
+    place = list(slots(list)).index(unhashable)
+    gc.get_referents(vars(kind))[0]["__hash__"] = function
+    slots(kind)[place] = slots(Model)[place]
+    ctypes.pythonapi.PyType_Modified(ctypes.py_object(kind))

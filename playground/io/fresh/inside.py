@@ -1,0 +1,149 @@
+"""What runs in a warm parent, and in the children that it forks."""
+
+from __future__ import annotations
+
+import faulthandler
+import gc
+import os
+import signal
+import socket
+import sys
+import traceback
+from collections.abc import Callable
+from contextlib import suppress
+from importlib import import_module
+from typing import Any, NamedTuple, NoReturn
+
+from cluster_playground.stable_hashes import count_anew
+from playground.io.fresh.line import Line
+
+WALL_PATIENCE = 120.0
+"""Real seconds for one answer. This limit is for a child that is blocked, and so uses no processor time."""
+
+# `prepare` may replace these for the code that runs in the children.
+_exit, _close, _dup2, _chdir, _environ = os._exit, os.close, os.dup2, os.chdir, os.environ
+_fork, _waitpid, _setitimer = getattr(os, "fork", None), os.waitpid, getattr(signal, "setitimer", None)
+_set_handler, _enable, _register = signal.signal, faulthandler.enable, getattr(faulthandler, "register", None)
+
+
+class Order(NamedTuple):
+    """What a child is to do. `variables` are the changes to its environment, with None for those to remove."""
+
+    main: str
+    patience: float
+    folder: str
+    variables: dict[str, str | None]
+
+
+class ChildLine(Line):
+    """The child's end. Between `receive` and `send` a timer runs, which prints the stack and ends the process.
+
+    The timer's handler is in C, so it also acts in a loop of an extension, and the child cannot spin on as an orphan.
+    """
+
+    patience = 0.0
+    """Seconds of processor time for one answer."""
+
+    def send(self, value: object) -> None:
+        self._limit(0)
+        try:
+            super().send(value)
+        except OSError:
+            _exit(0)
+
+    def receive(self) -> Any:
+        """Wait for the next question. The process ends here, without any cleanup, when the other end is closed."""
+        try:
+            value = super().receive()
+        except (EOFError, OSError):
+            _exit(0)
+        self._limit(self.patience)
+        return value
+
+    def _limit(self, seconds: float) -> None:
+        if _setitimer is not None:
+            _setitimer(signal.ITIMER_PROF, seconds)
+            _setitimer(signal.ITIMER_REAL, seconds and max(seconds, WALL_PATIENCE))
+        elif seconds:  # Windows has no timer of processor time.
+            faulthandler.dump_traceback_later(3 * seconds, exit=True, file=2)
+        else:
+            faulthandler.cancel_dump_traceback_later()
+
+
+def serve(control: int, prepare: str, preload: list[str]) -> None:
+    """Be a warm parent: fork a child for each set of pipes that arrives on the socket `control`, until it is closed."""
+    assert _fork is not None, "There are warm parents only where there is fork."
+    receive, room = socket.socket(fileno=control).recvmsg, socket.CMSG_SPACE(3 * 4)
+    _warm_up(prepare, preload)
+    while passed := receive(1, room)[1]:
+        reading, writing, errors = memoryview(passed[0][2]).cast("i")
+        if _fork() == 0:
+            _close(control)
+            _dup2(errors, 1)
+            _dup2(errors, 2)
+            _close(errors)
+            _live(ChildLine(reading, writing))
+        for each in (reading, writing, errors):
+            _close(each)
+        _collect_children()
+    _collect_children()
+    _exit(0)
+
+
+def live_alone(prepare: str) -> None:
+    """Be a child without a warm parent. The pipes are the standard input and output."""
+    line = ChildLine(os.dup(0), os.dup(1))
+    _dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    _dup2(2, 1)
+    _warm_up(prepare, [])
+    _live(line)
+
+
+def _warm_up(prepare: str, preload: list[str]) -> None:
+    if prepare:
+        _function(prepare)()
+    for name in preload:
+        with suppress(Exception):  # The child meets the error again, and can say whose import it was.
+            import_module(name)
+    # The collector then runs at the same moments in every child, and does not touch the pages that they share.
+    gc.collect()
+    gc.freeze()
+
+
+def _collect_children() -> None:
+    with suppress(ChildProcessError):
+        while _waitpid(-1, os.WNOHANG)[0]:
+            pass
+
+
+def _live(line: ChildLine) -> NoReturn:
+    errors = sys.__stderr__
+    try:
+        _enable(2)
+        if _register is not None:
+            for each in (signal.SIGPROF, signal.SIGALRM):
+                _set_handler(each, signal.SIG_DFL)
+                _register(each, 2, chain=True)
+        order, argument = line.receive()
+        _chdir(order.folder)
+        for name, value in order.variables.items():
+            if value is None:
+                _environ.pop(name, None)
+            else:
+                _environ[name] = value
+        line.patience = order.patience
+        main = _function(order.main)
+        line.send(None)
+        gc.collect()
+        count_anew()
+        main(argument, line)
+    except BaseException:
+        traceback.print_exc(file=errors)
+        _exit(1)
+    _exit(0)
+
+
+def _function(name: str) -> Callable[..., object]:
+    module, _, attribute = name.partition(":")
+    found: Callable[..., object] = getattr(import_module(module), attribute)
+    return found
