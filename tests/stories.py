@@ -9,10 +9,10 @@ import argparse
 import sys
 import time
 
+from playground.io.processes import processes
 from playground.runs.scenario import built_in, load
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.sweep import Sweep
-from playground.search.sweeps.workers import processes
 
 FIRST = 2_000
 """The first seed, which no scenario was written for."""

@@ -262,13 +262,13 @@ def play(
         spec, seed = given.spec, given.seed
     spec = scenario.spec if scenario is not None else spec or showcase()
     ending = Ending()
-    with crash_handler(spec, seed) as door, ending.watched():
+    with crash_handler(spec, seed) as handler, ending.watched():
         if when_ready:
             main = MainScreen(fresh(spec, seed, pace(spec, config), config.paused, defers_host=True), config)
         else:
             main = _screen(spec, seed, config, scenario, lesson, _title(recording, saved_run))
         app = PlaygroundApp(main, saved_run)
-        door.recording, app.speed = lambda: app.main.run.session.recording(), speed
+        handler.recording, app.speed = lambda: app.main.run.session.recording(), speed
         if lesson is None and _sets_its_own_pace(spec, speed):
             app.main.run.pace = AUTOMATIC
         if recording is not None:
@@ -285,9 +285,9 @@ def serve(scenario: Scenario, binding: Binding) -> tuple[Run, Server, int]:
     from tui.screens.serving import ServingScreen
 
     config, ending = _settings(None, None), Ending()
-    with crash_handler(scenario.spec, scenario.seed) as door, ending.watched():
+    with crash_handler(scenario.spec, scenario.seed) as handler, ending.watched():
         live = ServedRun(scenario, binding)
-        door.recording = live.session.recording
+        handler.recording = live.session.recording
         with closing(live.ports):
             app = PlaygroundApp(ServingScreen(live, config))
             app.main.selection.select_leader()

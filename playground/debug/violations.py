@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from collections import deque
-
 import msgspec
 
 from playground.checks.verdict import CheckResult
-from playground.debug.travel.sharing import played
 from playground.io.errors import BadInput, NothingFails
 from playground.runs.result import STEPS
-from playground.runs.run import Run, played_by_itself
+from playground.runs.run import Run, played
 from playground.runs.scenario import Expectations, Scenario
-from playground.session.failure import crash_handler
 from playground.session.recording import Recording
 
 VIOLATION = "violation"
@@ -22,12 +18,8 @@ VIOLATION = "violation"
 def judged(run: Recording | Scenario) -> Run:
     """The run at its end. A scenario's expectations are left out, so a check that is meant to fail does."""
     if isinstance(run, Scenario):
-        return played(msgspec.structs.replace(run, expect=Expectations(run.expect.settle)))
-    with crash_handler(run.spec, run.seed) as door:
-        door.recording = lambda: run
-        running = played_by_itself(run.spec, run.seed)
-        deque(running.follow(run.interventions, run.until), maxlen=0)
-    return running
+        run = msgspec.structs.replace(run, expect=Expectations(run.expect.settle))
+    return played(run)
 
 
 def violation(running: Run, name: str = "") -> CheckResult:

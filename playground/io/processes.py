@@ -1,23 +1,112 @@
-"""Work in several processes, which end when their parent does."""
+"""Work in several processes, which end when their parent does.
+
+`spread` is a parallel `map`. A sweep, which must survive the death of a worker, submits to `Workers` itself: to this
+process, a pool of processes, or a Dask cluster.
+"""
 
 from __future__ import annotations
 
 import os
 import signal
 import sys
+import tempfile
+from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import Executor, Future, ProcessPoolExecutor
 from concurrent.futures.process import BrokenProcessPool
 from multiprocessing import active_children, parent_process
 from multiprocessing.process import BaseProcess
+from shutil import rmtree
 from threading import Thread
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from playground.io.errors import BadInput
+from playground.io.ranges import MOST_JOBS
 from playground.io.signals import interrupts_held
 
 Task = TypeVar("Task")
 Done = TypeVar("Done")
+
+
+class Workers(Executor):
+    """An executor that outlives its workers. This one has none, and does the work when it is submitted."""
+
+    capacity = 1
+    """How many batches keep all workers busy."""
+    deaths: tuple[type[Exception], ...] = ()
+    """What a future raises if its worker has died."""
+
+    def __str__(self) -> str:
+        return "1 process"
+
+    def submit(self, work: Callable[..., Done], /, *arguments: Any, **options: Any) -> Future[Done]:
+        """As in `Executor`."""
+        future = Future[Done]()
+        future.set_result(work(*arguments, **options))
+        return future
+
+    def losses(self, is_last: bool = False) -> list[str]:
+        """A sentence for each worker that has died. A death may be noticed late, but not after the last call."""
+        return []
+
+
+class Processes(Workers):
+    """A pool of `jobs` processes. One death breaks a whole pool, so it is then replaced."""
+
+    deaths = (BrokenProcessPool,)
+
+    def __init__(self, jobs: int) -> None:
+        self._jobs, self.capacity = jobs, 2 * jobs
+        self._others = active_children()
+        self._scratch = tempfile.mkdtemp(prefix="playground-sweep-")
+        self._pool = self._new_pool()
+        self._losses: list[str] = []
+        self._unfinished: set[Future[Any]] = set()
+
+    def _new_pool(self) -> ProcessPoolExecutor:
+        return ProcessPoolExecutor(self._jobs, initializer=begin_worker, initargs=(self._scratch,))
+
+    def __str__(self) -> str:
+        return f"{self._jobs} processes"
+
+    def submit(self, work: Callable[..., Done], /, *arguments: Any, **options: Any) -> Future[Done]:
+        with interrupts_held():
+            try:
+                future = self._pool.submit(work, *arguments, **options)
+            except BrokenProcessPool as death:
+                self._replace_pool(death)
+                future = self._pool.submit(work, *arguments, **options)
+        self._unfinished.add(future)
+        future.add_done_callback(self._unfinished.discard)
+        return future
+
+    def _replace_pool(self, death: BrokenProcessPool) -> None:
+        self._losses.append("a process of the sweep has died, perhaps because memory ran out")
+        self._pool.shutdown()
+        while self._unfinished:  # Before Python 3.12, a pool may lose what is submitted while it breaks.
+            self._unfinished.pop().set_exception(death)
+        self._pool = self._new_pool()
+
+    def losses(self, is_last: bool = False) -> list[str]:
+        found, self._losses = self._losses, []
+        return found
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        """End the processes, whatever they are doing."""
+        end_workers(self._others)
+        self._pool.shutdown(wait)
+        rmtree(self._scratch, ignore_errors=True)
+
+
+def processes(jobs: int) -> Workers:
+    """Workers on this machine. A single one is this process itself, where a debugger or a profiler can see it."""
+    return Processes(pool_size(jobs)) if jobs > 1 else Workers()
+
+
+def cores() -> int:
+    """How many cores this process may use."""
+    found = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
+    return min(found or 1, MOST_JOBS)
 
 
 def pool_size(jobs: int) -> int:
@@ -34,17 +123,13 @@ def spread(work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> It
     if jobs == 1:
         yield from map(work, tasks)
         return
-    others = active_children()
-    with ProcessPoolExecutor(pool_size(jobs), initializer=begin_worker) as pool:
+    with processes(jobs) as workers:
+        waiting = deque(workers.submit(work, each) for each in tasks)
         try:
-            with interrupts_held():
-                results = pool.map(work, tasks)
-            yield from results
+            while waiting:
+                yield waiting.popleft().result()
         except BrokenProcessPool:
             raise BadInput("a process of the sweep was killed, perhaps because memory ran out; try --jobs 1") from None
-        except BaseException:
-            end_workers(others)
-            raise
 
 
 def end_workers(others: Sequence[BaseProcess]) -> None:
@@ -54,8 +139,12 @@ def end_workers(others: Sequence[BaseProcess]) -> None:
             worker.terminate()
 
 
-def begin_worker() -> None:
-    """A worker ends with its parent, however that ends. A terminal sends Ctrl-C to both, and the parent handles it."""
+def begin_worker(scratch: str | None = None) -> None:
+    """A worker ends with its parent, however that ends. A terminal sends Ctrl-C to both, and the parent handles it.
+
+    A worker is ended without notice, so its temporary files go to `scratch`, where the parent removes them.
+    """
+    tempfile.tempdir = scratch or tempfile.tempdir
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     Thread(target=_end_with_parent, daemon=True).start()
 

@@ -8,7 +8,7 @@ with all instruments attached, and each later one lets that run catch up. It has
 from __future__ import annotations
 
 import re
-from collections import Counter, deque
+from collections import Counter
 from functools import partial
 from weakref import WeakKeyDictionary
 
@@ -17,7 +17,7 @@ from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from playground.io.errors import BadInput
 from playground.runs.inquiry import Answer, Inquiry
-from playground.runs.run import Run, played_by_itself
+from playground.runs.run import Run
 from playground.runs.statistics import latencies, percentile
 from playground.runs.traffic import Traffic
 from playground.session.events.faults import fault_line
@@ -39,13 +39,13 @@ class Meter:
         self.requests: Counter[tuple[str, str]] = Counter()
         """By node and service: the messages from clients, without bare acknowledgements of a channel."""
         self.faults = 0
-        self.run = played_by_itself(session.spec, session.seed, (self.traffic.observe, self._observe))
+        self.run = Run.of(session.spec, session.seed, observers=(self.traffic.observe, self._observe))
         self.run.session.given, self.run.session.kept = session.given, session.kept
 
     def catch_up(self, session: Session) -> None:
         """Repeat what has happened in `session` since the last time."""
         new = session.interventions[len(self.run.session.interventions) :]
-        deque(self.run.follow(new, session.world.now), maxlen=0)
+        self.run.replay(new, session.world.now)
         self.faults += sum(breaks_something(each.text) for each in new)
 
     def _observe(self, seen: Observation) -> None:

@@ -19,7 +19,6 @@ from playground.debug.reports.cases import complaint_of
 from playground.io.processes import spread
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
-from playground.session.failure import crash_handler
 from playground.session.plugin.registry import system_of
 
 CALM = "calm"
@@ -83,9 +82,8 @@ def reached(scenario: Scenario, seed: int) -> SeedCoverage:
     """Play one seed. Raises RunFailed."""
     observer, services = Pairs(), scenario.spec.services
     wanted = {f"a {role} of {each.name}": (each.name, role) for each in services for role in system_of(each.kind).roles}
-    with crash_handler(scenario.spec, seed) as door:
-        running = Run(scenario, seed, observers=(observer,))
-        door.recording, session, roles = lambda: running.recording, running.session, dict.fromkeys(wanted, False)
+    with Run.guarded(scenario, seed, observers=(observer,)) as running:
+        session, roles = running.session, dict.fromkeys(wanted, False)
         observer.world = session.world
         for _ in running.go_on():
             for name, (own, role) in wanted.items():

@@ -20,15 +20,13 @@ from playground.runs.chaos.schedule import UNIFORM
 from playground.runs.run import Run, check_names
 from playground.runs.scenario import Scenario, load
 from playground.search.coverage import Corpus, Pairs
+from playground.session.failure import EXCEPTION, Crash
 from playground.session.language.names import no_such
 from playground.session.planted_bugs.catalogue import PlantedBug, planted_bug
 from playground.session.planted_bugs.mutation import Mutation, Probe, planted
 
 PATIENCE = 3.0
-"""Seconds of processor time for judging one run. What is undecided by then catches nothing."""
-
-EXCEPTION = "exception"
-"""What a bug is caught by if the run ends with one, as when an assert in a server fails."""
+"""Seconds of processor time for checking one run. What is undecided by then catches nothing."""
 
 Result = Literal["caught", "unnoticed", "no effect", "never reached", "equivalent"]
 
@@ -158,20 +156,18 @@ def clean(scenario: str, profile: str, seed: int) -> HuntRun:
 
 
 def _play(scenario: str, profile: str, seed: int, bug: Mutation | None, pairs: Pairs | None) -> HuntRun:
-    story, began = _loaded(scenario).with_profile(profile or None), process_time()
+    loaded, began = _loaded(scenario).with_profile(profile or None), process_time()
     with planted(bug) if bug is not None else nullcontext(Probe()) as probe:
         try:
-            running = Run(story, seed, observers=(pairs,) if pairs else ())
-            if pairs:
-                pairs.world = running.session.world
-            for _ in running.go_on():
-                pass
-            end = process_time() + PATIENCE
-            result = running.result(lambda: process_time() > end)
-        except Exception as error:
-            if bug is None or isinstance(error, BadInput):
+            with Run.guarded(loaded, seed, observers=(pairs,) if pairs else ()) as running:
+                if pairs:
+                    pairs.world = running.session.world
+                running.play()
+                end = process_time() + PATIENCE
+                result = running.result(lambda: process_time() > end)
+        except Crash as crash:
+            if bug is None:
                 raise
-            what = f"{type(error).__name__}: {error}".partition("\n")[0]
-            return HuntRun("", {EXCEPTION: what}, probe.reached, process_time() - began)
+            return HuntRun("", {EXCEPTION: str(crash)}, probe.reached, process_time() - began)
     complaints = {each.name: each.detail for each in result.checks if each.verdict == "fail"}
     return HuntRun(result.digest, complaints, probe.reached, process_time() - began)

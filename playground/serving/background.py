@@ -20,7 +20,7 @@ from typing import Any, TypeVar
 from msgspec.structs import replace
 
 from playground.runs.result import RunResult
-from playground.runs.run import Run, played_by_itself
+from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.server import Server, warm_up
@@ -105,7 +105,7 @@ class Served:
 def serving(cluster: Spec | Scenario, seed: int | str = 1, limits: Limits | None = None) -> Iterator[Served]:
     """Serve a cluster on free loopback ports until the end of the block. A scenario's steps happen in real time."""
     if isinstance(cluster, Spec):
-        run = played_by_itself(with_gateways(cluster), seed)
+        run = Run.of(with_gateways(cluster), seed)
     else:
         run = Run(replace(cluster, spec=with_gateways(cluster.spec)), seed)
     warm_up(run)

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from playground.debug.travel.comparison import with_settings
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
-from playground.runs.scenario import Expectations, Scenario, built_in, load
+from playground.runs.scenario import Scenario, built_in, load
 from playground.session.plugin.registry import names, system_of
 from playground.session.spec import ServiceSpec, Spec, service_of, with_gateways
 
@@ -34,7 +34,7 @@ def served_scenario(
         services = tuple(map(_service, dict.fromkeys(what or _usual(notice))))
         spec = Spec(tuple(f"n{number + 1}" for number in range(nodes or NODES)), services=services)
         title = f"real clients on {', '.join(each.name for each in services)}"
-        scenario = Scenario("serve", "serve", title, "", 1, spec, (), None, Expectations(SETTLE))
+        scenario = Scenario.of_spec(spec, "serve", title, SETTLE)
     spec = with_settings(scenario, settings).spec if settings else scenario.spec
     return replace(scenario, spec=with_gateways(spec), typed="")
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from collections import deque
 from collections.abc import Callable
 
 from msgspec.structs import replace
@@ -75,7 +74,7 @@ class Server:
 
     def judge(self, run: Run, interrupted: Callable[[], bool] = never) -> RunResult:
         """End the run that has been served: heal everything, let it settle, and ask its judges."""
-        deque(run.settle(), maxlen=0)
+        run.finish()
         systems = [run.session.system(each.service) for each in self.ports.ports.values()]
         timed = [f"{each.name}.{check}" for each in systems for check in each.load_adapter().timed]
         end = real_now() + CHECKING

@@ -24,7 +24,7 @@ from playground.session.spec import Spec
 PACKAGES = Path(__file__).parents[2]
 
 EXCEPTION = "exception"
-"""The name of the check that a crash fails."""
+"""The name of the check that fails if a machine or a checker raises, as when an assert in a server fails."""
 
 
 class Crash(RunFailed):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import random
 import traceback
-from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from types import TracebackType
 
@@ -88,7 +87,7 @@ class Trial:
         try:
             with seeded_batches(random.Random(seed)):
                 trio.run(self._main, test, clock=SteppingClock(), instruments=instruments)
-            deque(self.running.go_on(), maxlen=0)
+            self.running.play()
         except BaseException as error:
             places = ((each.filename, each.lineno) for each in traceback.extract_tb(error.__traceback__))
             self._error, self.failure = error, (type(error), *places)

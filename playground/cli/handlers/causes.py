@@ -73,10 +73,10 @@ def blamed(run: Recording | Scenario, name: str, plant: str | None, futures: int
         running = judged(run)
         check = violation(running, name)
         points = Graph.of(running.recording).points
-    story, finding = running.story if isinstance(run, Scenario) else run, check.violations[0]
-    end = story.until if finding.at is None or finding.lasting else min(finding.at, story.until)
+    recording, finding = running.recording_before_settling if isinstance(run, Scenario) else run, check.violations[0]
+    end = recording.until if finding.at is None or finding.lasting else min(finding.at, recording.until)
     points = [each for each in points if each.at <= end and (not check.service or each.service in ("", check.service))]
-    case, play = Case(story, running.scenario.expect.settle, check.name, plant), partial(spread, fails, jobs=jobs)
+    case, play = Case(recording, running.scenario.expect.settle, check.name, plant), partial(spread, fails, jobs=jobs)
     yield f"{check.name}: {finding}"
     for other_faults, title in enumerate(("other dice and the same commands", "other dice and other faults")):
         yield f"\nFutures with {title}:\n       from s    turn   failed   95% interval"
@@ -86,7 +86,7 @@ def blamed(run: Recording | Scenario, name: str, plant: str | None, futures: int
             row = f"{each.at / 1e6:13.6f} {each.turns:7,}  {each.failed:2} of {each.futures}  {interval}"
             yield f"{row}  {'#' * each.failed}".rstrip()
         yield from _conclusion(found, points)
-    yield f"\nThe same run without each of its {counted(len(story.interventions), 'command')} in turn:"
+    yield f"\nThe same run without each of its {counted(len(recording.interventions), 'command')} in turn:"
     needed = causes(case, play)
     yield from (f"{each.at / 1e6:13.6f}  {each.text}" for each in needed)
     yield "Each of these is a cause: without it the check holds." if needed else "No single command is a cause."

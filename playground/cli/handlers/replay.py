@@ -21,7 +21,7 @@ from playground.io.output_file import Output, outputs
 from playground.io.release import this_release
 from playground.io.terminal import confirm, tell
 from playground.runs.result import LIVENESS, STEPS
-from playground.runs.run import Run, played_by_itself
+from playground.runs.run import Run
 from playground.session.failure import crash_handler
 from playground.session.language import read_duration
 from playground.session.plugin.registry import system_of
@@ -79,11 +79,12 @@ class _Replay:
             self.divergence = compare(
                 self._stored, self._end, ReplayProgress(min(self._end, self._stored.recording.until))
             )
+        observers = (comparison.observe, *(self._recorder.observers if self._recorder else ()))
+        spec, seed = self._recording.spec, self._recording.seed
         try:
-            with crash_handler(self._recording.spec, self._recording.seed) as door, comparison.watching():
-                observers = (comparison.observe, *(self._recorder.observers if self._recorder else ()))
-                running = played_by_itself(self._recording.spec, self._recording.seed, observers)
-                comparison.world, door.recording = running.session.world, lambda: running.recording
+            with crash_handler(spec, seed) as handler, comparison.watching():
+                running = Run.of(self._recording, observers=observers)
+                comparison.world, handler.recording = running.session.world, running.session.recording
                 self._drive(running)
                 self._running = running
         except RunFailed:
@@ -97,7 +98,7 @@ class _Replay:
     def _drive(self, running: Run) -> None:
         if self._recorder is not None:
             self._recorder.follow(running.session)
-        instants = running.follow(self._recording.interventions, self._end)
+        instants = running.go_on()
         if self._options.as_typed:
             typed = AsTyped(running, self._recording)
             instants, self._changes = typed.play(), typed.changes

@@ -26,7 +26,6 @@ from playground.runs.report import print_report
 from playground.runs.result import RunResult, as_json
 from playground.runs.run import Run, run
 from playground.runs.scenario import Scenario, load
-from playground.session.failure import crash_handler
 from playground.session.language import read_duration
 from playground.session.own_code import hosting, is_hosted
 from playground.session.recording import save
@@ -154,9 +153,7 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     recorder = _recorder(scenario.spec, options.json is not None) if options.events.wanted or options.json else None
     notes = _notes(scenario, options.seed) if "--save" in outputs else None
     observers = (*(recorder.observers if recorder else ()), *(notes.observers if notes else ()), *options.observers)
-    with crash_handler(scenario.spec, scenario.seed if options.seed is None else options.seed) as door:
-        running = Run(scenario, options.seed, options.given, observers)
-        door.recording = lambda: running.recording
+    with Run.guarded(scenario, options.seed, observers=observers, given=options.given) as running:
         if recorder is not None:
             recorder.follow(running.session)
         if notes is not None:

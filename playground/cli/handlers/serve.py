@@ -34,7 +34,7 @@ from playground.runs.scenario import Scenario
 from playground.serving.cluster import served_scenario
 from playground.serving.ports import LOOPBACK, Binding, Limits, Ports
 from playground.serving.server import Server, warm_up
-from playground.session.failure import crash_handler, how_to_see
+from playground.session.failure import how_to_see
 from playground.session.language import read_duration
 from playground.session.language.grammar import LONGEST_SENTENCE
 from playground.session.recording import save
@@ -77,8 +77,7 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
         from tui.app import serve
 
         run, server, code = serve(scenario, binding)
-    with crash_handler(scenario.spec, scenario.seed) as door:
-        door.recording = lambda: run.recording
+    with run.guard():
         return max(code, _report(run, server, time.perf_counter() - began, options, files))
 
 
@@ -95,9 +94,7 @@ def _serve_headless(scenario: Scenario, binding: Binding, options: Options) -> t
     if duration < 0:
         raise BadInput(f"--for takes a time such as 30s, not {options.duration}")
     signals: list[int] = []
-    with crash_handler(scenario.spec, scenario.seed) as door, handled(signals.append, signal.SIGINT, signal.SIGTERM):
-        run = Run(scenario)
-        door.recording = lambda: run.recording
+    with handled(signals.append, signal.SIGINT, signal.SIGTERM), Run.guarded(scenario) as run:
         warm_up(run)
         prompt = Prompt(run.session, tell if options.json else say)
         with closing(Ports(run.session, binding, Limits(), prompt.notice)) as ports:

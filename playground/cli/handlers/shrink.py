@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 import textwrap
 import time
-from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from statistics import median
@@ -18,12 +17,11 @@ from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, tell
-from playground.runs.run import Run
+from playground.runs.run import played
 from playground.runs.scenario import Expectations, Scenario
-from playground.search.shrinking.attempt import EXCEPTION
 from playground.search.shrinking.edits import REQUESTS
 from playground.search.shrinking.shrinker import Shrinker
-from playground.session.failure import crash_handler
+from playground.session.failure import EXCEPTION, Crash, crash_handler
 from playground.session.planted_bugs.catalogue import planted_bug, with_bug
 from playground.session.recording import Recording
 
@@ -34,20 +32,16 @@ LATE, LAST = 0.55, 0.85
 
 
 def shrinker_of(run: Recording | Scenario, check: str = "", plant: str | None = None) -> Shrinker:
-    """A scenario is played first, so that its steps and its storm become commands. Raises BadInput."""
+    """A scenario is played first, so that its steps and its random faults become commands. Raises BadInput."""
     if isinstance(run, Recording):
         return Shrinker(run, Expectations().settle, check, plant)
-    with with_bug(plant):
-        running = Run(run)
-        try:
-            deque(running.go_on(), maxlen=0)
-            story = running.story
-        except BadInput:
-            raise
-        except Exception:  # The shrinker meets it again, as the failure to keep.
-            story = running.recording
+    try:
+        with with_bug(plant):
+            recording = played(run).recording_before_settling
+    except Crash as crash:  # The shrinker meets it again, as the failure to keep.
+        recording = crash.recording
     expected = "" if plant else next(iter(run.expect.fails), "")
-    return Shrinker(story, run.expect.settle, check or expected, plant)
+    return Shrinker(recording, run.expect.settle, check or expected, plant)
 
 
 def _shrink(shrinker: Shrinker, used: Callable[[], float], show: Callable[[str], object]) -> list[bool]:
@@ -66,9 +60,9 @@ def shrink_run(
 ) -> int:
     """Shrink for about `seconds` at most, and write or print the scenario. Returns 130 after Ctrl-C."""
     began = time.monotonic()
-    with crash_handler(run.spec, run.seed) as door:
+    with crash_handler(run.spec, run.seed) as handler:
         shrinker = shrinker_of(run, check, plant)
-        door.recording = lambda: shrinker.best
+        handler.recording = lambda: shrinker.best
         tell(f"{shrinker.violation.name} fails with {shrinker.summary}")
         with interrupts_noted() as interrupted:
             tried = _shrink(shrinker, lambda: 1 if interrupted() else (time.monotonic() - began) / seconds, tell)

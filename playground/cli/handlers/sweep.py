@@ -14,6 +14,7 @@ from playground.cli.handlers.sweep_files import Files, as_case
 from playground.debug.reports.cases import annotate
 from playground.io.errors import BUG, BadInput
 from playground.io.escaping import brief
+from playground.io.processes import Workers, cores, processes
 from playground.io.ranges import WHOLE
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
@@ -24,7 +25,6 @@ from playground.search.sweeps.history import show_command, totals_text
 from playground.search.sweeps.progress import SweepProgress
 from playground.search.sweeps.store import Store, Summary, open_store, usual_path
 from playground.search.sweeps.sweep import Sweep
-from playground.search.sweeps.workers import Workers, cores, processes
 from playground.session.own_code import SECRET
 
 USUAL_SEEDS = 100

@@ -19,10 +19,11 @@ from playground.debug.travel.comparison import (
     recording_and_figures,
     with_settings,
 )
-from playground.debug.travel.sharing import as_line, moment_of, played
+from playground.debug.travel.sharing import as_line, moment_of
 from playground.io.errors import ANOTHER_RUN, BadInput
 from playground.io.processes import spread
 from playground.io.terminal import say, tell
+from playground.runs.run import played
 from playground.runs.scenario import Scenario
 from playground.session.recording import Recording
 

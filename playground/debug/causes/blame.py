@@ -8,7 +8,6 @@ command, shows a cause.
 from __future__ import annotations
 
 import pickle
-from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from heapq import merge
 from io import BytesIO
@@ -20,12 +19,11 @@ from msgspec.structs import replace
 
 from algorithms.machine import Record
 from nodes.dice import Dice
-from nodes.world import MachineFailed, World
+from nodes.world import World
 from playground.runs.chaos.schedule import Chaos, kinds_for, storm
 from playground.runs.run import Run
-from playground.runs.scenario import Expectations, Scenario
 from playground.runs.script import Line
-from playground.session.failure import crash_handler
+from playground.session.failure import Crash
 from playground.session.language import Ask, parse
 from playground.session.language.steps import At, StepAction, Wait
 from playground.session.planted_bugs.catalogue import with_bug
@@ -84,15 +82,15 @@ Player = Callable[[Sequence[Future]], Iterable[bool]]
 def fails(future: Future) -> bool:
     """Whether the case's check fails in this future. Commands that have become impossible are left out."""
     (run, settle, check, plant), at = future.case, future.at
-    with with_bug(plant), crash_handler(run.spec, run.seed):
-        running = Run(Scenario("", "blame", "", "", 0, run.spec, (), None, Expectations(settle)), run.seed)
-        deque(running.follow([each for each in run.interventions if each.at <= at], max(0, at)), maxlen=0)
+    with with_bug(plant), Run.guarded(run, settle=settle) as running:
+        running.replay([each for each in run.interventions if each.at <= at], max(0, at))
         if future.luck:
             _change_luck(running.session.world, future.luck)
         running.continue_with((Line(0, Wait(max(0, run.until - max(0, at)))),), _commands(future))
         try:
-            deque(running.go_on(), maxlen=0)
-        except MachineFailed:
+            with running.guard():
+                running.play()
+        except Crash:  # A planted bug may crash a machine; the checks still say what it broke before.
             if plant is None:
                 raise
         return any(each.name == check and each.verdict == "fail" for each in running.result().checks)

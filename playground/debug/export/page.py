@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import zlib
 from base64 import b64encode
-from collections import deque
 from collections.abc import Mapping, Sequence
 from html import escape
 from importlib.resources import files
@@ -17,12 +16,11 @@ from playground.checks.verdict import CheckResult
 from playground.debug.export.film import MOST_TILES_OF_A_CLIP, film
 from playground.debug.stored.saving import Notes, of_the_systems
 from playground.debug.stored.telling import about
-from playground.debug.travel.sharing import as_line, played
+from playground.debug.travel.sharing import as_line
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible, visible_lines
-from playground.runs.run import played_by_itself
+from playground.runs.run import Run
 from playground.runs.scenario import Scenario
-from playground.session.failure import crash_handler
 from playground.session.origin import Origin
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording, StoredRun
@@ -112,15 +110,10 @@ def _player(title: str, branches: list[dict[str, Any]]) -> str:
 
 def _judged(run: Recording | Scenario) -> tuple[Recording, list[CheckResult], Origin]:
     notes = Notes((run.under(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
-    if isinstance(run, Scenario):
-        running = played(run, notes.observers)
-        result = running.result()
-        return running.recording, list(result.checks), notes.origin(running, result)
-    with crash_handler(run.spec, run.seed) as door:
-        running = played_by_itself(run.spec, run.seed, notes.observers)
-        door.recording = lambda: running.recording
-        deque(running.follow(run.interventions, run.until), maxlen=0)
-        result = running.result()
+    with Run.guarded(run, observers=notes.observers) as running:
+        result = running.play().result()
+        if isinstance(run, Scenario):
+            return running.recording, list(result.checks), notes.origin(running, result)
         checks = of_the_systems(result.checks)
         return run, checks, notes.origin(running, result, checks)
 

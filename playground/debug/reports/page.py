@@ -21,11 +21,11 @@ from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_violation
 from playground.debug.event_report import first_violation
 from playground.debug.stored.saving import origin_of
-from playground.debug.travel.sharing import as_line, played, settings_tables
+from playground.debug.travel.sharing import as_line, settings_tables
 from playground.io.escaping import visible_lines
 from playground.runs.report import MARKS, summary_lines
 from playground.runs.result import RunResult
-from playground.runs.run import Run
+from playground.runs.run import Run, played
 from playground.runs.scenario import Scenario
 from playground.session.events.explanation import explanation
 from playground.session.events.run_log import RunLog

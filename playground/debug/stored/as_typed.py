@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
@@ -64,7 +63,7 @@ class AsTyped:
         while self._session.world.now < latest:
             with suppress(BadInput):
                 return attempt()
-            deque(self._go_to(min(latest, self._session.world.now + GRID)), maxlen=0)
+            self._running.replay((), min(latest, self._session.world.now + GRID))
         return attempt()
 
     def _denoted(self, selector: str) -> Group:

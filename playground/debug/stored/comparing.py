@@ -148,9 +148,9 @@ def compare(
     """
     recording, comparison = stored.recording, Comparison(stored)
     until = recording.until if until is None else min(until, recording.until)
-    with crash_handler(recording.spec, recording.seed) as door, comparison.watching():
+    with crash_handler(recording.spec, recording.seed) as handler, comparison.watching():
         session = Session(recording.spec, recording.seed, (comparison.observe,))
-        comparison.world, door.recording = session.world, session.recording
+        comparison.world, handler.recording = session.world, session.recording
         for now in _played(session, stored):
             show(now)
             if comparison.divergence or (comparison.agreed_until if stored.origin.checkpoints else now) > until:

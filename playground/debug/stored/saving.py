@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections import deque
 from collections.abc import Sequence
 
 from nodes.observation import Observation, Observer
 from playground.checks.histories.lines import write_histories
 from playground.checks.verdict import CheckResult
 from playground.debug.reports.cases import complaint_of
+from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import brief
 from playground.io.release import this_release
 from playground.runs.result import LIVENESS, STEPS, RunResult
-from playground.runs.run import Run, played_by_itself
+from playground.runs.run import Run
 from playground.session.digest import Digest
 from playground.session.events.lines import json_lines
 from playground.session.events.run_log import RunLog, together, violations
@@ -88,15 +88,14 @@ def origin_of(recording: Recording, result: RunResult | None = None, whole: bool
     """
     notes = Notes(recording.spec, whole)
     try:
-        with with_bug(recording.plant):
-            running = played_by_itself(recording.spec, recording.seed, notes.observers)
+        with with_bug(recording.plant), Run.guarded(recording, observers=notes.observers) as running:
             notes.follow(running.session)
-            deque(running.follow(recording.interventions, recording.until), maxlen=0)
+            running.play()
             if result is not None:
                 return notes.origin(running, result)
             result = running.result()
             return notes.origin(running, result, of_the_systems(result.checks))
-    except Exception:
+    except (BadInput, RunFailed):
         return Origin(this_release())
 
 

@@ -16,13 +16,12 @@ import msgspec
 from algorithms.machine import Note, Received, Record, TimerFired
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
 from playground.io.escaping import brief
-from playground.runs.run import Run, played_by_itself
+from playground.runs.run import Run
 from playground.runs.scenario import Expectations, Scenario
 from playground.runs.statistics import latencies, percentile
 from playground.session.digest import without_notes
 from playground.session.events.faults import fault_line
 from playground.session.events.log import EventLog
-from playground.session.failure import crash_handler
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording, changed
 
@@ -59,16 +58,13 @@ def divergence(one: Recording, other: Recording) -> Divergence | None:
 def _observations(recording: Recording) -> Iterator[Observation]:
     """A planted bug is in the whole process, so the two runs take turns with theirs."""
     seen: list[Observation] = []
-    with crash_handler(recording.spec, recording.seed) as door:
-        door.recording = lambda: recording
-        with with_bug(recording.plant):
-            running = played_by_itself(recording.spec, recording.seed, (seen.append,))
-        instants, has_ended = running.follow(recording.interventions, recording.until), False
-        while not has_ended:
-            with with_bug(recording.plant):
-                has_ended = not any(len(seen) >= AT_ONCE for _ in instants)
-            yield from seen
-            seen.clear()
+    with with_bug(recording.plant), Run.guarded(recording, observers=(seen.append,)) as running:
+        instants, has_ended = running.go_on(), False
+    while not has_ended:
+        with with_bug(recording.plant), running.guard():
+            has_ended = not any(len(seen) >= AT_ONCE for _ in instants)
+        yield from seen
+        seen.clear()
 
 
 def _bare(seen: Observation | None) -> Observation | None:
@@ -118,17 +114,11 @@ def figures(run: Recording | Scenario) -> Figures:
 def recording_and_figures(run: Recording | Scenario) -> tuple[Recording, Figures]:
     """Play the run once, for both its recording and its `figures`."""
     log = EventLog(run.spec.services, limit=1)
-    with crash_handler(run.spec, run.seed) as door, with_bug(run.plant if isinstance(run, Recording) else None):
-        if isinstance(run, Recording):
-            running = played_by_itself(run.spec, run.seed, (log,))
-            instants = running.follow(run.interventions, run.until)
-        else:
-            running = Run(msgspec.structs.replace(run, expect=Expectations(run.expect.settle)), observers=(log,))
-            instants = running.go_on()
-        door.recording = lambda: running.recording
-        for _ in instants:
-            pass
-        result = running.result()
+    plant = run.plant if isinstance(run, Recording) else None
+    if isinstance(run, Scenario):
+        run = msgspec.structs.replace(run, expect=Expectations(run.expect.settle))
+    with with_bug(plant), Run.guarded(run, observers=(log,)) as running:
+        result = running.play().result()
     stats, took = result.stats, latencies(running.operations) or [0]
     has_workload = any(run.spec.work(service) for service in running.histories)
     recording = run if isinstance(run, Recording) else running.recording

@@ -7,23 +7,20 @@ import re
 import zlib
 from base64 import b64decode, urlsafe_b64encode
 from codecs import BOM_UTF8
-from collections import deque
 from collections.abc import Callable
 
 import msgspec
 import tomli_w
 
-from nodes.observation import Observer
 from playground.debug.stored.consent import must_be_allowed
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.input_file import RECORDING, read_bytes
 from playground.io.release import this_release
 from playground.io.unpacking import Damaged, room_for, unpack
-from playground.runs.run import Run
+from playground.runs.run import played
 from playground.runs.scenario import Expectations, Scenario, built_in, load
 from playground.session import recording
-from playground.session.failure import crash_handler
 from playground.session.language import read_duration, write_duration
 from playground.session.origin import Origin
 from playground.session.own_code import hosting, is_hosted
@@ -132,15 +129,6 @@ def named(argument: str, seed: int | None = None) -> Recording | Scenario:
     found = stored_or_scenario(argument)
     run = found.recording if isinstance(found, StoredRun) else found
     return run if seed is None else msgspec.structs.replace(run, seed=seed)
-
-
-def played(scenario: Scenario, observers: tuple[Observer, ...] = ()) -> Run:
-    """The run of a scenario, at its end. Raises RunFailed."""
-    with crash_handler(scenario.spec, scenario.seed) as door:
-        running = Run(scenario, observers=observers)
-        door.recording = lambda: running.recording
-        deque(running.go_on(), maxlen=0)
-    return running
 
 
 def recorded(run: Recording | Scenario) -> Recording:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import traceback
-from collections import deque
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from heapq import merge
@@ -13,20 +11,15 @@ from msgspec.structs import replace
 
 from algorithms.machine import Invoke, Record, TimerFired
 from nodes.observation import Observation, Turn, Watch
-from playground.checks.verdict import CheckResult, Finding
 from playground.io.errors import BadInput
 from playground.runs.result import STEPS
 from playground.runs.run import Run
-from playground.runs.scenario import Expectations, Scenario
 from playground.search.shrinking.edits import command_of, is_request, renamed, with_only, workloads
-from playground.session.failure import sentence
+from playground.session.failure import Crash
 from playground.session.language import write
 from playground.session.language.requests import request_of
 from playground.session.recording import Intervention, Recording
 from playground.session.workload import NEXT, Workload
-
-EXCEPTION = "exception"
-"""The check that fails if a machine or a judge raises. Its rule is the exception's type and place."""
 
 Leaders = Mapping[tuple[int, str], str | None]
 """Who led when each fault came, by its distance from the run's end and its text. Neither changes with earlier cuts."""
@@ -56,18 +49,17 @@ class Attempt:
         self.leaders: dict[tuple[int, str], str | None] = {}
         self._names: dict[str, str] = {}
         self._service = next((each for each in run.spec.services if each.name == service), run.spec.services[0]).name
-        self._running = Run(Scenario("", "shrunk", "", "", 0, run.spec, (), None, Expectations(settle)), run.seed)
+        self._running = Run.of(run, settle=settle)
         self._session = self._running.session
         for name in workloads(run.spec):
             self._session.world.add_observer(Watch(self._observe, name, run.spec.clients))
         self._done = 0
         try:
-            self._play(run, leaders)
-            checks = self._running.result(expired).checks
-        except BadInput:
-            raise
-        except Exception as error:
-            checks = (self._as_check(error),)
+            with self._running.guard():
+                self._play(run, leaders)
+                checks = self._running.result(expired).checks
+        except Crash as crash:
+            checks = (crash.as_check(),)
         self.failed = {each.name: each for each in checks if each.verdict == "fail" and each.name != STEPS}
         self.whole = replace(self._running.recording, spec=run.spec)
         """The run with its settle phase."""
@@ -81,7 +73,7 @@ class Attempt:
 
     def _play(self, run: Recording, leaders: Leaders) -> None:
         for each in run.interventions:
-            deque(self._running.follow((), each.at), maxlen=0)
+            self._running.replay((), each.at)
             leader = None if is_request(each) else self._session.leader(self._service)
             self._follow(leaders.get((run.until - each.at, each.text)), leader)
             text = renamed(each.text, self._names) if self._names else each.text
@@ -90,8 +82,8 @@ class Attempt:
             with suppress(BadInput):
                 self._session.do(command_of(text))
             self._done = len(self._session.interventions)
-        deque(self._running.follow((), run.until), maxlen=0)
-        deque(self._running.settle(), maxlen=0)
+        self._running.replay((), run.until)
+        self._running.finish()
 
     def _follow(self, was: str | None, leader: str | None) -> None:
         """Let two nodes swap their parts from now on, unless one of them still waits for the end of a fault."""
@@ -100,12 +92,6 @@ class Attempt:
         if leader and meant and meant.name != leader and meant.up and not meant.paused:
             swap = {meant.name: leader, leader: meant.name}
             self._names = swap | {name: swap.get(now, now) for name, now in self._names.items()}
-
-    def _as_check(self, error: Exception) -> CheckResult:
-        cause = error.__cause__ or error
-        place, text = traceback.extract_tb(cause.__traceback__)[-1], sentence(error, self._running.recording)
-        rule = f"{type(cause).__name__} in {place.name}, line {place.lineno}"
-        return CheckResult(EXCEPTION, "fail", text, (Finding(text, self._session.world.now),), rule=rule)
 
     # ------------------------------------------------------------ operations
 

@@ -17,7 +17,6 @@ from playground.io.escaping import visible_lines
 from playground.io.release import hash_of_files, this_release
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
-from playground.session.failure import crash_handler
 from playground.session.own_code import SECRET
 from playground.session.plugin.registry import system_of
 
@@ -78,23 +77,19 @@ def forget_scenarios() -> None:
 
 
 def run_seed(scenario: Scenario, seed: int) -> SeedResult:
-    """Run and judge one seed."""
+    """Run and check one seed."""
     began = process_time()
     try:
-        found = _judged(scenario, seed)
+        found = _checked(scenario, seed)
     except RunFailed as failure:
         found = SeedResult(scenario.typed, seed, "error", complaint=f"{failure}\n  {failure.again}")
     took = round(process_time() - began, 6)
     return found._replace(cpu_seconds=took, python=platform.python_version(), host=platform.node())
 
 
-def _judged(scenario: Scenario, seed: int) -> SeedResult:
-    with crash_handler(scenario.spec, seed) as door:
-        running = Run(scenario, seed)
-        door.recording = lambda: running.recording
-        for _ in running.go_on():
-            pass
-        result = running.result()
+def _checked(scenario: Scenario, seed: int) -> SeedResult:
+    with Run.guarded(scenario, seed) as running:
+        result = running.play().result()
     failed = [each for each in result.checks if each.verdict != "pass"]
     return SeedResult(
         scenario.typed,

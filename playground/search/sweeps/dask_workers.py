@@ -22,8 +22,8 @@ from distributed.versions import VersionMismatchWarning
 from algorithms.machine import counted
 from playground.io.errors import DEBUG, BadInput
 from playground.io.escaping import brief
+from playground.io.processes import Workers
 from playground.search.sweeps.batch import forget_scenarios, version
-from playground.search.sweeps.workers import Workers
 from playground.session.own_code import hosting
 
 T = TypeVar("T")

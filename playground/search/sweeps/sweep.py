@@ -11,9 +11,9 @@ from concurrent.futures import FIRST_COMPLETED, CancelledError, Future, wait
 from typing import NamedTuple
 
 from playground.io.errors import BadInput
+from playground.io.processes import Workers
 from playground.runs.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult, pack, run_batch, version
-from playground.search.sweeps.workers import Workers
 
 BATCH = 0.5
 """Processor seconds of a batch: long beside the cost of sending it, and short for a person who waits for a failure."""

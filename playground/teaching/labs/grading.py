@@ -10,11 +10,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.debug.travel.sharing import played
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import read_text
 from playground.runs.result import LIVENESS
+from playground.runs.run import played
 from playground.runs.scenario import Scenario, load
 from playground.session.own_code import SECRET, hosting
 from playground.session.spec import Spec

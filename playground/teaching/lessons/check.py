@@ -88,11 +88,11 @@ def play_once(lesson: Lesson) -> Proof:
 @contextmanager
 def guarded(setup: Setup) -> Iterator[Opener]:
     """An opener, whose newest session is saved if an exception ends the block. Raises RunFailed then."""
-    with crash_handler(setup.spec, setup.seed) as door:
+    with crash_handler(setup.spec, setup.seed) as handler:
 
         def opener(spec: Spec, seed: int) -> Session:
             session = Session(spec, seed)
-            door.recording = session.recording
+            handler.recording = session.recording
             return session
 
         yield opener

@@ -29,9 +29,9 @@ BARS = " ├─┤┄"
 
 def converse(sitting: Sitting, lines: Iterable[str], say: Callable[[str], None]) -> None:
     """Play until the lesson or the reader's `lines` end."""
-    with crash_handler(sitting.lesson.spec, sitting.lesson.seed) as door:
+    with crash_handler(sitting.lesson.spec, sitting.lesson.seed) as handler:
         dialogue = _Dialogue(sitting, say)
-        door.recording = lambda: dialogue.player.scene.session.recording()
+        handler.recording = lambda: dialogue.player.scene.session.recording()
         with closing(dialogue.player):
             dialogue.hold(iter(lines))
 
