@@ -1,4 +1,4 @@
-"""Collects what the checks of one judge find. The first findings of each check are kept, the others only counted."""
+"""Collects what the checks of one checker find. The first findings of each check are kept, the others only counted."""
 
 from __future__ import annotations
 

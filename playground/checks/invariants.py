@@ -1,12 +1,12 @@
 """The check of the single steps on which the proof of an algorithm rests.
 
 The other checks wait for harm, and a broken rule does harm only after several coincidences: a forgotten vote needs two
-more candidates in the same term. A lemma fails in the turn in which the rule is broken. In return it knows the
-machine's state, so it cannot judge other implementations.
+more candidates in the same term. An invariant fails in the turn in which the rule is broken. In return it knows the
+machine's state, so it cannot check other implementations.
 
-Each room states its own lemmas. Four are common to all that name a `cell`: a promise is saved in the turn that makes
-it, a message that reports it waits for the disk, a killed server comes back with what it had, and a server can boot
-after a crash between any two writes.
+Each system states its own invariants. Four are common to all that name a `cell`: a promise is saved in the turn that
+makes it, a message that reports it waits for the disk, a killed server comes back with what it had, and a server can
+boot after a crash between any two writes.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ M = TypeVar("M")
 
 
 class ProtocolInvariants(Generic[S]):
-    """A judge of the servers of one service, which are instances of `machine` and have a `state` of type `S`."""
+    """A checker of the servers of one service, which are instances of `machine` and have a `state` of type `S`."""
 
     names = (INVARIANTS,)
     machine: type[Any]
@@ -46,7 +46,7 @@ class ProtocolInvariants(Generic[S]):
         self.states: dict[str, S] = {}
         """By server: the state of its latest life, which may have ended."""
         self.receiving: dict[type, Callable[[Turn, S, Any], None]] = {}
-        """By type of message: what judges a turn that has received one."""
+        """By type of message: what checks a turn that has received one."""
         self._promises: dict[str, Any] = {}
         self._may_forget: set[str] = set()
         self._tried = Counter[tuple[type, ...]]()
@@ -54,7 +54,7 @@ class ProtocolInvariants(Generic[S]):
         for name in world.names:
             self._begin(name)
 
-    # ------------------------------------------------------------ what a room adds
+    # ------------------------------------------------------------ what a system adds
 
     def state_of(self, machine: Any) -> Any:
         """The object that holds a server's state for all of its life."""
@@ -68,7 +68,7 @@ class ProtocolInvariants(Generic[S]):
         return saved
 
     def promise_changed(self, turn: Turn, state: S, before: Any) -> None:
-        """Judge a turn after which `promised` is no longer `before`."""
+        """Check a turn after which `promised` is no longer `before`."""
 
     def is_binding(self, message: Record, turn: Turn) -> bool:
         """Whether this message claims that what the turn writes is on disk."""
@@ -79,7 +79,7 @@ class ProtocolInvariants(Generic[S]):
         return {}
 
     def turn(self, turn: Turn, state: S) -> None:
-        """Judge any turn of a server, except its boot."""
+        """Check any turn of a server, except its boot."""
 
     def booted(self, name: str, state: S) -> None:
         """A server has begun a life."""
@@ -88,19 +88,19 @@ class ProtocolInvariants(Generic[S]):
         """Report a finding. `what` continues a sentence that begins with the node."""
         self._findings.add(INVARIANTS, f"{node} {what} [{source}]", (node,))
 
-    # ------------------------------------------------------------ as a judge
+    # ------------------------------------------------------------ as a checker
 
     def observe(self, seen: Observation) -> None:
         """Take one observation of the service."""
         if type(seen) is not Turn:
-            self._misfortune(seen)
+            self._note_data_loss(seen)
             return
         event, state = seen.event, self.states.get(seen.node)
         if type(event) is Started:
             self._begin(seen.node)
         elif state is not None:
-            if type(event) is Received and (judge := self.receiving.get(type(event.message))) is not None:
-                judge(seen, state, event.message)
+            if type(event) is Received and (check := self.receiving.get(type(event.message))) is not None:
+                check(seen, state, event.message)
             if self.cell:
                 self._writes(seen, state)
             self.turn(seen, state)
@@ -111,7 +111,7 @@ class ProtocolInvariants(Generic[S]):
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         return (self._findings.result(INVARIANTS, PROMISE),)
 
-    def _misfortune(self, seen: Observation) -> None:
+    def _note_data_loss(self, seen: Observation) -> None:
         if type(seen) is Crashed:
             self._may_forget.add(seen.node)
         elif type(seen) is Injected and isinstance(seen.fault, PowerLoss | FullDisk | WipeDisk):

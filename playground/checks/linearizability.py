@@ -1,7 +1,7 @@
 """Decides whether a history is linearizable: whether its operations have an order that respects real time and that a
 single copy of the data could have produced (Herlihy and Wing 1990).
 
-Each key is judged separately, because linearizability is local (Herlihy and Wing, Theorem 1). A register with unique
+Each key is checked separately, because linearizability is local (Herlihy and Wing, Theorem 1). A register with unique
 writes is decided by its zones; any other key needs a search. Keys that are hard to decide wait until the easy ones are
 done. The search is limited by steps, not by seconds, so that a history gets the same verdict on every computer; only
 the caller's `expired` may depend on time.
@@ -10,10 +10,10 @@ the caller's `expired` may depend on time.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import Literal
 
 from algorithms.machine import Record
 from playground.checks.histories.history import Key, Operation
+from playground.checks.holds import Holds
 from playground.checks.model import Atom, arguments, atom, expected, observes
 from playground.checks.search import Search, never
 from playground.checks.steps import Problem
@@ -31,30 +31,35 @@ A configuration takes 5 to 10 us. Histories of an hour of chaos need less than o
 """
 
 
-class Judgement(Record, frozen=True):
-    """`linearizable` is None if steps or time ran out before a violation was found.
+class LinearizabilityResult(Record, frozen=True):
+    """What the search has found. `holds` is None if steps or time ran out before a violation was found.
 
     `witness` is the earliest violation, `wrong` has all keys that are not linearizable, `undecided` those that were not
     decided in time.
     """
 
-    linearizable: bool | None
+    linearizable: Holds
     operations: int
     keys: int
     wrong: tuple[Key, ...] = ()
     undecided: tuple[Key, ...] = ()
     witness: Witness | None = None
 
+    @property
+    def holds(self) -> Holds:
+        """Whether the history is linearizable."""
+        return self.linearizable
 
-def judge(
+
+def check_linearizable(
     operations: Iterable[Operation],
     expired: Callable[[], bool] = never,
     steps: float | None = None,
     explain: bool = True,
     initial: Atom = None,
     fail_fast: bool = False,
-) -> Judgement:
-    """Judge a history in which every key starts as `initial`.
+) -> LinearizabilityResult:
+    """Check a history in which every key starts as `initial`.
 
     The search stops when `expired` returns True, or after `steps` configurations; None is the default limit. With
     `fail_fast` the first key that is not linearizable ends the search. Without `explain` it does too, and there is no
@@ -69,10 +74,9 @@ def judge(
     wrong, undecided = rounds.wrong, rounds.waiting
     first = min(wrong, key=wrong.__getitem__, default=None)
     witness = shortest(by_key[first], *wrong[first], expired, initial) if wrong and explain else None
-    verdict: Literal[True, False] | None = False if wrong else None if undecided else True
     names = {key: found[0].key for key, found in by_key.items()}
-    return Judgement(
-        verdict,
+    return LinearizabilityResult(
+        False if wrong else None if undecided else True,
         count,
         len(by_key),
         tuple(names[key] for key in wrong),

@@ -16,9 +16,9 @@ from typing import Any
 
 from playground.checks.drawing import Proof, these
 from playground.checks.histories.history import Operation
+from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.linearizability import STEPS, STEPS_PER_OPERATION
 from playground.checks.model import IMPOSSIBLE, end_of
-from playground.checks.ruling import Ruling, Terms
 from playground.checks.search import LOOK_AT_THE_CLOCK, LOOK_BACK
 from playground.checks.witness import PATIENCE, as_of
 
@@ -165,14 +165,14 @@ class _Search:
         return self.returns[furthest][0][0].ends, [state for number, _, state in self.seen if number == furthest]
 
 
-def linearizable(specification: Specification, operations: list[Operation], terms: Terms) -> Ruling:
+def linearizable(specification: Specification, operations: list[Operation], terms: Terms) -> HistoryResult:
     """Whether the operations on one object are linearizable, with a proof if they are not."""
     operations = [each for each in operations if each.outcome != "fail"]
     search = _Search(specification, operations)
     legal = search.run(terms.steps or STEPS + STEPS_PER_OPERATION * len(operations), terms)
     if legal is False and terms.explain:
-        return Ruling(False, [_Reduction(search, operations, terms).proof()])
-    return Ruling(legal, notes=[UNDECIDED] if legal is None else [])
+        return HistoryResult(False, [_Reduction(search, operations, terms).proof()])
+    return HistoryResult(legal, notes=[UNDECIDED] if legal is None else [])
 
 
 class _Reduction:

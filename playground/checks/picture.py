@@ -1,6 +1,6 @@
-"""Draws operations over time, and cycles of transactions, as SVG; and puts rulings on a page.
+"""Draws operations over time, and cycles of transactions, as SVG; and puts results on a page.
 
-Time runs to the right by the order of events, not by the clock: the order is what a model judges, and each operation
+Time runs to the right by the order of events, not by the clock: the order is what a model checks, and each operation
 gets the room that its words need. Pictures carry their own styles, for light and for dark.
 """
 
@@ -15,8 +15,8 @@ from string import Template
 
 from playground.checks.drawing import Proof, counted, label, span
 from playground.checks.histories.history import Operation
+from playground.checks.history_result import HistoryResult
 from playground.checks.model import NEVER, end_of
-from playground.checks.ruling import Ruling
 from playground.io.escaping import brief, visible
 
 MOST = 150
@@ -80,39 +80,49 @@ def operations_svg(
     return _svg(parts, "Operations over time")
 
 
-def rulings_svg(rulings: Iterable[tuple[str, Ruling]]) -> str:
-    """One picture of named rulings: each proof with its explanation, or else the beginning of the history."""
+def results_svg(results: Iterable[tuple[str, HistoryResult]]) -> str:
+    """One picture of named results: each proof with its explanation, or else the beginning of the history."""
     parts: list[Part] = []
-    for name, ruling in rulings:
-        parts += _paragraphs([f"{name}: {ruling.headline}"]), _paragraphs(ruling.notes, "dim")
-        for proof in ruling.proofs:
+    for name, result in results:
+        parts += _paragraphs([f"{name}: {result.headline}"]), _paragraphs(result.notes, "dim")
+        for proof in result.proofs:
             parts += _paragraphs([proof.sentence], "bad"), *_drawn(proof), _paragraphs(proof.reasons)
-        if not ruling.proofs:
-            parts.append(_lanes(ruling.history[:MOST], set(), None))
+        if not result.proofs:
+            parts.append(_lanes(result.history[:MOST], set(), None))
     return _svg(parts, "The verdict on a history")
 
 
-def rulings_html(rulings: Sequence[tuple[str, Ruling]]) -> str:
-    """A page that needs no other file: each ruling, its proofs, and the operations around the first."""
+def results_html(results: Sequence[tuple[str, HistoryResult]]) -> str:
+    """A page that needs no other file: each result, its proofs, and the operations around the first."""
     body: list[str] = []
-    for name, ruling in rulings:
-        body += f"<section><small>{_safe(name)}</small><h1>{_safe(ruling.headline)}</h1>", _list(ruling.notes)
-        for proof in ruling.proofs:
+    for name, result in results:
+        body += f"<section><small>{_safe(name)}</small><h1>{_safe(result.headline)}</h1>", _list(result.notes)
+        for proof in result.proofs:
             size, picture = "short" if len(proof.operations) <= 4 else "long", _svg(_drawn(proof), proof.sentence)
             body += f'<h2>{_safe(proof.sentence)}</h2><figure class="{size}">{picture}</figure>', _list(proof.reasons)
-        if ruling.proofs:
-            proof = ruling.proofs[0]
+        if result.proofs:
+            proof = result.proofs[0]
             keys = {each.key for each in proof.operations}
             picture = operations_svg(
-                [each for each in ruling.history if each.key in keys], proof.operations, proof.culprit
+                [each for each in result.history if each.key in keys], proof.operations, proof.culprit
             )
         else:
-            picture = operations_svg(ruling.history)
+            picture = operations_svg(result.history)
         body.append(
-            f'<h2>The history{" around it" if ruling.proofs else ""}</h2><figure class="context">{picture}</figure>'
+            f'<h2>The history{" around it" if result.proofs else ""}</h2><figure class="context">{picture}</figure>'
         )
         body.append("<small>Time runs to the right. A dashed operation has an unknown outcome.</small></section>")
-    return PAGE.format(title=_safe(rulings[0][1].headline), body="\n".join(body))
+    return PAGE.format(title=_safe(results[0][1].headline), body="\n".join(body))
+
+
+def rulings_svg(rulings: Iterable[tuple[str, HistoryResult]]) -> str:
+    """`results_svg`, by the names of release 0.1.0."""
+    return results_svg(rulings)
+
+
+def rulings_html(rulings: Sequence[tuple[str, HistoryResult]]) -> str:
+    """`results_html`, by the names of release 0.1.0."""
+    return results_html(rulings)
 
 
 def _safe(text: str) -> str:

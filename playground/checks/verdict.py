@@ -10,7 +10,8 @@ from msgspec.structs import force_setattr
 from algorithms.machine import Record
 from playground.checks.drawing import counted, draw, words
 from playground.checks.histories.history import Operation
-from playground.checks.linearizability import judge
+from playground.checks.holds import Holds, Verdict, as_holds, as_verdict
+from playground.checks.linearizability import check_linearizable
 from playground.checks.model import value_text
 from playground.checks.search import never
 from playground.checks.witness import Witness
@@ -56,7 +57,7 @@ class CheckResult(Record, frozen=True):
     """
 
     name: str
-    verdict: Literal["pass", "fail", "unknown"]
+    verdict: Verdict
     detail: str
     findings: tuple[Finding, ...] = ()
     service: str = ""
@@ -66,18 +67,20 @@ class CheckResult(Record, frozen=True):
     """What the check promises, with the paper's section if there is one."""
     expected: Literal["pass", "fail", "either"] = "pass"
     """What the scenario expects of the check: `fail` for those in its `fails`, `either` for those that may fail."""
-    found: Literal["pass", "fail", "unknown"] | None = None
+    found: Verdict | None = None
     """The check's own verdict, where an expectation has replaced it in `verdict`."""
 
     @property
-    def held(self) -> bool | None:
+    def holds(self) -> Holds:
         """Whether the checked property held, whatever was expected; None if the check could not decide."""
-        return {"pass": True, "fail": False}.get(self.found or self.verdict)
+        return as_holds(self.found or self.verdict)
+
+    held = holds
 
     @property
     def is_expected_failure(self) -> bool:
         """Whether the property was violated, and the scenario demands or allows that."""
-        return self.held is False and self.expected != "pass"
+        return self.holds is False and self.expected != "pass"
 
     @property
     def printable(self) -> str:
@@ -93,13 +96,12 @@ class CheckResult(Record, frozen=True):
 
 def linearizability_result(operations: Iterable[Operation], expired: Callable[[], bool] = never) -> CheckResult:
     """Whether the clients' history is linearizable. The search stops when `expired` returns True."""
-    judgement, name = judge(operations, expired), LINEARIZABLE
-    size = f"{counted(judgement.operations, 'operation')} on {counted(judgement.keys, 'key')}"
-    if judgement.witness is not None:
-        return CheckResult(name, "fail", draw(judgement.witness), (_misplaced(judgement.witness),))
-    if judgement.linearizable is None:
-        return CheckResult(name, "unknown", f"{size}; not decided: {', '.join(map(value_text, judgement.undecided))}")
-    return CheckResult(name, "pass", size)
+    found, name = check_linearizable(operations, expired), LINEARIZABLE
+    size = f"{counted(found.operations, 'operation')} on {counted(found.keys, 'key')}"
+    if found.witness is not None:
+        return CheckResult(name, "fail", draw(found.witness), (_misplaced(found.witness),))
+    undecided = f"; not decided: {', '.join(map(value_text, found.undecided))}" if found.undecided else ""
+    return CheckResult(name, as_verdict(found.holds), size + undecided)
 
 
 def _misplaced(witness: Witness) -> Finding:

@@ -30,8 +30,8 @@ The names of Maelstrom's workloads, such as lin-kv, will do too."""
 @click.argument("files", nargs=-1, required=True, metavar="FILE...")
 @click.option("--model", "-m", metavar="NAME", help="See below. Guessed from the operations by default.")
 @click.option("--initial", metavar="VALUE", help="What registers and counters start with, in JSON or EDN.")
-@click.option("--key", "keys", multiple=True, metavar="KEY", help="Judge only this key; may be repeated.")
-@click.option("--service", metavar="NAME", help="Judge only the operations on this service.")
+@click.option("--key", "keys", multiple=True, metavar="KEY", help="Check only this key; may be repeated.")
+@click.option("--service", metavar="NAME", help="Check only the operations on this service.")
 @click.option(
     "--consistency",
     metavar="NAME",
@@ -61,7 +61,7 @@ The names of Maelstrom's workloads, such as lin-kv, will do too."""
 @click.option("--html", metavar="FILE", help="Write verdict and drawing as a page.")
 @click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
 def check(files: tuple[str, ...], svg: str | None, html: str | None, force: bool, **typed: Any) -> int:
-    """Judge histories of any system by a model.
+    """Check histories of any system by a model.
 
     Reads the EDN, JSON and logs of Jepsen, Knossos, Elle, Porcupine and Maelstrom, and the files of `run --history`.
     FILE may be the folder of a run in a store, or - for standard input. Exit code 0 if all are valid, 1 if one is not,
@@ -69,7 +69,8 @@ def check(files: tuple[str, ...], svg: str | None, html: str | None, force: bool
     """
     from msgspec.structs import replace
 
-    from playground.cli.handlers.check import VERDICTS, Options, check_file, worst
+    from playground.checks.holds import Holds, worst
+    from playground.cli.handlers.check import VERDICTS, Options, check_file
 
     options, several = Options(**typed), len(files) > 1
     pictures = {}
@@ -77,25 +78,25 @@ def check(files: tuple[str, ...], svg: str | None, html: str | None, force: bool
         from playground.io.output_file import outputs
 
         pictures = outputs(paths, force, files)
-    verdicts: Counter[bool | None] = Counter()
+    verdicts: Counter[Holds] = Counter()
     kept, unread = [], 0
     for path in files:
         try:
-            judged = check_file(path, replace(options, quiet=False) if pictures else options)
+            checked = check_file(path, replace(options, quiet=False) if pictures else options)
         except BadInput as error:
             if not several:
                 raise
             tell(f"playground: {visible(str(error))}")
             unread += 1
             continue
-        text = judged.text(options)
+        text = checked.text(options)
         if options.json:
             say_json(text)
         else:
-            say(f"{judged.name}: {text}" + "\n" * ("\n" in text) if several else text)
-        verdicts[judged.holds] += 1
-        kept += [judged] if pictures else []
-        if options.fail_fast and judged.holds is False:
+            say(f"{checked.name}: {text}" + "\n" * ("\n" in text) if several else text)
+        verdicts[checked.holds] += 1
+        kept += [checked] if pictures else []
+        if options.fail_fast and checked.holds is False:
             break
     if several and not options.json:
         counts = {
@@ -111,8 +112,8 @@ def check(files: tuple[str, ...], svg: str | None, html: str | None, force: bool
 
 
 def _draw(files: list[FileVerdict], pictures: dict[str, Output]) -> None:
-    from playground.checks.picture import rulings_html, rulings_svg
+    from playground.checks.picture import results_html, results_svg
 
     named = [(f"{file.name} {service}".strip(), each) for file in files for service, each in file.rulings.items()]
     for option, output in pictures.items():
-        output.write((rulings_svg if option == "--svg" else rulings_html)(named).encode())
+        output.write((results_svg if option == "--svg" else results_html)(named).encode())

@@ -1,4 +1,4 @@
-"""The requests of clients and their results: the history that a checker judges.
+"""The requests of clients and their results: the history that a checker gets.
 
 Positions (`began`, `ended`) order all invocations and completions and start at 1; times are only for display. A
 recorder changes nothing in the world that it observes.

@@ -1,4 +1,4 @@
-"""The models that a history can be judged by. `check` is the way in from Python."""
+"""The models that a history can be checked by. `check` is the way in from Python."""
 
 from playground.checks.models.catalogue import check
 

@@ -14,8 +14,8 @@ from playground.checks.drawing import Proof, short
 from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import plain
+from playground.checks.history_result import Guess, HistoryResult, Terms, from_proofs
 from playground.checks.model import exact, number, written
-from playground.checks.ruling import Guess, Ruling, Terms, ruled
 
 
 def _balances(read: Operation) -> dict[str, Any]:
@@ -42,12 +42,12 @@ def _wrong_balances(read: Operation, terms: Terms) -> Iterator[Proof]:
             yield Proof.of("negative-value", f"a read has the balance {balance} in account {short(account)}", read)
 
 
-def check_bank(operations: list[Operation], terms: Terms) -> Ruling:
+def check_bank(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model bank. Unless the total is stated, it is the one that most reads have."""
     reads = [each for each in operations if each.f == "read" and each.outcome == "ok"]
     totals = [_total(each) for each in terms.in_time(reads)]
     if not reads:
-        return Ruling(True)
+        return HistoryResult(True)
     is_stated = terms.total_amount is not None
     total = Counter(totals).most_common(1)[0][0] if terms.total_amount is None else terms.total_amount
     usual = [] if is_stated else [reads[totals.index(total)]]
@@ -57,9 +57,9 @@ def check_bank(operations: list[Operation], terms: Terms) -> Ruling:
         if found != total:
             clause = f"the balances of a read come to {written(found)}, and the total is {written(total)}"
             proofs.append(Proof.of("wrong-total", clause, read, *usual))
-    ruling = ruled(proofs)
-    if ruling.holds and not is_stated:
-        ruling.guess = Guess(f"the total is {written(total)}", None, "--total-amount states the total")
-    if any(each.anomaly == "negative-value" for each in ruling.proofs):
-        ruling.notes.append("If accounts may be overdrawn, use --allow-negative-balances.")
-    return ruling
+    result = from_proofs(proofs)
+    if result.holds and not is_stated:
+        result.guess = Guess(f"the total is {written(total)}", None, "--total-amount states the total")
+    if any(each.anomaly == "negative-value" for each in result.proofs):
+        result.notes.append("If accounts may be overdrawn, use --allow-negative-balances.")
+    return result

@@ -21,6 +21,8 @@ from playground.checks.histories.reader import (
     paired,
     take_keys_from_values,
 )
+from playground.checks.history_result import Guess, HistoryResult, OutOfTime, Terms
+from playground.checks.holds import WORST_FIRST, Holds
 from playground.checks.models import kafka
 from playground.checks.models.bank import check_bank
 from playground.checks.models.counters import check_counter
@@ -34,7 +36,6 @@ from playground.checks.models.sets import check_echo, check_ids, check_set
 from playground.checks.models.siblings import check_siblings
 from playground.checks.models.writes import settle_results
 from playground.checks.objects import linearizable
-from playground.checks.ruling import Guess, OutOfTime, Ruling, Terms
 from playground.checks.transactions.analysis import READS
 from playground.checks.transactions.list_append import check_lists
 from playground.checks.transactions.rw_register import ASSUMPTIONS
@@ -44,9 +45,9 @@ LINEARIZABLE = ("Linearizable", "Not linearizable")
 
 
 class Model(msgspec.Struct, frozen=True):
-    """A way to judge histories. `operations` are the `f`s that it knows, and `options` the `Terms` that it heeds."""
+    """A way to check histories. `operations` are the `f`s that it knows, and `options` the `Terms` that it heeds."""
 
-    judge: Callable[[list[Operation], Terms], Ruling]
+    judge: Callable[[list[Operation], Terms], HistoryResult]
     operations: tuple[str, ...]
     verdicts: tuple[str, str] = ("Valid", "Not valid")
     options: tuple[str, ...] = ()
@@ -106,8 +107,8 @@ ALIASES = {
 """Other names of the models, most of them Maelstrom's workloads."""
 
 
-def check(events: Iterable[Mapping[str, Any]], model: str | None = None, **terms: Any) -> Ruling:
-    """Judge a history that is given as Jepsen's events: mappings with `process`, `type`, `f` and `value`.
+def check(events: Iterable[Mapping[str, Any]], model: str | None = None, **terms: Any) -> HistoryResult:
+    """Check a history that is given as Jepsen's events: mappings with `process`, `type`, `f` and `value`.
 
     `terms` are fields of `Terms`, such as `consistency` or `initial`. Without a model, the operations decide. Raises
     BadInput if the events are not a history of the model; their numbers, from 1, count as lines.
@@ -119,9 +120,9 @@ def check(events: Iterable[Mapping[str, Any]], model: str | None = None, **terms
     )
     if len(history.services) > 1:
         raise BadInput(f"The events are of several services ({', '.join(history.services)}); check one at a time.")
-    ruling = rule(next(iter(history.services.values()), []), model, Terms(**terms))
-    ruling.notes[:0] = history.notes
-    return ruling
+    result = check_operations(next(iter(history.services.values()), []), model, Terms(**terms))
+    result.notes[:0] = history.notes
+    return result
 
 
 def model_named(name: str) -> str:
@@ -132,8 +133,10 @@ def model_named(name: str) -> str:
     return ALIASES.get(name, name)
 
 
-def rule(operations: list[Operation], name: str | None, terms: Terms, keys: tuple[str, ...] = ()) -> Ruling:
-    """Judge operations by a model, or by the one that they look like; with `keys`, only those on these keys.
+def check_operations(
+    operations: list[Operation], name: str | None, terms: Terms, keys: tuple[str, ...] = ()
+) -> HistoryResult:
+    """Check operations by a model, or by the one that they look like; with `keys`, only those on these keys.
 
     The list is changed in place, because a copy of a long history would double the memory. Raises BadInput.
     """
@@ -151,21 +154,21 @@ def rule(operations: list[Operation], name: str | None, terms: Terms, keys: tupl
     notes += _rename(operations, name)
     notes += settle_results(operations, terms.ignore_write_results)
     operations = _on_keys(operations, keys) if keys else operations
-    ruling = _apply(name, operations, terms)
-    if finals and name == "counter" and ruling.holds is False:
-        name, ruling = "pn-counter", _apply("pn-counter", operations, terms)
-        if ruling.holds:
-            ruling.guess = Guess("only the final reads count, as in Maelstrom", False, "--model states the model")
+    result = _apply(name, operations, terms)
+    if finals and name == "counter" and result.holds is False:
+        name, result = "pn-counter", _apply("pn-counter", operations, terms)
+        if result.holds:
+            result.guess = Guess("only the final reads count, as in Maelstrom", False, "--model states the model")
     if finals and name != "counter":
         notes.append(f"The last read of each client is taken to be final: {finals:,} in all.")
-    if ruling.guess:
-        ruling.notes.append(f"A guess decides the verdict; {ruling.guess.advice}.")
+    if result.guess:
+        result.notes.append(f"A guess decides the verdict; {result.guess.advice}.")
     found = {each.key for each in operations}
-    count = ruling.keys if found == {NO_KEY} else len(found)
+    count = result.keys if found == {NO_KEY} else len(found)
     size = counted(len(operations), "operation") + (f" on {counted(count, 'key')}" if count else "")
-    headline = _headline(ruling, name, size)
+    headline = _headline(result, name, size)
     return replace(
-        ruling, model=name, headline=headline, keys=count or len(found), history=operations, notes=notes + ruling.notes
+        result, model=name, headline=headline, keys=count or len(found), history=operations, notes=notes + result.notes
     )
 
 
@@ -176,21 +179,21 @@ def _of_workload(name: str | None, terms: Terms) -> Terms:
     return replace(terms, initial=None) if name == "lin-kv" and terms.initial is msgspec.UNSET else terms
 
 
-def _apply(name: str, operations: list[Operation], terms: Terms) -> Ruling:
-    """The model's ruling. A history in which it had nothing to check does not pass."""
+def _apply(name: str, operations: list[Operation], terms: Terms) -> HistoryResult:
+    """The model's result. A history in which it had nothing to check does not pass."""
     model = MODELS[name]
     try:
-        ruling = _key_by_key(model, operations, terms) if model.by_key else model.judge(operations, terms)
+        result = _key_by_key(model, operations, terms) if model.by_key else model.judge(operations, terms)
     except OutOfTime:
-        return Ruling(None, notes=["The time ran out; --timeout SECONDS sets another limit."])
-    if ruling.holds is False:
-        return ruling
+        return HistoryResult(None, notes=["The time ran out; --timeout SECONDS sets another limit."])
+    if result.holds is False:
+        return result
     done = [each for each in operations if each.outcome in ("ok", "refused")]
     if not done:
-        return replace(ruling, holds=None, guess=None, vacuous="no operation succeeded")
+        return replace(result, holds=None, guess=None, vacuous="no operation succeeded")
     if name != "kafka" and OBSERVERS & set(model.operations) and not any(map(_observes, done)):
-        return replace(ruling, holds=None, guess=None, vacuous="nothing was read")
-    return ruling
+        return replace(result, holds=None, guess=None, vacuous="nothing was read")
+    return result
 
 
 def _observes(operation: Operation) -> bool:
@@ -199,16 +202,16 @@ def _observes(operation: Operation) -> bool:
     return operation.f in OBSERVERS
 
 
-def _headline(ruling: Ruling, name: str, size: str) -> str:
-    if ruling.vacuous:
-        return f"Unknown, because {ruling.vacuous}: {size}, model {name}."
-    if ruling.holds is None:
+def _headline(result: HistoryResult, name: str, size: str) -> str:
+    if result.vacuous:
+        return f"Unknown, because {result.vacuous}: {size}, model {name}."
+    if result.holds is None:
         return f"Unknown: {size} could not be decided, model {name}."
     verdicts = MODELS[name].verdicts
-    verdict = ruling.verdict or verdicts[not ruling.holds]
-    if ruling.guess:
-        otherwise = "unknown" if ruling.guess.otherwise is None else verdicts[not ruling.guess.otherwise].lower()
-        verdict += f" if {ruling.guess.clause} (a guess; {otherwise} without it)"
+    verdict = result.verdict or verdicts[not result.holds]
+    if result.guess:
+        otherwise = "unknown" if result.guess.otherwise is None else verdicts[not result.guess.otherwise].lower()
+        verdict += f" if {result.guess.clause} (a guess; {otherwise} without it)"
     return f"{verdict}: {size}, model {name}."
 
 
@@ -253,7 +256,7 @@ def _rename(operations: list[Operation], name: str) -> list[str]:
 
 
 def _misfit(f: str, name: str, likely: str) -> str:
-    """Why an operation cannot be judged by the model `name`, in a history that looks like the model `likely`."""
+    """Why an operation cannot be checked by the model `name`, in a history that looks like the model `likely`."""
     known = MODELS[name].operations
     hint = f"; this looks like --model {likely}" if own_name(f, MODELS[likely].operations) else nearest(f, known)
     if not hint and not any(own_name(f, each.operations) for each in MODELS.values()):
@@ -290,25 +293,25 @@ def _on_keys(operations: list[Operation], keys: tuple[str, ...]) -> list[Operati
     return kept
 
 
-def _key_by_key(model: Model, operations: list[Operation], terms: Terms) -> Ruling:
-    """The ruling on the first key that fails, or else on one that is undecided, or else on the first."""
+def _key_by_key(model: Model, operations: list[Operation], terms: Terms) -> HistoryResult:
+    """The result for the first key that fails, or else for one that is undecided, or else for the first."""
     by_key: dict[Key, list[Operation]] = {}
     for each in operations:
         by_key.setdefault(each.key, []).append(each)
-    rulings: dict[bool | None, list[tuple[Key, Ruling]]] = {False: [], None: [], True: []}
+    results: dict[Holds, list[tuple[Key, HistoryResult]]] = {holds: [] for holds in WORST_FIRST}
     for key, found in by_key.items():
         try:
-            ruling = model.judge(found, replace(terms, explain=False) if rulings[False] else terms)
+            result = model.judge(found, replace(terms, explain=False) if results[False] else terms)
         except OutOfTime:
-            if not rulings[False]:
+            if not results[False]:
                 raise
             break
-        rulings[ruling.holds].append((key, ruling))
-        if rulings[False] and terms.fail_fast:
+        results[result.holds].append((key, result))
+        if results[False] and terms.fail_fast:
             break
-    worst = rulings[False] or rulings[None] or rulings[True] or [(NO_KEY, Ruling(True))]
-    key, ruling = next((each for each in worst if each[1].guess), worst[0])
-    if key != NO_KEY and not ruling.holds:
+    worst = next(filter(None, results.values()), [(NO_KEY, HistoryResult(True))])
+    key, result = next((each for each in worst if each[1].guess), worst[0])
+    if key != NO_KEY and not result.holds:
         more = f", the first of {len(worst):,} with this verdict" if worst[1:] else ""
-        ruling.notes.insert(0, f"This concerns key {short(key)}{more}.")
-    return ruling
+        result.notes.insert(0, f"This concerns key {short(key)}{more}.")
+    return result

@@ -16,7 +16,7 @@ from playground.checks.histories.edn import key_text
 from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Argument, Operation
 from playground.checks.histories.reader import plain
-from playground.checks.ruling import Terms
+from playground.checks.history_result import Terms
 
 COMMIT, LISTING = "commit_offsets", "list_committed_offsets"
 

@@ -14,8 +14,8 @@ import msgspec
 from playground.checks.drawing import Proof, counted
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import FINAL, plain
+from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import end_of, exact, number, written
-from playground.checks.ruling import Ruling, Terms, ruled
 from playground.io.errors import BadInput
 
 SHOWN = 6
@@ -85,7 +85,7 @@ def _wrong_reads(
         yield msgspec.structs.replace(proof, reasons=(reason + excerpt,))
 
 
-def check_counter(operations: list[Operation], terms: Terms, eventual: bool = False) -> Ruling:
+def check_counter(operations: list[Operation], terms: Terms, eventual: bool = False) -> HistoryResult:
     """Jepsen's counter: every read is within the bounds of its time. With `eventual`, Maelstrom's pn-counter: the final
     reads have a possible sum. They are those that say so, or else the one that began last."""
     initial = 0 if terms.initial is msgspec.UNSET else terms.initial
@@ -93,9 +93,9 @@ def check_counter(operations: list[Operation], terms: Terms, eventual: bool = Fa
         raise BadInput("--initial must be a number for a counter.")
     reads = [each for each in operations if each.f == "read" and each.outcome == "ok"]
     if not reads:
-        return Ruling(None, vacuous="the counter was never read") if eventual else Ruling(True)
+        return HistoryResult(None, vacuous="the counter was never read") if eventual else HistoryResult(True)
     if eventual:
         finals = [each for each in operations if each.f == "read" and FINAL in each.details] or reads[-1:]
         if not (reads := [each for each in finals if each.outcome == "ok"]):
-            return Ruling(None, vacuous="no final read succeeded")
-    return ruled(_wrong_reads(operations, terms.in_time(reads), exact(initial), is_final=eventual))
+            return HistoryResult(None, vacuous="no final read succeeded")
+    return from_proofs(_wrong_reads(operations, terms.in_time(reads), exact(initial), is_final=eventual))

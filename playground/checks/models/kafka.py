@@ -21,10 +21,10 @@ from playground.checks.histories.edn import key_text
 from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import FINAL, OFFSETS, REBALANCED, REWOUND, plain
+from playground.checks.history_result import Guess, HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, element
 from playground.checks.models.commits import COMMIT, LISTING, wrong_listings
 from playground.checks.models.logs import OWN_SENDS, check_own_logs
-from playground.checks.ruling import Guess, Ruling, Terms, ruled
 from playground.checks.transactions.analysis import altered_steps
 from playground.checks.transactions.cycles import REALTIME, WR
 
@@ -282,7 +282,7 @@ def _reads_to_the_end(polls: list[Operation]) -> bool:
     return bool(polls)
 
 
-def check_kafka(operations: list[Operation], terms: Terms) -> Ruling:
+def check_kafka(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model kafka."""
     if any(each.f in OWN_SENDS for each in operations):
         return check_own_logs(operations, terms)
@@ -312,10 +312,10 @@ def check_kafka(operations: list[Operation], terms: Terms) -> Ruling:
     elif moves:
         guess = None if proofs else Guess("no rebalance took place", True, f"--assume {REBALANCES} allows them")
         proofs += moves
-    ruling = ruled(proofs, *notes)
-    ruling.keys, ruling.guess = len(logs.at), guess
-    if ruling.holds and not any(each.outcome == "ok" for each in polls):
-        ruling.holds, ruling.vacuous = None, "no poll succeeded"
-    elif ruling.holds and not logs.placed:
-        ruling.holds, ruling.vacuous = None, "no record was acknowledged or polled"
-    return ruling
+    result = from_proofs(proofs, *notes)
+    result.keys, result.guess = len(logs.at), guess
+    if result.holds and not any(each.outcome == "ok" for each in polls):
+        result.holds, result.vacuous = None, "no poll succeeded"
+    elif result.holds and not logs.placed:
+        result.holds, result.vacuous = None, "no record was acknowledged or polled"
+    return result

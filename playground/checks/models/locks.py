@@ -12,9 +12,9 @@ from typing import Any
 from playground.checks.drawing import short
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import plain
+from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.model import IMPOSSIBLE, end_of, number
 from playground.checks.objects import Specification, linearizable
-from playground.checks.ruling import Ruling, Terms
 
 OWN_PROCESS = re.compile(r"\w+/\d+")
 """In the histories of `playground run`, a client has a process for each request that it has under way: `c1/0`."""
@@ -122,10 +122,10 @@ class _ClientLock(FencedLock):
         return super().after((None, *tokens) if f == "acquire" and holder == client else state, call)
 
 
-def check_fenced_lock(operations: list[Operation], terms: Terms) -> Ruling:
+def check_fenced_lock(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model fencing-lock."""
     if not all(OWN_PROCESS.fullmatch(str(each.process)) for each in operations):
         return linearizable(FencedLock(expires=False), operations, terms)
-    ruling = linearizable(_ClientLock(expires=False), operations, terms)
-    ruling.notes.append(OWN_NOTE)
-    return ruling
+    result = linearizable(_ClientLock(expires=False), operations, terms)
+    result.notes.append(OWN_NOTE)
+    return result

@@ -13,6 +13,7 @@ from typing import Any
 from playground.checks.drawing import Proof, counted
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import plain
+from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.log_anomalies import (
     DUPLICATE,
     INCONSISTENT_OFFSETS,
@@ -24,12 +25,11 @@ from playground.checks.log_anomalies import (
     find,
 )
 from playground.checks.model import element, value_text
-from playground.checks.ruling import Ruling, Terms
 from playground.checks.verdict import Finding
 
 OWN_SENDS = ("produce", "transact")
 OWN_RECORD = re.compile(r"(\S+?-[0-9]+)@([0-9]{1,18})(?: (.*))?", re.DOTALL)
-OWN_NOTE = "This history lacks seeks, aborts and deletions, so only offsets are compared; `playground run` judges more."
+OWN_NOTE = "This history lacks seeks, aborts and deletions, so only offsets are compared; `playground run` checks more."
 
 
 def _records(operation: Operation) -> Iterator[tuple[str, int, Any]]:
@@ -86,7 +86,7 @@ class _Clients:
         return next(each.at or 0 for each in self.records if first.setdefault(each.value, each.offset) != each.offset)
 
 
-def check_own_logs(operations: list[Operation], terms: Terms) -> Ruling:
+def check_own_logs(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The verdict is unknown if an acknowledged record was never polled."""
     clients = _Clients(operations, terms)
     findings = find(terms.in_time(clients.records), clients.logs())
@@ -96,8 +96,8 @@ def check_own_logs(operations: list[Operation], terms: Terms) -> Ruling:
     unseen = sum(isinstance(each, Send) and each.value not in polled for each in clients.records)
     notes = [f"Never polled: {counted(unseen, 'acknowledged record')}."] if unseen else []
     if not clients.records:
-        return Ruling(None, vacuous="no record was acknowledged or polled")
-    return Ruling(False if proofs else None if unseen else True, proofs, [*notes, OWN_NOTE])
+        return HistoryResult(None, vacuous="no record was acknowledged or polled")
+    return HistoryResult(False if proofs else None if unseen else True, proofs, [*notes, OWN_NOTE])
 
 
 def _shown_by_offsets(operations: list[Operation]) -> list[str]:

@@ -13,15 +13,15 @@ from itertools import pairwise
 from playground.checks.drawing import Proof, short
 from playground.checks.histories.formats import BadLine
 from playground.checks.histories.history import Operation
+from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, element
-from playground.checks.ruling import Ruling, Terms, ruled
 from playground.checks.transactions.analysis import WRITES, altered_steps, steps_of
 
 Read = tuple[Operation, dict[Atom, Atom]]
 """A transaction and the keys in which it found a value."""
 
 
-def check_long_fork(operations: list[Operation], terms: Terms) -> Ruling:
+def check_long_fork(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model long-fork. Raises BadLine if a key is written twice."""
     writers: dict[Atom, Operation] = {}
     groups: dict[frozenset[Atom], list[Read]] = {}
@@ -35,14 +35,14 @@ def check_long_fork(operations: list[Operation], terms: Terms) -> Ruling:
             found = {key: element(value) for _, key, value in steps if value is not None}
             groups.setdefault(frozenset(key for _, key, _ in steps), []).append((each, found))
     forks = [proof for reads in terms.in_time(groups.values()) for proof in _forks(reads, writers)]
-    ruling = ruled([*forks, *altered_steps(operations)])
-    ruling.keys = len(set(writers).union(*groups))
-    if ruling.holds and not any(len(keys) > 1 and len(reads) > 1 for keys, reads in groups.items()):
-        ruling.holds, ruling.vacuous = None, "no group of keys was read twice"
-    elif ruling.holds and sum(map(len, groups)) > len(set[Atom]().union(*groups)):
-        ruling.holds = None
-        ruling.notes.append("The groups of keys overlap, and only reads of the same group were compared.")
-    return ruling
+    result = from_proofs([*forks, *altered_steps(operations)])
+    result.keys = len(set(writers).union(*groups))
+    if result.holds and not any(len(keys) > 1 and len(reads) > 1 for keys, reads in groups.items()):
+        result.holds, result.vacuous = None, "no group of keys was read twice"
+    elif result.holds and sum(map(len, groups)) > len(set[Atom]().union(*groups)):
+        result.holds = None
+        result.notes.append("The groups of keys overlap, and only reads of the same group were compared.")
+    return result
 
 
 def _forks(reads: list[Read], writers: dict[Atom, Operation]) -> Iterator[Proof]:

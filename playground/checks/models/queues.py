@@ -9,9 +9,9 @@ from typing import Any
 from playground.checks.drawing import Proof, short
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import plain
+from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import DEAD, IMPOSSIBLE, NEVER, Atom, atom, elements, end_of
 from playground.checks.objects import Specification, linearizable
-from playground.checks.ruling import Ruling, Terms, ruled
 
 
 class _Traffic:
@@ -53,7 +53,7 @@ def _lost(enqueues: list[Operation], drains: list[Operation]) -> Iterator[Proof]
         yield Proof.of("lost", f"{short(atom(each.argument))} was enqueued and never came out", *drains[-1:], each)
 
 
-def check_queue(operations: list[Operation], terms: Terms, total: bool = False) -> Ruling:
+def check_queue(operations: list[Operation], terms: Terms, total: bool = False) -> HistoryResult:
     """The model queue: each element comes out at most once, and by the last drain, unless an unanswered dequeue took
     it. With `total`, Jepsen's total-queue: each comes out at least once."""
     traffic = _Traffic(operations, terms)
@@ -63,7 +63,7 @@ def check_queue(operations: list[Operation], terms: Terms, total: bool = False) 
     if not total and (unanswered["drain"] or len(missing) <= unanswered["dequeue"]):
         missing = []
     proofs = [*traffic.surplus(may_repeat=total), *_lost(missing, drains)]
-    return ruled(proofs, "The order of the elements is not judged; --model fifo-queue does that.")
+    return from_proofs(proofs, "The order of the elements is not checked; --model fifo-queue does that.")
 
 
 class _Fifo(Specification):
@@ -108,12 +108,12 @@ class _Fifo(Specification):
         return by_value + super().removable(operations)
 
 
-def check_fifo_queue(operations: list[Operation], terms: Terms) -> Ruling:
+def check_fifo_queue(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model fifo-queue. The usual violations need no search (Henzinger, Sezgin and Vafeiadis 2013)."""
     traffic = _Traffic(operations, terms)
     queue = _Fifo(traffic)
-    ruling = ruled(list(traffic.surplus(may_repeat=False)) or _overtaken(operations, traffic, queue))
-    return linearizable(queue, operations, terms) if ruling.holds else ruling
+    result = from_proofs(list(traffic.surplus(may_repeat=False)) or _overtaken(operations, traffic, queue))
+    return linearizable(queue, operations, terms) if result.holds else result
 
 
 def _overtaken(operations: list[Operation], traffic: _Traffic, queue: _Fifo) -> Iterator[Proof]:

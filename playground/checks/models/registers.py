@@ -15,10 +15,10 @@ from playground.checks.histories.edn import key_text
 from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import NO_KEY, as_value, plain
-from playground.checks.linearizability import judge
+from playground.checks.history_result import Guess, HistoryResult, Terms, from_proofs
+from playground.checks.linearizability import check_linearizable
 from playground.checks.model import IMPOSSIBLE, NEVER, Atom, arguments, changes, element, end_of, expected, observes
 from playground.checks.objects import UNDECIDED, Specification, linearizable, start_of
-from playground.checks.ruling import Guess, Ruling, Terms, ruled
 from playground.checks.transactions.analysis import READS, WRITES, altered_steps, steps_of
 from playground.checks.transactions.levels import STRICT, forbidden, level_named
 from playground.checks.transactions.rw_register import analyse_registers
@@ -86,7 +86,7 @@ def _ignores_nil(accesses: Iterable[Access], terms: Terms) -> bool:
     return {writes for _, writes, _, value in accesses if value is None} == {False}
 
 
-def check_registers(operations: list[Operation], terms: Terms) -> Ruling:
+def check_registers(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The models kv, register, cas-register and append."""
     for place, each in enumerate(operations):
         if each.f == "cas" and not isinstance(each.argument, tuple):
@@ -96,23 +96,23 @@ def check_registers(operations: list[Operation], terms: Terms) -> Ruling:
         if each.f == "delete":
             operations[place] = replace(each, f="put", argument=None, result=None)
     if not terms.doubts_refusals or not any(each.outcome == "refused" for each in operations):
-        return _judge_keys(operations, terms)
-    ruling = _judge_keys(
+        return _check_keys(operations, terms)
+    result = _check_keys(
         [replace(each, outcome="fail") if each.outcome == "refused" else each for each in operations], terms
     )
-    if ruling.holds and _judge_keys(operations, replace(terms, explain=False)).holds is False:
+    if result.holds and _check_keys(operations, replace(terms, explain=False)).holds is False:
         advice = "Knossos reads a failed cas so, while in Porcupine it has found another value"
-        ruling.guess = Guess("a cas that failed says nothing about the value", False, advice)
-    return ruling
+        result.guess = Guess("a cas that failed says nothing about the value", False, advice)
+    return result
 
 
-def _judge_keys(operations: list[Operation], terms: Terms) -> Ruling:
+def _check_keys(operations: list[Operation], terms: Terms) -> HistoryResult:
     if ignores_nil := _ignores_nil(_accesses(operations), terms):
         operations = [each for each in operations if each.f != "get" or each.result is not None]
     initial, notes, guess = _initial(_accesses(operations), terms)
     if ignores_nil and not terms.ignore_nil_reads:
         guess = Guess("reads of null are ignored", False, "--ignore-nil-reads states that")
-    found = judge(operations, terms.expired, terms.steps, terms.explain, element(initial), terms.fail_fast)
+    found = check_linearizable(operations, terms.expired, terms.steps, terms.explain, element(initial), terms.fail_fast)
     witness = found.witness
     if ignores_nil:
         notes.append(NIL_IGNORED)
@@ -120,17 +120,17 @@ def _judge_keys(operations: list[Operation], terms: Terms) -> Ruling:
         notes.append("Knossos accepts a read of nil at any time; --ignore-nil-reads does the same.")
     if len(found.wrong) > 1:
         notes.append(f"{counted(len(found.wrong), 'key')} are not linearizable; the earliest violation is shown.")
-    if found.linearizable is None:
+    if found.holds is None:
         named = [short(key) for key in found.undecided[:5] if key != NO_KEY]
         notes += [f"Undecided keys: {', '.join(named)}.", UNDECIDED] if named else [UNDECIDED]
     facts: dict[str, Any] = {"not_linearizable": found.wrong, "undecided": found.undecided}
     if witness:
         possible = [msgspec.Raw(value.encode()) for value in witness.possible]
         facts["witness"] = {"possible": possible, "prefix": witness.prefix, "minimal": witness.minimal}
-    ruling = Ruling(found.linearizable, [proof_of(witness)] if witness else [], notes, facts)
-    if ruling.holds and ignores_nil and not any(each.outcome != "info" and observes(each) for each in operations):
-        return replace(ruling, holds=None, vacuous="no read returned a value")
-    return replace(ruling, guess=guess if ruling.holds else None)
+    result = HistoryResult(found.holds, [proof_of(witness)] if witness else [], notes, facts)
+    if result.holds and ignores_nil and not any(each.outcome != "info" and observes(each) for each in operations):
+        return replace(result, holds=None, vacuous="no read returned a value")
+    return replace(result, guess=guess if result.holds else None)
 
 
 class _Registers(Specification):
@@ -199,11 +199,11 @@ class _Registers(Specification):
         return f"{{{', '.join(known)}}}" if 0 < len(known) <= 6 else ""
 
 
-def check_multi_register(operations: list[Operation], terms: Terms) -> Ruling:
+def check_multi_register(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model multi-register. Values may be written any number of times."""
     done = [each for each in operations if each.outcome != "fail"]
     accesses = [(each, writes, key, element(value)) for each in done for writes, key, value in steps_of(each, WRITES)]
-    if not (altered := ruled(altered_steps(done))).holds:
+    if not (altered := from_proofs(altered_steps(done))).holds:
         return altered
     initial, notes, guess = _initial(accesses, terms)
     asked = [key for each in done for _, key, _ in steps_of(replace(each, outcome="info"), WRITES)]
@@ -211,24 +211,24 @@ def check_multi_register(operations: list[Operation], terms: Terms) -> Ruling:
     # A transaction with an unknown end whose writes nobody read may as well have done nothing.
     read = {(key, value) for _, writes, key, value in accesses if not writes}
     seen = {each.began for each, writes, key, value in accesses if writes and (key, value) in read}
-    ruling = linearizable(registers, [each for each in done if each.outcome == "ok" or each.began in seen], terms)
+    result = linearizable(registers, [each for each in done if each.outcome == "ok" or each.began in seen], terms)
     notes += [NIL_IGNORED] if terms.ignore_nil_reads else []
     return replace(
-        ruling, notes=notes + ruling.notes, keys=len(registers.places), guess=guess if ruling.holds else None
+        result, notes=notes + result.notes, keys=len(registers.places), guess=guess if result.holds else None
     )
 
 
-def check_rw_register(operations: list[Operation], terms: Terms) -> Ruling:
+def check_rw_register(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model rw-register. A history passes if an order of versions is found that explains it."""
-    ruling, reads_are_traced = analyse_registers(operations, terms)
+    result, reads_are_traced = analyse_registers(operations, terms)
     level = level_named(terms.consistency)
-    if not ruling.holds or reads_are_traced or "G-single" not in forbidden(level):
-        return ruling
+    if not result.holds or reads_are_traced or "G-single" not in forbidden(level):
+        return result
     steps = terms.steps or 100_000 + 20 * len(operations)
     as_a_whole = check_multi_register(operations, replace(terms, initial=None, steps=steps))
     if as_a_whole.holds:
-        return ruling
+        return result
     if as_a_whole.holds is False and level == STRICT:
         return replace(as_a_whole, verdict=f"Not {level}", facts={"consistency": level})
-    ruling.notes.append("No violation was found, but null is written, so some reads do not tell which write they saw.")
-    return replace(ruling, holds=None)
+    result.notes.append("No violation was found, but null is written, so some reads do not tell which write they saw.")
+    return replace(result, holds=None)

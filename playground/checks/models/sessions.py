@@ -16,8 +16,8 @@ from playground.checks.drawing import Proof, short, words
 from playground.checks.graph import Graph, components, cycles, link, path, process_order
 from playground.checks.histories.formats import BadLine
 from playground.checks.histories.history import Operation
+from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, atom, element
-from playground.checks.ruling import Ruling, Terms, ruled
 
 SESSION, READ_FROM, OVERWRITTEN = 1, 2, 4
 CAUSAL = SESSION | READ_FROM
@@ -26,10 +26,10 @@ Clock = dict[object, tuple[int, int]]
 """By session: the last of its writes that is known, and the operation with which it became known."""
 
 
-def check_sessions(operations: list[Operation], terms: Terms) -> Ruling:
+def check_sessions(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model session."""
     done = [each for each in operations if each.outcome == "ok" or (each.f, each.outcome) == ("put", "info")]
-    return ruled(islice(_Sessions(done, terms).violations(), 1))
+    return from_proofs(islice(_Sessions(done, terms).violations(), 1))
 
 
 class _Sessions:

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from playground.checks.drawing import Proof, counted, short
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import FINAL, plain
+from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, atom, elements, end_of
-from playground.checks.ruling import Ruling, Terms, ruled
 from playground.io.errors import BadInput
 
 
@@ -69,39 +69,39 @@ class _Set:
                 yield Proof.of(anomaly, sentence, read, self.adds[value], self.known[value])
 
 
-def check_set(operations: list[Operation], terms: Terms, full: bool = False, may_repeat: bool = True) -> Ruling:
-    """The model set, which judges the final reads; with `full`, set-full, which follows each element through all."""
+def check_set(operations: list[Operation], terms: Terms, full: bool = False, may_repeat: bool = True) -> HistoryResult:
+    """The model set, which checks the final reads; with `full`, set-full, which follows each element through all."""
     if terms.consistency not in (None, "eventual", "linearizable"):
         raise BadInput(f'The consistency of a set is eventual or linearizable, not "{terms.consistency}".')
     history = _Set(operations, terms)
     if not history.reads:
-        return Ruling(None, vacuous="the set was never read")
+        return HistoryResult(None, vacuous="the set was never read")
     proofs = list(history.surplus(history.reads if full else history.finals, may_repeat))
     proofs += history.missing(history.finals, "lost", "a final read")
     stale = list(history.missing(history.reads, "stale", "a later read")) if full and not proofs else []
     if terms.consistency == "linearizable":
         proofs, stale = proofs + stale, []
-    ruling = ruled(proofs)
-    if ruling.holds and full and not history.known:
-        return Ruling(None, vacuous="no element is known to have been added")
+    result = from_proofs(proofs)
+    if result.holds and full and not history.known:
+        return HistoryResult(None, vacuous="no element is known to have been added")
     if stale:
-        ruling.notes.append(f"{counted(len(stale), 'element')} appeared late; --consistency linearizable forbids that.")
+        result.notes.append(f"{counted(len(stale), 'element')} appeared late; --consistency linearizable forbids that.")
     if late := sum(end_of(each) > end_of(history.finals[-1]) for each in history.known.values()):
-        ruling.notes.append(f"No read follows the last {counted(late, 'add')}.")
-    return ruling
+        result.notes.append(f"No read follows the last {counted(late, 'add')}.")
+    return result
 
 
-def check_ids(operations: list[Operation], terms: Terms) -> Ruling:
+def check_ids(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model unique-ids."""
     first: dict[Atom, Operation] = {}
-    return ruled(
+    return from_proofs(
         Proof.of("duplicate", f"the id {short(each.result)} was given out twice", each, earlier)
         for each in terms.in_time(operations)
         if each.outcome == "ok" and (earlier := first.setdefault(atom(each.result), each)) is not each
     )
 
 
-def check_echo(operations: list[Operation], terms: Terms) -> Ruling:
+def check_echo(operations: list[Operation], terms: Terms) -> HistoryResult:
     """Maelstrom's echo. Its histories have the whole body of each answer, with the text under "echo"."""
 
     def is_echo(operation: Operation) -> bool:
@@ -109,4 +109,4 @@ def check_echo(operations: list[Operation], terms: Terms) -> Ruling:
         return bool(answer == sent or (isinstance(answer, dict) and answer.get("echo") == sent))
 
     wrong = (each for each in terms.in_time(operations) if each.outcome == "ok" and not is_echo(each))
-    return ruled(Proof.of("wrong-echo", "the answer is not what was sent", each) for each in wrong)
+    return from_proofs(Proof.of("wrong-echo", "the answer is not what was sent", each) for each in wrong)

@@ -15,8 +15,8 @@ from itertools import accumulate
 from playground.checks.drawing import Proof, words
 from playground.checks.histories.history import Compound, Operation
 from playground.checks.histories.reader import plain
+from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, atom, elements, end_of, value_text
-from playground.checks.ruling import Ruling, Terms, ruled
 
 OPERATIONS = ("get", "put", "delete")
 
@@ -38,10 +38,10 @@ def _is_list(value: object) -> bool:
     return isinstance(value, Compound) and value.text.startswith("[")
 
 
-def check_siblings(operations: list[Operation], terms: Terms) -> Ruling:
+def check_siblings(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model siblings, for one key."""
     gets = (each for each in operations if each.f == "get" and each.outcome == "ok")
-    return ruled(filter(None, map(_Key(operations).judge, terms.in_time(gets))))
+    return from_proofs(filter(None, map(_Key(operations).check, terms.in_time(gets))))
 
 
 class _Writes:
@@ -70,7 +70,7 @@ class _Key:
         self.newest = list(accumulate(self.ended, _newer))
         """For each write in `ended`, the newest write among it and its predecessors."""
 
-    def judge(self, get: Operation) -> Proof | None:
+    def check(self, get: Operation) -> Proof | None:
         """The violation by `get`, if there is one."""
         newest = self.deletes.last_end(get)
         for value in _values(get):

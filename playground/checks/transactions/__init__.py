@@ -1,1 +1,1 @@
-"""Judges transactions by the cycles among their dependencies, as Elle does (Kingsbury and Alvaro 2020)."""
+"""Checks transactions by the cycles among their dependencies, as Elle does (Kingsbury and Alvaro 2020)."""

@@ -1,4 +1,4 @@
-"""What the analyses of lists and of registers share: who wrote what, the graph of dependencies, and the ruling.
+"""What the analyses of lists and of registers share: who wrote what, the graph of dependencies, and the result.
 
 Every value is written to its key once, so a read tells which transaction it depends on. A transaction with an unknown
 outcome counts as committed once one of its writes has been read; what it read itself stays unknown.
@@ -15,9 +15,9 @@ from playground.checks.graph import Graph, components, link, process_order, real
 from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import plain
+from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.model import Atom, element
 from playground.checks.objects import UNDECIDED
-from playground.checks.ruling import Ruling, Terms
 from playground.checks.transactions.bundles import Bundle, Reason, edges_on_cycles, with_hubs
 from playground.checks.transactions.cycles import NAMES, ORDERS, PROCESS, REALTIME, RW, WR, WW, Cycle, anomalous_cycles
 from playground.checks.transactions.levels import PARTLY_CHECKED, boundary, forbidden, level_named
@@ -183,8 +183,8 @@ class Analysis:
                 "lost-update", (place, other), "{b} and {a} both read {1} in key {0} and then wrote it", key, value
             )
 
-    def ruling(self) -> Ruling:
-        """Add the orders of processes and of real time, look for cycles, and rule by the consistency model.
+    def result(self) -> HistoryResult:
+        """Add the orders of processes and of real time, look for cycles, and decide by the consistency model.
 
         A history is only valid if the writes whose order is open can be given one.
         """
@@ -214,7 +214,9 @@ class Analysis:
             else []
         )
         verdict = f"Not {level}" if proofs else level.capitalize()
-        return Ruling(holds, proofs, notes + doubts, facts, verdict, keys=len(self.writers))
+        return HistoryResult(holds, proofs, notes + doubts, facts, verdict, keys=len(self.writers))
+
+    ruling = result  # Its name in release 0.1.0.
 
     def _fractured_reads(self) -> Iterator[Proof]:
         """Transactions that saw one write of another and missed a second."""

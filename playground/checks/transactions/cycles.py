@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from itertools import islice
 
 from playground.checks.graph import Graph, components, cycles, way_back
-from playground.checks.ruling import OutOfTime
+from playground.checks.history_result import OutOfTime
 from playground.checks.search import never
 from playground.checks.transactions.levels import CYCLES
 

@@ -12,8 +12,8 @@ from collections import Counter
 from itertools import pairwise
 
 from playground.checks.histories.history import Operation
+from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.model import Atom, elements
-from playground.checks.ruling import Ruling, Terms
 from playground.checks.transactions.analysis import APPENDS, Analysis
 from playground.checks.transactions.cycles import RW, WR, WW
 
@@ -21,7 +21,7 @@ Read = tuple[int, list[Atom]]
 """A transaction and the list that it read."""
 
 
-def check_lists(operations: list[Operation], terms: Terms) -> Ruling:
+def check_lists(operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model list-append."""
     analysis = Analysis(operations, APPENDS, terms)
     reads: dict[Atom, list[Read]] = {}
@@ -37,7 +37,7 @@ def check_lists(operations: list[Operation], terms: Terms) -> Ruling:
     for key, writers in analysis.writers.items():
         unseen = (place for value, place in writers.items() if value not in seen.get(key, ()))
         analysis.unordered[key] = {place: [] for place in unseen if analysis.committed[place]}
-    return analysis.ruling()
+    return analysis.result()
 
 
 def _follow(analysis: Analysis, place: int, reads: dict[Atom, list[Read]]) -> None:

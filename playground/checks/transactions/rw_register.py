@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from playground.checks.drawing import Proof, short
 from playground.checks.graph import Graph, cycles, link, process_order, realtime_order
 from playground.checks.histories.history import Operation
+from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.model import Atom, element
-from playground.checks.ruling import Ruling, Terms
 from playground.checks.transactions.analysis import WRITES, Analysis
 from playground.checks.transactions.bundles import Reason
 from playground.checks.transactions.cycles import WR, WW
@@ -25,8 +25,8 @@ ASSUMPTIONS = {
 }
 
 
-def analyse_registers(operations: list[Operation], terms: Terms) -> tuple[Ruling, bool]:
-    """The ruling, and whether every read tells which write it saw.
+def analyse_registers(operations: list[Operation], terms: Terms) -> tuple[HistoryResult, bool]:
+    """The result, and whether every read tells which write it saw.
 
     A read of a value that nobody wrote is an anomaly if anything is assumed. Otherwise it leaves the verdict open.
     """
@@ -38,12 +38,12 @@ def analyse_registers(operations: list[Operation], terms: Terms) -> tuple[Ruling
     for register in terms.in_time(registers.values()):
         register.add_dependencies(terms.assume)
     garbage = None if terms.assume else analysis.proofs.pop("garbage-read", None)
-    ruling = analysis.ruling()
-    ruling.notes += [f"Assumed: {ASSUMPTIONS[name]} ({name})." for name in terms.assume]
+    result = analysis.result()
+    result.notes += [f"Assumed: {ASSUMPTIONS[name]} ({name})." for name in terms.assume]
     if garbage is not None:
-        ruling.holds = ruling.holds and None
-        ruling.notes.append(f"{garbage.sentence} Elle allows that; --assume complete-history does not.")
-    return ruling, not any(None in each for each in analysis.writers.values())
+        result.holds = result.holds and None
+        result.notes.append(f"{garbage.sentence} Elle allows that; --assume complete-history does not.")
+    return result, not any(None in each for each in analysis.writers.values())
 
 
 class _Register:

@@ -1,13 +1,13 @@
 """The command `playground check`: reads a history and words the verdict.
 
-This is the only module in `checks/` that reads the wall clock, and only for --timeout.
+The checkers never read the wall clock. This module does, and only for --timeout.
 """
 
 from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from contextlib import nullcontext, suppress
 from typing import Any
 
@@ -21,10 +21,11 @@ from playground.checks.histories.history import Operation
 from playground.checks.histories.lines import write_lines
 from playground.checks.histories.reader import History, read_history
 from playground.checks.histories.stores import StoreFacts, history_in, stated_beside
-from playground.checks.models.catalogue import ALIASES, model_named, rule
+from playground.checks.history_result import HistoryResult, Terms
+from playground.checks.holds import WORST_FIRST, Holds, as_verdict, worst
+from playground.checks.models.catalogue import ALIASES, check_operations, model_named
 from playground.checks.models.guessing import guess
 from playground.checks.models.kafka import REBALANCES
-from playground.checks.ruling import Ruling, Terms
 from playground.checks.search import never
 from playground.checks.transactions.levels import level_named, weaker
 from playground.io.errors import BadInput
@@ -32,7 +33,9 @@ from playground.io.escaping import brief, visible
 from playground.io.garbage import without_collector
 from playground.io.input_file import opened, standard_input
 
-VERDICTS: dict[bool | None, tuple[int, str]] = {False: (1, "fail"), None: (3, "unknown"), True: (0, "pass")}
+VERDICTS: dict[Holds, tuple[int, str]] = {
+    holds: (code, as_verdict(holds)) for holds, code in zip(WORST_FIRST, (1, 3, 0), strict=True)
+}
 """Exit code and word for each verdict, the worst first."""
 
 
@@ -63,14 +66,14 @@ class Options(msgspec.Struct, frozen=True):
 
 
 class FileVerdict(msgspec.Struct, frozen=True):
-    """The ruling on each service in one file."""
+    """The result for each service in one file."""
 
     name: str
     format: str
-    rulings: dict[str, Ruling]
+    rulings: dict[str, HistoryResult]
 
     @property
-    def holds(self) -> bool | None:
+    def holds(self) -> Holds:
         """The worst of the verdicts."""
         return worst(each.holds for each in self.rulings.values())
 
@@ -86,26 +89,21 @@ class FileVerdict(msgspec.Struct, frozen=True):
     def _json(self) -> str:
         """The result of a single service, or an object with the results of several by name."""
         answers = {service: _answer(each) for service, each in self.rulings.items()}
-        head = {"history": self.name, "format": self.format, "verdict": VERDICTS[self.holds][1]}
+        head = {"history": self.name, "format": self.format, "verdict": as_verdict(self.holds)}
         return msgspec.json.encode(
             head | (answers.popitem()[1] if len(answers) == 1 else {"services": answers})
         ).decode()
 
 
-def worst(verdicts: Iterable[bool | None]) -> bool | None:
-    """False if any is, or else None if any is, or else True."""
-    return min(verdicts, key=list(VERDICTS).index, default=True)
-
-
 def run_check(path: str, options: Options) -> tuple[int, str]:
     """The exit code and the text for one file: 0 if the history is legal, 1 if not, 3 if that is undecided."""
-    judged = check_file(path, options)
-    return VERDICTS[judged.holds][0], judged.text(options)
+    checked = check_file(path, options)
+    return VERDICTS[checked.holds][0], checked.text(options)
 
 
 @without_collector()
 def check_file(path: str, options: Options) -> FileVerdict:
-    """Judge each service in the history at `path`, which may be the folder of a run; `-` is standard input.
+    """Check each service in the history at `path`, which may be the folder of a run; `-` is standard input.
 
     Raises BadInput for a file that cannot be read, is empty, or is not a history of the model.
     """
@@ -121,14 +119,14 @@ def check_file(path: str, options: Options) -> FileVerdict:
             history.stated = stated_beside(path)
         if path != given:
             history.notes.insert(0, f"The history is {name}.")
-        return FileVerdict(name, history.format, _rulings(history, options))
+        return FileVerdict(name, history.format, _results(history, options))
     except BadLine as error:
         raise BadInput(f"{name}, {error}") from None
     except RecursionError:
         raise BadInput(f"{name} has a value that is nested too deeply.") from None
 
 
-def _rulings(history: History, options: Options) -> dict[str, Ruling]:
+def _results(history: History, options: Options) -> dict[str, HistoryResult]:
     terms = Terms(
         initial=msgspec.UNSET if options.initial is None else _typed_value(options.initial),
         is_from_jepsen=history.format != JSON_LINES and history.stated.workload != "lin-kv",
@@ -148,31 +146,33 @@ def _rulings(history: History, options: Options) -> dict[str, Ruling]:
     keys = tuple(key.removeprefix(":") if history.format in (EDN, LOG, ETCD_LOG) else key for key in options.keys)
     guessed = "; the model is guessed from the operations" if not (options.model or history.stated.workload) else ""
     notes = [f"Read as {history.format}{guessed}."] if history.format != JSON_LINES else []
-    rulings: dict[str, Ruling] = {}
+    results: dict[str, HistoryResult] = {}
     services = history.services or {"": []}
     if keys:  # Services that have none of the keys are left out, unless that is true of all.
         having = (name for name, found in services.items() if any(edn.key_text(each.key) in keys for each in found))
         services = {name: services[name] for name in having} or services
     for service, operations in services.items():
         try:
-            ruling = _rule_as_stated(operations, options.model, terms, keys, history.stated)
+            result = _check_as_stated(operations, options.model, terms, keys, history.stated)
         except BadLine as error:
             if len(history.services) > 1:
-                error.args = (f'{error} With --service NAME, only that service is judged, and not "{brief(service)}".',)
+                error.args = (
+                    f'{error} With --service NAME, only that service is checked, and not "{brief(service)}".',
+                )
             raise
-        ruling.notes[:0] = [] if rulings else notes + history.notes
-        rulings[service] = ruling
-        if ruling.holds is False and options.fail_fast:
+        result.notes[:0] = [] if results else notes + history.notes
+        results[service] = result
+        if result.holds is False and options.fail_fast:
             break
-    return rulings
+    return results
 
 
-def _rule_as_stated(
+def _check_as_stated(
     operations: list[Operation], model: str | None, terms: Terms, keys: tuple[str, ...], stated: StoreFacts
-) -> Ruling:
-    """Rule by what the run states about its test, as far as no option says otherwise."""
+) -> HistoryResult:
+    """Check by what the run states about its test, as far as no option says otherwise."""
     if stated == StoreFacts(stated.source):
-        return rule(operations, model, terms, keys)
+        return check_operations(operations, model, terms, keys)
     taken = [f"the workload {stated.workload}"] if model is None and stated.workload else []
     if model is None or model == ALIASES.get(stated.workload or ""):
         model = stated.workload
@@ -193,13 +193,13 @@ def _rule_as_stated(
         named = list(map(level_named, stated.consistency))
         levels = [each for each in named if not any(each in weaker(other) for other in named)]
         taken.append(f"the consistency {' and '.join(stated.consistency)}")
-    rulings = [
-        rule(operations[:] if levels[1:] else operations, model, replace(terms, consistency=each), keys)
+    results = [
+        check_operations(operations[:] if levels[1:] else operations, model, replace(terms, consistency=each), keys)
         for each in levels
     ]
-    ruling = min(rulings, key=lambda each: list(VERDICTS).index(each.holds))
-    ruling.notes[:0] = [f"Taken from {stated.source}: {', '.join(taken)}."] if taken else []
-    return ruling
+    result = min(results, key=lambda each: WORST_FIRST.index(each.holds))
+    result.notes[:0] = [f"Taken from {stated.source}: {', '.join(taken)}."] if taken else []
+    return result
 
 
 def _typed_value(text: str) -> Any:
@@ -220,21 +220,21 @@ def deadline(timeout: float | None) -> Callable[[], bool]:
     return lambda: time.monotonic() >= end
 
 
-def _answer(ruling: Ruling) -> dict[str, Any]:
-    proofs = [_proof(each) for each in ruling.proofs]
+def _answer(result: HistoryResult) -> dict[str, Any]:
+    proofs = [_proof(each) for each in result.proofs]
     return {
-        "model": ruling.model,
-        "verdict": VERDICTS[ruling.holds][1],
-        "operations": len(ruling.history),
-        "keys": ruling.keys,
-        "headline": ruling.headline,
-        "notes": ruling.notes,
-        "guess": ruling.guess
-        and {"assumed": ruling.guess.clause, "verdict_without": VERDICTS[ruling.guess.otherwise][1]},
-        "vacuous": ruling.vacuous or None,
-        "anomalies": [each.anomaly for each in ruling.proofs],
-        **ruling.facts,
-        "witness": proofs[0] | ruling.facts.get("witness", {}) if proofs else None,
+        "model": result.model,
+        "verdict": as_verdict(result.holds),
+        "operations": len(result.history),
+        "keys": result.keys,
+        "headline": result.headline,
+        "notes": result.notes,
+        "guess": result.guess
+        and {"assumed": result.guess.clause, "verdict_without": as_verdict(result.guess.otherwise)},
+        "vacuous": result.vacuous or None,
+        "anomalies": [each.anomaly for each in result.proofs],
+        **result.facts,
+        "witness": proofs[0] | result.facts.get("witness", {}) if proofs else None,
         "other_witnesses": proofs[1:],
     }
 

@@ -169,7 +169,7 @@ def test_a_client_may_be_busy_with_two_services_at_once(tmp_path: Path) -> None:
 def test_a_service_that_no_model_knows_can_be_left_out(tmp_path: Path) -> None:
     keeper = line(0, "invoke", "create", "", service="keeper")
     path = file(tmp_path, *RAFT, keeper)
-    with pytest.raises(BadInput, match=r'only that service is judged, and not "keeper"\.$'):
+    with pytest.raises(BadInput, match=r'only that service is checked, and not "keeper"\.$'):
         run_check(path, Options())
     assert run_check(path, Options(service="raft"))[0] == 0
 

@@ -17,8 +17,8 @@ from nodes.observation import Booted, Crashed, Injected, Observation, Turn
 from playground.checks.histories.history import Compound, HistoryRecorder, NotDone, Operation
 from playground.checks.histories.lines import write_histories, write_lines
 from playground.checks.histories.reader import read_history
-from playground.checks.models.catalogue import rule
-from playground.checks.ruling import Terms
+from playground.checks.history_result import Terms
+from playground.checks.models.catalogue import check_operations
 from playground.io.errors import BadInput
 
 PUT, GET, CAS = kv.Put("x", 1), kv.Get("x"), kv.CompareAndSet("x", 1, 2)
@@ -37,7 +37,7 @@ def recorded(*observations: Observation) -> tuple[Operation, ...]:
 
 def read(text: str, model: str = "kv") -> list[Operation]:
     operations = read_history(io.BytesIO(text.encode()), "h.jsonl").services.get("", [])
-    return rule(operations, model, Terms(explain=False)).history
+    return check_operations(operations, model, Terms(explain=False)).history
 
 
 # ---------------------------------------------------------------- the recorder

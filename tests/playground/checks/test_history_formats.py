@@ -17,7 +17,7 @@ from references import CASES
 
 from playground.checks.histories import edn
 from playground.checks.models import check
-from playground.checks.picture import rulings_html
+from playground.checks.picture import results_html
 from playground.cli.handlers.check import Options, check_file
 from playground.cli.main import _main
 from playground.io.errors import BadInput
@@ -133,7 +133,7 @@ def test_a_history_with_any_values_gets_a_verdict_or_a_sentence(tmp_path: Path) 
         except BadInput:
             continue
         assert json.loads(judged.text(Options(json=True)))["verdict"] in ("pass", "fail", "unknown")
-        assert judged.text(Options()).partition(":")[0] in rulings_html(list(judged.rulings.items()))
+        assert judged.text(Options()).partition(":")[0] in results_html(list(judged.rulings.items()))
 
 
 def test_in_porcupines_logs_the_verdict_says_if_it_depends_on_what_a_failed_cas_means(checked: Checked) -> None:

@@ -8,7 +8,7 @@ from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from playground.checks.histories.history import Operation, Value
-from playground.checks.linearizability import judge
+from playground.checks.linearizability import check_linearizable
 from playground.checks.model import DEAD, Needs, State
 from playground.checks.search import Search, never
 from playground.checks.steps import Problem, Step
@@ -108,7 +108,7 @@ def get(value: Value, began: int, ended: int) -> Operation:
 @settings(max_examples=600, deadline=None)
 @given(st.one_of(REGISTERS, SWAPS, APPENDS, EVERYTHING))
 def test_the_verdict_is_that_of_trying_every_order(operations: list[Operation]) -> None:
-    assert judge(operations).linearizable == explained(operations)
+    assert check_linearizable(operations).holds == explained(operations)
 
 
 @settings(max_examples=150, deadline=None)
@@ -121,13 +121,13 @@ def test_each_key_is_judged_for_itself(one: list[Operation], other: list[Operati
         )
         for each in other
     ]
-    assert judge(one + moved).linearizable == (explained(one) and explained(other))
+    assert check_linearizable(one + moved).holds == (explained(one) and explained(other))
 
 
 @settings(max_examples=300, deadline=None)
 @given(st.one_of(REGISTERS, SWAPS, APPENDS, EVERYTHING))
 def test_a_witness_proves_that_the_whole_history_is_illegal(operations: list[Operation]) -> None:
-    witness = judge(operations).witness
+    witness = check_linearizable(operations).witness
     if witness is None:
         return
     assert not explained(list(witness.operations))
@@ -149,7 +149,7 @@ def cut(operation: Operation, position: int) -> Operation:
 def test_what_really_happened_is_linearizable(simulate, seed: int, fs: str) -> None:
     for values in (3, None):
         history = simulate(seed, 150, keys=2, concurrency=6, fs=fs, unknown=0.1, values=values)
-        assert judge(history).linearizable is True
+        assert check_linearizable(history).holds is True
 
 
 # ---------------------------------------------------------------- the tale of each rule
@@ -157,8 +157,8 @@ def test_what_really_happened_is_linearizable(simulate, seed: int, fs: str) -> N
 
 def test_a_read_of_an_overwritten_value_is_stale() -> None:
     history = [put(1, 1, 2), put(2, 3, 4), get(1, 5, 6)]
-    judgement = judge(history)
-    assert judgement.linearizable is False
+    judgement = check_linearizable(history)
+    assert judgement.holds is False
     assert judgement.witness is not None
     assert judgement.witness.operations == tuple(history)
     assert judgement.witness.possible == ("2",)
@@ -166,66 +166,66 @@ def test_a_read_of_an_overwritten_value_is_stale() -> None:
 
 def test_reads_during_a_write_may_see_either_value_but_not_go_back() -> None:
     write = put(1, 1, 10)
-    assert judge([write, get(None, 2, 3), get(1, 4, 5)]).linearizable is True
-    assert judge([write, get(1, 2, 3), get(None, 4, 5)]).linearizable is False
+    assert check_linearizable([write, get(None, 2, 3), get(1, 4, 5)]).holds is True
+    assert check_linearizable([write, get(1, 2, 3), get(None, 4, 5)]).holds is False
 
 
 def test_an_unknown_write_may_take_effect_long_after_it_was_given_up() -> None:
     late = put(7, 1, None, "info")
-    assert judge([late, put(1, 2, 3), get(1, 4, 5), get(7, 6, 7), get(7, 8, 9)]).linearizable is True
-    assert judge([late, put(1, 2, 3), get(7, 4, 5), get(1, 6, 7)]).linearizable is False
+    assert check_linearizable([late, put(1, 2, 3), get(1, 4, 5), get(7, 6, 7), get(7, 8, 9)]).holds is True
+    assert check_linearizable([late, put(1, 2, 3), get(7, 4, 5), get(1, 6, 7)]).holds is False
 
 
 def test_an_unknown_write_takes_effect_only_once() -> None:
     late = put(7, 1, None, "info")
     history = [late, get(7, 2, 3), put(1, 4, 5), get(7, 6, 7)]
-    assert judge(history).linearizable is False
+    assert check_linearizable(history).holds is False
 
 
 def test_a_failed_write_is_never_seen() -> None:
-    assert judge([put(7, 1, 2, "fail"), get(7, 3, 4)]).linearizable is False
+    assert check_linearizable([put(7, 1, 2, "fail"), get(7, 3, 4)]).holds is False
 
 
 def test_two_compare_and_sets_cannot_both_find_the_same_value() -> None:
-    witness = judge([put(0, 1, 2), get(0, 3, 4), cas(0, 1, 5, 8), cas(0, 1, 6, 7), get(1, 9, 10)]).witness
+    witness = check_linearizable([put(0, 1, 2), get(0, 3, 4), cas(0, 1, 5, 8), cas(0, 1, 6, 7), get(1, 9, 10)]).witness
     assert witness is not None
     assert [each.f for each in witness.operations] == ["put", "cas", "cas"]
 
 
 def test_a_refused_compare_and_set_must_have_found_another_value() -> None:
-    assert judge([put(0, 1, 2), cas(0, 1, 3, 4, "refused")]).linearizable is False
-    assert judge([put(0, 1, 6), cas(None, 1, 3, 4, "refused")]).linearizable is True
+    assert check_linearizable([put(0, 1, 2), cas(0, 1, 3, 4, "refused")]).holds is False
+    assert check_linearizable([put(0, 1, 6), cas(None, 1, 3, 4, "refused")]).holds is True
 
 
 def test_an_unread_unknown_write_can_explain_a_refusal() -> None:
     history = [put(5, 1, None, "info"), put(0, 2, 3), cas(0, 1, 4, 5, "refused")]
-    assert judge(history).linearizable is True
-    assert judge([*history, get(0, 6, 7)]).linearizable is False
+    assert check_linearizable(history).holds is True
+    assert check_linearizable([*history, get(0, 6, 7)]).holds is False
 
 
 def test_an_unread_unknown_write_behind_an_append_can_explain_a_refusal() -> None:
     first, late = put("a", 1, 2), put("q", 3, None, "info")
     more, refused = put("b", 4, 5, f="append"), cas("ab", "z", 6, 7, "refused")
-    assert judge([first, late, more, refused]).linearizable is True
-    assert judge([first, more, refused]).linearizable is False
+    assert check_linearizable([first, late, more, refused]).holds is True
+    assert check_linearizable([first, more, refused]).holds is False
 
 
 def test_appends_appear_once_and_in_one_order() -> None:
     one, two = put("a", 1, 4, f="append"), put("b", 2, 3, f="append")
-    assert judge([one, two, get("ba", 5, 6), get("ba", 7, 8)]).linearizable is True
-    assert judge([one, two, get("ba", 5, 6), get("ab", 7, 8)]).linearizable is False
-    assert judge([one, two, get("aba", 5, 6)]).linearizable is False
+    assert check_linearizable([one, two, get("ba", 5, 6), get("ba", 7, 8)]).holds is True
+    assert check_linearizable([one, two, get("ba", 5, 6), get("ab", 7, 8)]).holds is False
+    assert check_linearizable([one, two, get("aba", 5, 6)]).holds is False
 
 
 @pytest.mark.parametrize(
     ("written", "read", "equal"), [(True, 1, False), (1, 1.0, True), ("1", 1, False), (0, None, False)]
 )
 def test_values_are_equal_as_in_json(written: Value, read: Value, equal: bool) -> None:
-    assert judge([put(written, 1, 2), get(read, 3, 4)]).linearizable is equal
+    assert check_linearizable([put(written, 1, 2), get(read, 3, 4)]).holds is equal
 
 
 def test_a_read_of_what_nobody_wrote_is_its_own_witness() -> None:
-    witness = judge([put(1, 1, 2), get(1, 3, 4), get(9, 5, 6)]).witness
+    witness = check_linearizable([put(1, 1, 2), get(1, 3, 4), get(9, 5, 6)]).witness
     assert witness is not None
     assert witness.operations == (get(9, 5, 6),)
 
@@ -235,7 +235,7 @@ def test_a_write_stays_in_the_witness_as_long_as_its_reader_does(simulate) -> No
     stale = next(each for each in history[400:] if each.f == "get" and each.outcome == "ok")
     overwritten = next(each.result for each in history[100:] if each.f == "get" and each.result is not None)
     spoiled = [msgspec.structs.replace(each, result=overwritten) if each == stale else each for each in history]
-    witness = judge(spoiled).witness
+    witness = check_linearizable(spoiled).witness
     assert witness is not None
     assert not explained(list(witness.operations))
     assert len(witness.operations) == 3
@@ -246,7 +246,7 @@ def test_a_write_stays_in_the_witness_as_long_as_its_reader_does(simulate) -> No
 def test_the_earliest_violation_of_all_keys_is_reported() -> None:
     late = [msgspec.structs.replace(get(9, 10, 11), key="a")]
     early = [msgspec.structs.replace(get(9, 2, 3), key="b")]
-    judgement = judge([*late, *early])
+    judgement = check_linearizable([*late, *early])
     assert judgement.wrong == ("a", "b")
     assert judgement.witness is not None
     assert judgement.witness.key == "b"
@@ -258,20 +258,20 @@ def test_the_earliest_violation_of_all_keys_is_reported() -> None:
 def test_many_unknown_writes_do_not_make_it_slow() -> None:
     writes = [put(number, number, None, "info") for number in range(1, 2_001)]
     reads = [get(number % 2_000 + 1, 2 * number + 4_000, 2 * number + 4_001) for number in range(700, 1_900)]
-    assert judge([*writes, *reads]).linearizable is True
+    assert check_linearizable([*writes, *reads]).holds is True
     again = get(reads[3].result, 9_000, 9_001)
-    assert judge([*writes, *reads, again]).linearizable is False
+    assert check_linearizable([*writes, *reads, again]).holds is False
 
 
 def test_many_equal_unknown_operations_do_not_make_it_slow() -> None:
     unknown = [put(number % 3, number, None, "info") for number in range(1, 201)]
     reads = [get(number * 2 % 3, 2 * number + 1_000, 2 * number + 1_001) for number in range(204)]
-    assert judge([*unknown, *reads]).linearizable is False
+    assert check_linearizable([*unknown, *reads]).holds is False
 
 
 def test_a_long_history_needs_no_deep_stack(simulate) -> None:
     history = simulate(1, 20_000, concurrency=10, fs="get put cas", values=5)
-    assert judge(history).linearizable is True
+    assert check_linearizable(history).holds is True
 
 
 @settings(max_examples=150, deadline=None)
@@ -308,44 +308,44 @@ def test_chains_of_cas_that_nobody_has_seen_do_not_hide_an_order() -> None:
     ]
     history = sorted([*chains, *rest], key=lambda each: each.began)
     assert Search(Problem(history), never).run(1_000) is None
-    assert judge(history, steps=50_000).linearizable
+    assert check_linearizable(history, steps=50_000).holds
 
 
 def test_the_number_of_steps_decides_and_not_the_clock(simulate) -> None:
     history = simulate(1, 2_000, fs="get put cas", unknown=0.1)
-    verdicts = [judge(history, steps=steps).linearizable for steps in (10, 100, 100_000)]
+    verdicts = [check_linearizable(history, steps=steps).holds for steps in (10, 100, 100_000)]
     assert verdicts == [None, None, True]
 
 
 def test_who_asks_only_for_the_verdict_gets_it_at_the_first_wrong_key(simulate) -> None:
     wrong = [msgspec.structs.replace(get(9, 1, 2), key=key) for key in "abc"]
-    judgement = judge([*wrong, *simulate(1, 5_000)], explain=False)
-    assert (judgement.linearizable, judgement.wrong, judgement.witness) == (False, ("a",), None)
+    judgement = check_linearizable([*wrong, *simulate(1, 5_000)], explain=False)
+    assert (judgement.holds, judgement.wrong, judgement.witness) == (False, ("a",), None)
     assert "k0" in judgement.undecided
 
 
 def test_without_time_the_verdict_is_unknown(simulate) -> None:
-    judgement = judge(simulate(1, 100), expired=lambda: True)
-    assert judgement.linearizable is None
+    judgement = check_linearizable(simulate(1, 100), expired=lambda: True)
+    assert judgement.holds is None
     assert judgement.undecided == ("k0",)
 
 
 def test_a_violation_found_in_time_counts_though_other_keys_are_undecided(simulate) -> None:
     looks = iter([False] * 3 + [True] * 1_000_000)
     wrong = [msgspec.structs.replace(get(9, 1, 2), key="a")]
-    judgement = judge([*wrong, *simulate(1, 5_000, values=50)], expired=lambda: next(looks))
-    assert judgement.linearizable is False
+    judgement = check_linearizable([*wrong, *simulate(1, 5_000, values=50)], expired=lambda: next(looks))
+    assert judgement.holds is False
     assert judgement.undecided == ("k0",)
 
 
 def test_unique_writes_are_decided_without_a_step_of_the_search(simulate) -> None:
-    assert judge(simulate(1, 3_000, concurrency=300, unknown=0.3), steps=1).linearizable
+    assert check_linearizable(simulate(1, 3_000, concurrency=300, unknown=0.3), steps=1).holds
 
 
 def test_a_violation_after_a_past_with_too_many_orders_is_found(simulate) -> None:
     history = simulate(1, 800, concurrency=20, fs="get put cas", unknown=0.05, values=5)
     wrong = msgspec.structs.replace(get(9, 1_601, 1_602), key="k0")
-    assert judge([*history, wrong], steps=50_000).witness.operations == (wrong,)
+    assert check_linearizable([*history, wrong], steps=50_000).witness.operations == (wrong,)
 
 
 @pytest.mark.parametrize("fs", ["get put cas", "get put append cas"])
@@ -357,7 +357,7 @@ def test_no_part_of_a_legal_history_refutes_it(simulate, fs: str) -> None:
 
 def test_a_witness_leaves_out_the_past_of_a_register_with_few_values(simulate) -> None:
     history = [msgspec.structs.replace(each, key="x") for each in simulate(1, 300, fs="get put cas", values=3)]
-    witness = judge([*history, put(1, 601, 602), get(2, 603, 604)]).witness
+    witness = check_linearizable([*history, put(1, 601, 602), get(2, 603, 604)]).witness
     assert (witness.operations, witness.since) == ((put(1, 601, 602), get(2, 603, 604)), 601)
 
 

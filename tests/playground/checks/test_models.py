@@ -14,7 +14,7 @@ from playground.checks import zones
 from playground.checks.histories import edn
 from playground.checks.models import check
 from playground.checks.models.catalogue import MODELS
-from playground.checks.picture import MOST, operations_svg, rulings_html, rulings_svg
+from playground.checks.picture import MOST, operations_svg, results_html, results_svg
 from playground.checks.transactions import analysis
 from playground.cli.check import MODELS as HELP
 from playground.io.errors import BadInput
@@ -86,8 +86,8 @@ PLANTED = [
 def test_a_planted_anomaly_is_named_and_drawn(model: str, anomaly: str, history: str) -> None:
     ruling = check(in_turn(history), model)
     assert [each.anomaly for each in ruling.proofs] == [anomaly]
-    assert "cannot be placed" in ElementTree.fromstring(rulings_svg([("<b>", ruling)])).itertext()
-    assert "<b>" not in rulings_html([("<b>", ruling)])
+    assert "cannot be placed" in ElementTree.fromstring(results_svg([("<b>", ruling)])).itertext()
+    assert "<b>" not in results_html([("<b>", ruling)])
 
 
 def test_an_element_may_appear_late_unless_the_set_is_linearizable() -> None:

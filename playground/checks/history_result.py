@@ -1,4 +1,4 @@
-"""What a model is asked, and what it answers."""
+"""The options of a check of a history, and its result."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import msgspec
 
 from playground.checks.drawing import Proof, proof_text
 from playground.checks.histories.history import Operation
+from playground.checks.holds import Holds
 from playground.checks.search import LOOK_AT_THE_CLOCK, never
 
 T = TypeVar("T")
@@ -19,7 +20,7 @@ class OutOfTime(Exception):
 
 
 class Terms(msgspec.Struct, frozen=True):
-    """The terms on which a history is judged.
+    """The options with which a history is checked.
 
     `initial` is the JSON value that registers and counters start with. `assume` has what may be assumed about the order
     of versions. A search stops when `expired` returns True, or after `steps`; None is its own limit. `fail_fast` stops
@@ -65,18 +66,18 @@ class Guess(NamedTuple):
     """
 
     clause: str
-    otherwise: bool | None
+    otherwise: Holds
     advice: str
 
 
-class Ruling(msgspec.Struct):
+class HistoryResult(msgspec.Struct):
     """Whether a history keeps what its model promises; None if that could not be decided.
 
     `notes` are sentences about what was assumed and what else was found, and `facts` are further results for programs.
     The caller of a model fills in `model`, `headline` and `history`.
     """
 
-    holds: bool | None
+    holds: Holds
     proofs: list[Proof] = []
     notes: list[str] = []
     facts: dict[str, Any] = {}
@@ -97,12 +98,12 @@ class Ruling(msgspec.Struct):
         return "\n\n".join((head, *map(proof_text, self.proofs)))
 
 
-def ruled(proofs: Iterable[Proof], *notes: str) -> Ruling:
-    """The ruling of a model that always decides. It keeps the first proof of each anomaly, and counts the others."""
+def from_proofs(proofs: Iterable[Proof], *notes: str) -> HistoryResult:
+    """The result of a model that always decides. It keeps the first proof of each anomaly, and counts the others."""
     first: dict[str, Proof] = {}
     counts: dict[str, int] = {}
     for proof in proofs:
         first.setdefault(proof.anomaly, proof)
         counts[proof.anomaly] = counts.get(proof.anomaly, 0) + 1
     more = [f"{name} occurs {count:,} times; the first is shown." for name, count in counts.items() if count > 1]
-    return Ruling(not first, list(first.values()), [*notes, *more])
+    return HistoryResult(not first, list(first.values()), [*notes, *more])
