@@ -14,6 +14,7 @@ from algorithms.broker.fetch_window import FetchWindow
 from algorithms.broker.messages import FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse, Response
 from algorithms.broker.messages.data import EARLIEST, LATEST, EpochEnd, FetchedPartition, FetchPartition, OffsetAsked
 from algorithms.broker.topics import TopicPartition
+from algorithms.corrections import corrected
 
 Positions = dict[TopicPartition, Position]
 
@@ -133,11 +134,11 @@ class Fetcher:
                 if self._out.get(pending.target) == response.correlation_id:
                     del self._out[pending.target]
                 assert isinstance(pending.request, FetchRequest)
-                asked = {each.partition: (each.topic_id, each.fetch_offset) for each in pending.request.partitions}
+                asked = {each.partition: each for each in pending.request.partitions}
                 for each in partitions:
-                    position = self.positions.get(each.partition)
-                    if position is not None and (position.topic_id, position.position) == asked[each.partition]:
-                        self._take(position, each, pending.target)
+                    position, fetch = self.positions.get(each.partition), asked[each.partition]
+                    if position is not None and position.is_at(fetch.topic_id, fetch.fetch_offset):
+                        self._take(position, each, fetch.current_leader_epoch)
             case ListOffsetsResponse(partitions=listed):
                 for found in listed:
                     position = self.positions.get(found.partition)
@@ -153,11 +154,16 @@ class Fetcher:
         else:
             self._back_off(position)
 
-    def _take(self, position: Position, found: FetchedPartition, source: str) -> None:
+    def _take(self, position: Position, found: FetchedPartition, leader_epoch: int) -> None:
         if found.preferred_read_replica:
             position.preferred = found.preferred_read_replica
         elif found.diverging is not None and not position.preferred:
-            self._go_back(position, found.diverging)
+            if 0 <= leader_epoch < position.epochs.latest:
+                # The metadata was stale, and led to a deposed leader. Its log says nothing about later epochs.
+                corrected("0.2.0", "a consumer does not follow a truncation that a deposed leader reports")
+                self._back_off(position)
+            else:
+                self._go_back(position, found.diverging)
         elif found.error is Error.NONE:
             position.high_watermark = max(found.high_watermark, found.last_stable_offset)
             position.take(found.batches, found.aborted, self.read_committed)

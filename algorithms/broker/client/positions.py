@@ -69,6 +69,10 @@ class Position:
         self.buffer = []
         self.is_fresh, self.is_resetting = True, False
 
+    def is_at(self, topic_id: int, offset: int) -> bool:
+        """Whether the answer to a fetch from there still applies."""
+        return (self.topic_id, self.position) == (topic_id, offset)
+
     def truncated(self, end: EpochEnd) -> None:
         """Go back to where the records read so far and the leader's log agree (KIP-320).
 

@@ -124,6 +124,14 @@ def test_after_a_truncation_a_consumer_reads_the_records_that_replaced_the_old_o
     assert polled(talk, found) == ["new", "next"]
 
 
+def test_a_consumer_does_not_follow_the_truncation_of_a_leader_older_than_its_records() -> None:
+    talk = reader()
+    assert polled(talk, FetchedPartition(ORDERS, Error.NONE, 2, 2, 0, (batch(1, 3, "newer"),))) == ["newer"]
+    assert polled(talk, FetchedPartition(ORDERS, diverging=EpochEnd(1, 1))) == []
+    (consumed,) = talk.machine.consumer.consumed_view()
+    assert consumed.position == 2
+
+
 def test_without_a_reset_policy_a_consumer_stops_at_a_truncation() -> None:
     talk = reader()
     talk.machine.session.settings = type(talk.machine.session.settings)(auto_offset_reset="none")
