@@ -19,20 +19,21 @@ from playground.cli.commands import planting
 from playground.debug.reports.cases import Suite, annotate, junit, suite_of
 from playground.io.console import Report
 from playground.io.errors import BadInput
+from playground.io.escaping import visible
 from playground.io.output_file import Output, outputs
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
 from playground.runs.report import print_report
 from playground.runs.result import RunResult, as_json
-from playground.runs.run import Run, run
+from playground.runs.run import Run
 from playground.runs.scenario import Scenario, load
 from playground.session.language import read_duration
-from playground.session.own_code import hosting, is_hosted
 from playground.session.recording import save
 from playground.session.spec import Spec
 
 if TYPE_CHECKING:
     from playground.cli.handlers.events import Recorder
+    from playground.debug.determinism import FirstRun
     from playground.debug.reports.page import Chapter
     from playground.debug.stored.saving import Notes
 
@@ -153,6 +154,8 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     recorder = _recorder(scenario.spec, options.json is not None) if options.events.wanted or options.json else None
     notes = _notes(scenario, options.seed) if "--save" in outputs else None
     observers = (*(recorder.observers if recorder else ()), *(notes.observers if notes else ()), *options.observers)
+    if first := _first_run() if options.verify else None:
+        observers = (*observers, first.observe)
     with Run.guarded(scenario, options.seed, observers=observers, given=options.given) as running:
         if recorder is not None:
             recorder.follow(running.session)
@@ -173,9 +176,8 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     if notes is not None:
         outputs["--save"].write(save(running.recording, notes.origin(running, result)) + b"\n")
     _hand_out(running, result, took, options, outputs, counted)
-    if options.verify and not interrupted and not _verify(scenario, options, result):
-        differs = CheckResult("determinism", "fail", "a second run gave a different digest")
-        result = msgspec.structs.replace(result, verdict="fail", checks=(*result.checks, differs))
+    if first is not None and not interrupted:
+        result = _verified(first, scenario, options, result)
     joint.add(running, result, took)
     return 130 if interrupted else 3 if result.is_undecided else int(result.verdict != "pass")
 
@@ -248,14 +250,24 @@ def _story(running: Run, result: RunResult) -> list[str]:
     return what_led(running.recording, result.checks, result.given)
 
 
-def _verify(scenario: Scenario, options: Options, first: RunResult) -> bool:
-    if is_hosted(scenario.spec):
-        hosting().forget()
-    digest = run(scenario, options.seed, lambda: lambda: True, options.given).digest
-    same = digest == first.digest
-    words = "the same digest" if same else f"a different digest: {digest}"
-    tell(f"  {'✓' if same else '✗'} determinism: a second run gave {words}")
-    return same
+def _first_run() -> FirstRun:
+    from playground.debug.determinism import FirstRun
+
+    return FirstRun()
+
+
+def _verified(first: FirstRun, scenario: Scenario, options: Options, result: RunResult) -> RunResult:
+    """The result, with a failed check added if a second run in another process differs."""
+    second = first.repeat(scenario, options.seed, options.given)
+    if second.digest == result.digest:
+        tell("  ✓ determinism: a second run gave the same digest")
+        return result
+    tell(f"  ✗ determinism: a second run gave a different digest: {second.digest}")
+    for line in second.difference:
+        tell(f"    {visible(line)}")
+    detail = " ".join(("a second run gave a different digest.", *map(str.strip, second.difference)))
+    checks = (*result.checks, CheckResult("determinism", "fail", detail))
+    return msgspec.structs.replace(result, verdict="fail", checks=checks)
 
 
 # ---------------------------------------------------------------- replay

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from algorithms.machine import Note, Received, Record, TimerFired
+from algorithms.machine import Note, Received, Record, Send, Started, TimerFired
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
 from playground.io.escaping import brief
 from playground.runs.run import Run
@@ -50,7 +50,7 @@ def divergence(one: Recording, other: Recording) -> Divergence | None:
     for ours, theirs in zip_longest(_observations(one), _observations(other)):
         if _bare(ours) != _bare(theirs):
             at = min(each.at for each in (ours, theirs) if each is not None)
-            return Divergence(turns, _words(ours, theirs), _words(theirs, ours), at)
+            return Divergence(turns, words_of(ours, theirs), words_of(theirs, ours), at)
         turns += type(ours) is Turn
     return None
 
@@ -71,7 +71,8 @@ def _bare(seen: Observation | None) -> Observation | None:
     return without_notes(seen) if type(seen) is Turn else seen
 
 
-def _words(seen: Observation | None, instead: Observation | None) -> str:
+def words_of(seen: Observation | None, instead: Observation | None) -> str:
+    """What one run does, with the stress on what differs from `instead`, which the other run does."""
     match seen:
         case None:
             return "has ended"
@@ -95,12 +96,27 @@ def _turn_words(turn: Turn, instead: Observation | None) -> str:
             event = f"{type(message).__name__} from {source}"
         case TimerFired(name):
             event = f"timer {name}"
+        case Started():
+            event = "at its start"
         case other:
             event = brief(str(other), 100)
-    own: list[Record] = [each for each in turn.effects if type(instead) is not Turn or each not in instead.effects]
+    others = instead.effects if type(instead) is Turn else ()
+    own: list[Record] = [each for each in turn.effects if each not in others]
+    own = own or [each for each, other in zip(turn.effects, others, strict=False) if each != other]  # Another order.
     notes = [each.text for each in own if type(each) is Note]
-    what = "; ".join(notes) or (brief(str(own[0]), 120) if own else "nothing more")
+    what = "; ".join(notes) or (_effect_words(own[0], others) if own else "nothing more")
     return f"{turn.node}, {turn.service}, {event}: {what}"
+
+
+def _effect_words(effect: Record, others: Sequence[Record]) -> str:
+    """A message is told by the fields in which it differs from a message of its type in the other run."""
+    if type(effect) is not Send:
+        return brief(str(effect), 120)
+    kind, fields = type(effect.message), msgspec.structs.asdict(effect.message)
+    alike = (each.message for each in others if type(each) is Send and type(each.message) is kind and each != effect)
+    other = next(alike, None)
+    differing = (f"{name} {brief(str(it), 60)}" for name, it in fields.items() if other and getattr(other, name) != it)
+    return " with ".join(filter(None, (f"sends {kind.__name__} to {effect.target}", ", ".join(differing))))
 
 
 # ---------------------------------------------------------------- what a run came to
