@@ -11,6 +11,7 @@ from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import find_spec
+from operator import attrgetter
 from types import CodeType, ModuleType
 from typing import Any
 
@@ -71,7 +72,7 @@ class Aliases:
         """The `__getattr__` of a module in the table: it is asked for the names that the module lacks."""
         if new := self._renamed.get(module, {}).get(name):
             home, _, new_name = new.partition(":")
-            return getattr(import_module(home or module), new_name or name)
+            return attrgetter(new_name or name)(import_module(home or module))
         # `from package import name` asks here before it looks for a submodule, which must win.
         path = vars(sys.modules[module]).get("__path__")
         if not name.startswith("__") and not (path and PathFinder.find_spec(f"{module}.{name}", path)):

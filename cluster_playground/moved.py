@@ -7,11 +7,26 @@
 | `"a.old:name": "a.new"`      | One name has moved.                                                                |
 | `"a.old:name": "a.new:other"`| One name has moved and is called otherwise.                                        |
 | `"a.same:name": ":other"`    | One name was changed within its module.                                            |
+| `"a.same:name": ":A.other"`  | One name has become an attribute of something.                                     |
 
 The old path may still exist, as when a module has become a package: then only what it lacks is looked up. A new path
 may have an entry in turn, so no entry needs to change when its target moves. Old paths work for `import`, `python -m`
 and pickles. The playground's own code uses the new ones.
 """
+
+_NOW_METHODS = {
+    "balancer": "server client check check_workload refusal resolve request status",
+    "broker": "server client term_of status names judges",
+    "keeper": "server client term_of status names ledger judges",
+    "maelstrom": "situate files recorded resolve answer role term status judges",
+    "paxos": "server check preset term_of status ledger judges election_timeout",
+    "primary_backup": "server term_of status keys term value judges",
+    "raft": "server check preset term_of status ledger section judges repair_time election_timeout",
+    "ring": "server client status keys names welcome judges",
+    "synod": "server client check_workload refusal resolve status judges",
+    "trio_program": "server client situate status section judges",
+}
+"""The functions of each system's module `system` that have become methods of its parts."""
 
 MOVED = {
     # Paths and names of 0.1.0 (commit 0be8155).
@@ -86,7 +101,7 @@ MOVED = {
     "playground.systems.broker.checks.judge": "playground.systems.broker.checks.checker",
     "playground.systems.broker.checks.lemmas": "playground.systems.broker.checks.invariants",
     "playground.systems.broker.storm": "playground.systems.broker.faults",
-    "playground.systems.changes": "playground.session.plugin.changes",
+    "playground.systems.changes": "playground.session.plugin.inspection",
     "playground.systems.forms": "playground.session.plugin.forms",
     "playground.systems.keeper.checks.judge": "playground.systems.keeper.checks.checker",
     "playground.systems.keeper.checks.lemmas": "playground.systems.keeper.checks.invariants",
@@ -182,6 +197,39 @@ MOVED = {
     "playground.session.plugin.registry:rooms": ":command_packages",
     "playground.session.plugin.system:Judge": ":Checker",
     "playground.session.plugin.system:SEAM": ":API_VERSION",
+    **{
+        f"playground.systems.{system}.system:{name}": f":SYSTEM.{name}"
+        for system, names in _NOW_METHODS.items()
+        for name in names.split()
+    },
+    **{
+        f"playground.session.plugin.system:{name}": f"playground.session.plugin.{module}"
+        for name, module in (("NoSettings", "machines"), ("NoWatcher", "checking"))
+    },
+    **{
+        f"playground.session.workload:{name}": "playground.session.plugin.flat"
+        for name in ("MIX", "OF_OTHERS", "REACH", "strange_to")
+    },
+    **{
+        old: new
+        for system in ("broker", "keeper", "ring")
+        for old, new in (
+            (f"playground.systems.{system}.checks:judges", ":checkers"),
+            (f"playground.systems.{system}.faults:storm", f"playground.systems.{system}.system:SYSTEM.storm"),
+            (
+                f"playground.systems.{system}.settings:check_workload",
+                f"playground.systems.{system}.system:SYSTEM.check_workload",
+            ),
+        )
+    },
+    "playground.systems.keeper.settings:SHARES": "playground.systems.keeper.workload:KeeperWorkload.MIX",
+    "playground.systems.replicated.faults:storm": "playground.systems.raft.system:SYSTEM.storm",
+    "playground.systems.replicated.system:check_client": "playground.systems.primary_backup.system:SYSTEM.check",
+    "playground.systems.replicated.system:check_workload": "playground.session.plugin.flat:check_kv_workload",
+    "playground.systems.replicated.system:client": "playground.systems.raft.system:SYSTEM.client",
+    "playground.systems.replicated.system:keys": "playground.systems.raft.system:SYSTEM.keys",
+    "playground.systems.replicated.system:refusal": "playground.systems.raft.system:SYSTEM.refusal",
+    "playground.systems.replicated.system:request": "playground.systems.raft.system:SYSTEM.request",
     "playground.systems.balancer.checks:BalancerJudge": ":BalancerChecker",
     "playground.systems.broker.checks.checker:BrokerJudge": ":BrokerChecker",
     "playground.systems.broker.checks.invariants:BrokerLemmas": ":BrokerInvariants",

@@ -86,9 +86,9 @@ class Inquiry:
     def _of_service(self, function: str, service: str) -> Value:
         """A question of a system from another package, or the nodes in a role."""
         system = self.system(self.service(service))
-        if function in system.questions:
-            return system.questions[function](self.world, service)
-        return Nodes(system.in_role(self.world, service, function), function == "leader")
+        if function in system.inspection.questions:
+            return system.inspection.questions[function](self.world, service)
+        return Nodes(system.inspection.in_role(self.world, service, function), function == "leader")
 
     # ------------------------------------------------------------ names
 
@@ -145,17 +145,19 @@ def _measured(question: str) -> Answer:
 def _role(inquiry: Inquiry, node: str, service: str = "") -> str | None:
     """The node's role in `service`, or in the first service whose servers have roles."""
     inquiry.node(node)
-    services = [each for each in inquiry.services(service) if inquiry.system(each).roles]
-    found = (inquiry.system(each).role(inquiry.world, each, node) for each in services)
+    services = [each for each in inquiry.services(service) if inquiry.system(each).inspection.roles]
+    found = (inquiry.system(each).inspection.current_role(inquiry.world, each, node) for each in services)
     return next((role for role in found if role is not None), None)
 
 
 def _term(inquiry: Inquiry, subject: str, service: str = "") -> int | None:
     """The term of a node in `service`, or in its first service with terms; for a service, the newest term."""
     if inquiry.subject(subject) in inquiry.world.names:
-        found = [inquiry.system(each).term(inquiry.world, each, subject) for each in inquiry.services(service)]
+        found = [
+            inquiry.system(each).inspection.term(inquiry.world, each, subject) for each in inquiry.services(service)
+        ]
         return next((term for term in found if term is not None), None)
-    found = [inquiry.system(subject).term(inquiry.world, subject, name) for name in inquiry.world.names]
+    found = [inquiry.system(subject).inspection.term(inquiry.world, subject, name) for name in inquiry.world.names]
     return max((term for term in found if term is not None), default=None)
 
 

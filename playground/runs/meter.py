@@ -50,7 +50,7 @@ class Meter:
 
     def _observe(self, seen: Observation) -> None:
         if type(seen) is Turn and type(seen.event) is Received and seen.event.source in self._clients:
-            carried = self.run.session.system(seen.service).carried(seen.event.message)
+            carried = self.run.session.system(seen.service).messaging.payload(seen.event.message)
             self.requests[seen.node, seen.service] += carried is not None
 
 
@@ -78,7 +78,7 @@ def _meter(inquiry: Inquiry) -> Meter:
 def _sent(column: int, inquiry: Inquiry, service: str, message: str = "") -> int:
     """`column` is 0 for the number of messages and 1 for their bytes."""
     sent = _meter(inquiry).traffic.sent[inquiry.service(service)]
-    known = sorted(each.__name__ for each in inquiry.system(service).messages)
+    known = sorted(each.__name__ for each in inquiry.system(service).messaging.types)
     if message and known and message not in known:
         raise BadInput(no_such(f"message of {service}", message, known, known))
     return sum(counts[column] for name, counts in sent.items() if message in ("", name))

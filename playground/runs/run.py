@@ -85,8 +85,8 @@ class Run:
         self._digest = Digest()
         spec = scenario.spec
         self._services = [_checked_service(spec, each.name, system_of(each.kind)) for each in spec.services]
-        leading = next((each for each in self._services if each.kind.roles), None)
-        self._statistics = Statistics(leading.name, leading.kind.of_leaders) if leading else Statistics()
+        leading = next((each for each in self._services if each.kind.inspection.roles), None)
+        self._statistics = Statistics(leading.name, leading.kind.messaging.of_leaders) if leading else Statistics()
         clients = frozenset(spec.clients)
         histories = (Watch(each.history.observe, each.name, clients) for each in self._services)
         named = self._services if scenario.compare else []
@@ -114,7 +114,7 @@ class Run:
         """They observe everything after the boot."""
         world, spec = self.session.world, self.scenario.spec
         for service, each in zip(spec.services, self._services, strict=True):
-            each.checkers = each.kind.judges(world, service, spec.clients, each.history)
+            each.checkers = each.kind.checking.checkers(world, service, spec.clients, each.history)
             for checker in each.checkers:
                 if checker.observe is not None:
                     world.add_observer(Watch(checker.observe, service.name))
@@ -330,7 +330,7 @@ class Run:
         return any(each.name == name and each.verdict == "fail" for each in results)
 
     def _section(self, service: CheckedService) -> Section | None:
-        return service.kind.section(self.session.world, service.name, self.session.ledgers.get(service.name))
+        return service.kind.inspection.section(self.session.world, service.name, self.session.ledgers.get(service.name))
 
     def _compared(self) -> tuple[ReportBlock, ...]:
         patience = patience_on(self.scenario.spec.network.latency)
@@ -369,7 +369,7 @@ def _seed_of(source: Source, seed: int | str | None) -> int | str:
 
 
 def _checked_service(spec: Spec, name: str, kind: System) -> CheckedService:
-    history = HistoryRecorder(name, spec.clients, kind.reading)
+    history = HistoryRecorder(name, spec.clients, kind.requests.reading)
     presets = (each for each in spec.presets if spec.service_of(each).name == name)
     for _, _, command in dict.fromkeys(entry for each in presets for entry in each.entries()):
         if command is not None:

@@ -53,7 +53,7 @@ class Tally:
         if source in self._clients or target in self._clients:
             return
         self.moved += len(self._encoder.encode(message)) + getattr(message, "payload", 0)
-        reign = self.kind.term_of(message)
+        reign = self.kind.messaging.term_of(message)
         if reign is not None:
             self.reigns[reign] = None
 
@@ -78,7 +78,7 @@ def _row(tally: Tally, operations: tuple[Operation, ...], patience: int) -> tupl
     return (
         tally.service,
         (_time(outage) if outage else "none") if operations else "-",
-        str(len(tally.reigns)) if tally.reigns or tally.kind.roles else "-",
+        str(len(tally.reigns)) if tally.reigns or tally.kind.inspection.roles else "-",
         f"{tally.messages:,}",
         f"{tally.moved / KILO:,.0f}",
         str(ends.count("ok") + ends.count("refused")),

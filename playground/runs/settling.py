@@ -22,9 +22,9 @@ def wait_until_settled(session: Session, allowed: int, look: Callable[[], None])
     The services have `allowed` microseconds, and in addition the time that the slowest needs to repair its data.
     """
     world, systems = session.world, {each.name: session.system(each.name) for each in session.spec.services}
-    repair = max(system.repair_time(world, name) for name, system in systems.items())
+    repair = max(system.checking.repair_time(world, name) for name, system in systems.items())
     began, limit = world.now, world.now + allowed + repair
-    waiting = {name: system.settling(session, name) for name, system in systems.items()}
+    waiting = {name: system.checking.settling(session, name) for name, system in systems.items()}
     settled: dict[str, str] = {}
     while world.now < limit:
         for name in [each for each in waiting if each not in settled]:
@@ -37,7 +37,7 @@ def wait_until_settled(session: Session, allowed: int, look: Callable[[], None])
         yield world.now
     late = {name: waiting[name].why_not() for name in waiting if name not in settled}
     sentence = f"{write_duration(limit - began)} after everything healed {_joined(late, len(systems))}"
-    excuses = [systems[name].excuse(world, name) for name in late]
+    excuses = [systems[name].checking.excuse(world, name) for name in late]
     if excuses and all(excuses):
         return CheckResult(LIVENESS, "unknown", f"{excuses[0]}; {sentence}", rule=LIVENESS)
     return CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, world.now),), rule=LIVENESS)

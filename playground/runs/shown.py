@@ -45,15 +45,15 @@ class Showing:
 
     def _holdings(self, label: str, at: int) -> list[ReportBlock]:
         shown = []
-        are_several = sum(system_of(each.kind).holdings is not None for each in self.session.spec.services) > 1
+        are_several = sum(system_of(each.kind).inspection.is_sharded for each in self.session.spec.services) > 1
         for service in self.session.spec.services:
-            name, holdings = service.name, system_of(service.kind).holdings
-            found = holdings(self.session.world, name, self._before.get(name)) if holdings is not None else None
+            name = service.name
+            found = system_of(service.kind).inspection.holdings(self.session.world, name, self._before.get(name))
             if found is not None:
                 self._before[name] = found
                 title = f"{name}: {label}" if label and are_several else label or f"holdings of {name}"
                 shown.append(ReportBlock(at, title, found.columns, found.rows, found.lines))
         if not shown:
-            kinds = " or ".join(each for each in names() if system_of(each).holdings is not None)
+            kinds = " or ".join(each for each in names() if system_of(each).inspection.is_sharded)
             raise BadInput(f"there are no holdings to show: no {kinds} has a server that is up")
         return shown

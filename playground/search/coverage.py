@@ -81,19 +81,25 @@ class Pairs:
 def reached(scenario: Scenario, seed: int) -> SeedCoverage:
     """Play one seed. Raises RunFailed."""
     observer, services = Pairs(), scenario.spec.services
-    wanted = {f"a {role} of {each.name}": (each.name, role) for each in services for role in system_of(each.kind).roles}
+    wanted = {
+        f"a {role} of {each.name}": (each.name, role)
+        for each in services
+        for role in system_of(each.kind).inspection.roles
+    }
     with Run.guarded(scenario, seed, observers=(observer,)) as running:
         session, roles = running.session, dict.fromkeys(wanted, False)
         observer.world = session.world
         for _ in running.go_on():
             for name, (own, role) in wanted.items():
-                roles[name] = roles[name] or bool(session.system(own).in_role(session.world, own, role))
+                roles[name] = roles[name] or bool(session.system(own).inspection.in_role(session.world, own, role))
     result = running.result()
     facts = roles | dict(result.sometimes)
     failed = (f"{complaint_of(each)}\n  repeat: {result.repeat}" for each in result.checks if each.verdict == "fail")
     if (climate := running.scenario.climate) is not None:
         for service in scenario.spec.services:
-            words = (word for row in system_of(service.kind).variations for each in row for word in each.split())
+            words = (
+                word for row in system_of(service.kind).fault_model.variations for each in row for word in each.split()
+            )
             facts |= {f"{service.name}.{word}": False for word in words}
         facts |= dict.fromkeys(climate.settings, True)
     others, missed = (tuple(name for name, held in facts.items() if held is side) for side in (True, False))

@@ -48,7 +48,7 @@ def _usual(notice: Callable[[str], None]) -> list[str]:
     found = []
     for system in map(system_of, _speaking()):
         try:
-            if system.demo_workload is not None and system.load_adapter():
+            if system.demo.workload is not None and system.load_adapter():
                 found.append(system.name)
         except BadInput as missing:
             notice(f"{system.name} is left out: {missing}")
@@ -59,7 +59,7 @@ def _service(name: str) -> ServiceSpec:
     if name not in names() or not system_of(name).adapter:
         raise BadInput(_why_not(name))
     system, service = system_of(name), service_of(name)
-    settings = {**system.demo_settings, **system.load_adapter().settings}
+    settings = {**system.demo.settings, **system.load_adapter().settings}
     return replace(service, settings=replace(service.settings, **settings))
 
 

@@ -53,9 +53,10 @@ class Cluster:
     @asynccontextmanager
     async def opened(self) -> AsyncIterator[None]:
         """Inside the block the cluster uses Trio's time, and tasks use its network if a service offers sockets."""
-        offers = ((self.session.system(each.name).sockets, each.name) for each in self.session.spec.services)
+        offers = ((self.session.system(each.name).user_code, each.name) for each in self.session.spec.services)
         async with open_host(self.world) as self.host:
-            with next((offer(self.host, name, lambda: self.here) for offer, name in offers if offer), nullcontext()):
+            sockets = (code.sockets(self.host, name, lambda: self.here) for code, name in offers if code.has_sockets)
+            with next(sockets, nullcontext()):
                 yield
 
     @property

@@ -1,6 +1,6 @@
 """The default cluster, opened when no scenario is named: several systems side by side on the same nodes.
 
-Each system's room decides whether it takes part and what its clients do (`System.demo_workload`, `System.showing`).
+Each system's room decides whether it takes part and what its clients do (`Demo.workload`, `Demo.showing`).
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ SLOW, START, LAST = 3, 200_000, 1_000
 def side_by_side() -> Spec:
     """One service of each participating system. The clients send no requests by themselves."""
     candidates = (name for name in names() if name in SIDE_BY_SIDE or name not in BUILT_IN)
-    services = tuple(service_of(name) for name in candidates if system_of(name).demo_workload is not None)
+    services = tuple(service_of(name) for name in candidates if system_of(name).demo.workload is not None)
     return Spec(clients=("c1", "c2", "c3"), services=services)
 
 
@@ -52,9 +52,9 @@ def showcase() -> Spec:
 
 def _showing(service: ServiceSpec) -> Showing:
     system = system_of(service.kind)
-    assert system.demo_workload is not None, f"{service.kind} takes no part in the default cluster."
-    workload = replace(system.demo_workload, rate=SLOW, start=START)
-    return system.showing or Showing(place=LAST, workload=workload, settings=system.demo_settings)
+    assert system.demo.workload is not None, f"{service.kind} takes no part in the default cluster."
+    workload = replace(system.demo.workload, rate=SLOW, start=START)
+    return system.demo.showing or Showing(place=LAST, workload=workload, settings=system.demo.settings)
 
 
 def _as_shown(service: ServiceSpec) -> ServiceSpec:
@@ -65,9 +65,9 @@ def _as_shown(service: ServiceSpec) -> ServiceSpec:
 
 
 def _workload(service: ServiceSpec, rate: int) -> WorkloadSpec | None:
-    workload = system_of(service.kind).demo_workload
+    workload = system_of(service.kind).demo.workload
     return workload and replace(workload, service=service.name, rate=rate)
 
 
 def _with_demo_settings(service: ServiceSpec) -> ServiceSpec:
-    return replace(service, settings=replace(service.settings, **system_of(service.kind).demo_settings))
+    return replace(service, settings=replace(service.settings, **system_of(service.kind).demo.settings))

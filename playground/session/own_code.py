@@ -78,7 +78,7 @@ def is_hosted(spec: Spec) -> bool:
 
 def programs_of(spec: Spec) -> list[str]:
     """The command lines that this cluster starts by itself, outside the sandbox."""
-    return [*dict.fromkeys(line for each in spec.services for line in system_of(each.kind).programs(each))]
+    return [*dict.fromkeys(line for each in spec.services for line in system_of(each.kind).user_code.programs(each))]
 
 
 def listed(programs: Sequence[str]) -> str:

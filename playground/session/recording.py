@@ -26,6 +26,7 @@ from playground.session.language.draws import write_draw
 from playground.session.origin import Origin
 from playground.session.own_code import hosting, is_hosted
 from playground.session.planted_bugs.mutation import planted_now
+from playground.session.plugin.flat import restored, stored
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ClientSpec, PresetSpec, ServiceSpec, Spec, read_spec, with_workloads
 
@@ -105,6 +106,7 @@ def save(recording: Recording, origin: Origin | None = None) -> bytes:
     has_draws = spec.quiet or spec.draws or any(each and each.only for each in (spec.workload, *spec.workloads))
     head = {"type": Recording.__name__, "format": FORMAT, "version": 3 if recording.plant else 2 if has_draws else 1}
     whole = head | msgspec.to_builtins(recording) | {"origin": origin or Origin(this_release())}
+    whole["spec"] |= {"workload": spec.workload and stored(spec.workload), "workloads": [*map(stored, spec.workloads)]}
     content = msgspec.json.format(msgspec.json.encode(whole), indent=1)
     is_too_large = len(content) > RECORDING and origin is not None and origin.events is not None
     return save(recording, origin.short()) if origin and is_too_large else content
@@ -123,9 +125,11 @@ def read(content: bytes, where: str, size: int | None = None) -> StoredRun:
     try:
         found = msgspec.json.decode(content.removeprefix(BOM_UTF8))
         _must_be_readable(found, where)
-        services = msgspec.convert(found, _Outline).spec.services
+        outline = msgspec.convert(found, _Outline).spec
+        services = outline.services
         found["spec"]["services"] = [_decoded(each, where, bool(found["spec"].get("gateways"))) for each in services]
-        recording = msgspec.convert({"plant": ""} | found, Recording)
+        found["spec"] |= {"workload": None, "workloads": ()}
+        recording = _with_workloads(msgspec.convert({"plant": ""} | found, Recording), outline, where)
         origin = msgspec.convert(found, _Signed).origin
     except (msgspec.ValidationError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise BadInput(f"{where} is not a recording of the playground: {error}") from None
@@ -175,6 +179,8 @@ class _Service(msgspec.Struct, tag=ServiceSpec.__name__):
 
 class _Services(msgspec.Struct, tag=Spec.__name__):
     services: tuple[_Service, ...]
+    workload: dict[str, Any] | None = None
+    workloads: tuple[dict[str, Any], ...] = ()
 
 
 class _Outline(msgspec.Struct, tag=Recording.__name__):
@@ -187,18 +193,32 @@ def _decoded(raw: _Service, where: str, has_gateways: bool) -> ServiceSpec:
     try:
         system = system_of(raw.kind)
         earlier = system.earlier_gateway if has_gateways else {}
-        client = msgspec.convert({**earlier, **raw.client}, system.client_settings)
+        client = msgspec.convert({**earlier, **raw.client}, system.machines.client_settings)
         special = tuple(
-            ClientSpec(each.client, msgspec.convert({**earlier, **each.settings}, system.client_settings))
+            ClientSpec(each.client, msgspec.convert({**earlier, **each.settings}, system.machines.client_settings))
             for each in raw.special
         )
         return ServiceSpec(
-            raw.name, raw.kind, msgspec.convert(raw.settings, system.settings), client, special, raw.members
+            raw.name, raw.kind, msgspec.convert(raw.settings, system.machines.settings), client, special, raw.members
         )
     except BadInput as error:
         raise BadInput(f"{where}: {error}") from None
     except msgspec.ValidationError as error:
         raise BadInput(f'{where}: "{brief(raw.name)}" has settings that no {raw.kind} has: {error}') from None
+
+
+def _with_workloads(recording: Recording, outline: _Services, where: str) -> Recording:
+    """Each workload becomes the record of its service's system."""
+
+    def decoded(values: dict[str, Any]) -> Any:
+        for service in recording.spec.services:
+            if values.get("service", "") in ("", service.name):
+                return restored(values, system_of(service.kind).workloads.default)
+        raise BadInput(f"{where}: no scenario could describe the cluster that stands there")
+
+    first = None if outline.workload is None else decoded(outline.workload)
+    spec = msgspec.structs.replace(recording.spec, workload=first, workloads=tuple(map(decoded, outline.workloads)))
+    return msgspec.structs.replace(recording, spec=spec)
 
 
 # ---------------------------------------------------------------- a cluster as the tables that a scenario would have
@@ -236,7 +256,7 @@ def cluster_table(spec: Spec) -> dict[str, Any]:
 def workload_table(spec: Spec) -> dict[str, Any]:
     """The table [workload] of a scenario: a table for each service that has a workload."""
     works = {each.name: (each.kind, spec.work(each.name)) for each in spec.services}
-    return {name: _settings(work, system_of(kind).usual_workload) for name, (kind, work) in works.items() if work}
+    return {name: _settings(work, system_of(kind).workloads.default) for name, (kind, work) in works.items() if work}
 
 
 def _preset(preset: PresetSpec) -> dict[str, Any]:

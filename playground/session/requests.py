@@ -94,4 +94,4 @@ def comparable(ask: Ask, outcome: Record, system: System) -> kv.Value:
         case Unknown():
             return "unknown"
         case _:
-            return system.answer(outcome)
+            return system.requests.answer(outcome)

@@ -100,7 +100,7 @@ class Session:
 
     def _keep_ledgers(self) -> None:
         for each in self.spec.services:
-            ledger = system_of(each.kind).ledger(self.world, each.name, self.spec.clients)
+            ledger = system_of(each.kind).inspection.ledger(self.world, each.name, self.spec.clients)
             if ledger is not None:
                 self.ledgers[each.name] = ledger
         self.attach_ledgers()
@@ -252,7 +252,7 @@ class Session:
 
     def leader(self, service: str) -> str | None:
         """The leader of `service` with the newest term; None if there is none."""
-        return next(iter(self.system(service).in_role(self.world, service, "leader")), None)
+        return next(iter(self.system(service).inspection.in_role(self.world, service, "leader")), None)
 
     def fork(self) -> Session:
         """A copy of the session that continues from the same state with the same random choices. Observers are not
@@ -277,7 +277,9 @@ class Session:
 
     def recorded_spec(self) -> Spec:
         """The spec with what else the systems need to repeat this run, such as the output of foreign programs."""
-        services = tuple(system_of(each.kind).recorded(self.world, each) or each for each in self.spec.services)
+        services = tuple(
+            system_of(each.kind).user_code.recorded(self.world, each) or each for each in self.spec.services
+        )
         return msgspec.structs.replace(self.spec, services=services)
 
 

@@ -24,7 +24,8 @@ from playground.session.language.draws import read_draw
 from playground.session.language.grammar import is_bare, parse
 from playground.session.language.names import IT, no_such
 from playground.session.language.values import Ask
-from playground.session.plugin.registry import BUILT_IN, system_of
+from playground.session.plugin.flat import without_strange
+from playground.session.plugin.registry import BUILT_IN, HOSTS, system_of
 from playground.session.plugin.system import System
 from playground.session.workload import RANGES as WORKLOAD
 from playground.session.workload import WorkloadSpec, why_not_only, working
@@ -72,7 +73,7 @@ class ServiceSpec(Record, frozen=True):
 def service_of(kind: str, name: str = "") -> ServiceSpec:
     """A service of this system with default settings, named after the system unless `name` is given."""
     system = system_of(kind)
-    return ServiceSpec(name or kind, kind, system.settings(), system.client_settings())
+    return ServiceSpec(name or kind, kind, system.machines.settings(), system.machines.client_settings())
 
 
 def _default_services() -> tuple[ServiceSpec, ...]:
@@ -166,7 +167,9 @@ def build_world(
     latency = Constant(typical(spec.network.latency)) if spec.quiet else spec.network.latency
     world = World(seed, latency, spec.shuffle_ties)
     if spec.quiet or spec.draws or drawn is not None:
-        world.draws = Draws(spec.draws, spec.quiet, {each.name: system_of(each.kind).carried for each in spec.services})
+        world.draws = Draws(
+            spec.draws, spec.quiet, {each.name: system_of(each.kind).messaging.payload for each in spec.services}
+        )
         world.draws.made = drawn
     for observer in observers:
         world.add_observer(observer)
@@ -189,14 +192,17 @@ def add_server(world: World, spec: Spec, node: str) -> None:
 def reinstall(world: World, spec: Spec, node: str) -> None:
     """Prepare the next boots of a node whose disk was wiped, as its operator would."""
     for service in () if node in spec.clients else spec.services:
-        if factory := system_of(service.kind).after_wipe(world, service.name, node):
+        if factory := system_of(service.kind).machines.after_wipe(world, service.name, node):
             world.node(node).factories[service.name] = factory
 
 
 def _server(spec: Spec, service: ServiceSpec, node: str, seed: int | str) -> Factory:
     kind = system_of(service.kind)
-    return kind.situate(
-        kind.server(node, spec.members(service.name), service.settings), service, spec, f"{seed}:{service.name}"
+    return kind.machines.in_cluster(
+        kind.machines.server(node, spec.members(service.name), service.settings),
+        service,
+        spec,
+        f"{seed}:{service.name}",
     )
 
 
@@ -204,22 +210,22 @@ def _client(spec: Spec, service: ServiceSpec, client: str, seed: int | str) -> F
     kind = system_of(service.kind)
     if client in spec.gateways and kind.adapter:
         return kind.load_adapter().gateway(client, spec.nodes, service.client_settings(client))
-    servers = kind.contacts(spec.members(service.name), service.settings) or spec.nodes
-    machine, work = kind.client(client, servers, service.client_settings(client)), spec.work(service.name)
-    machine = kind.situate(machine, service, spec, f"{seed}:{service.name}")
+    servers = kind.machines.contacts(spec.members(service.name), service.settings) or spec.nodes
+    machine, work = kind.machines.client(client, servers, service.client_settings(client)), spec.work(service.name)
+    machine = kind.machines.in_cluster(machine, service, spec, f"{seed}:{service.name}")
     if work is None or client in spec.gateways or client not in (work.clients or spec.clients):
         return machine
     work = work.of(client)
-    return working(machine, work, client, f"{seed}:{service.name}", partial(kind.operations, work))
+    return working(machine, work, client, f"{seed}:{service.name}", partial(kind.workloads.operations, work))
 
 
 def _preset(spec: Spec, world: World) -> None:
     for service in spec.services:
-        for node, save in system_of(service.kind).preload(spec.members(service.name), service.settings):
+        for node, save in system_of(service.kind).machines.preload(spec.members(service.name), service.settings):
             world.node(node).disk.durable.do(service.name, save)
     for preset in spec.presets:
         service = spec.service_of(preset)
-        for write in system_of(service.kind).preset(preset):
+        for write in system_of(service.kind).machines.preset(preset):
             world.node(preset.node).disk.write(service.name, write)
 
 
@@ -294,12 +300,14 @@ def read_workload(table: Table, spec: Spec, service: str = "") -> WorkloadSpec:
     names = tuple(each.name for each in spec.services)
     named = table.one_of("service", (service,) if service else names, service or names[0])
     asked = next(each for each in spec.services if each.name == named)
-    kind = system_of(asked.kind)
-    workload = table.settings(WorkloadSpec, WORKLOAD, kind.usual_workload)
-    table.all_of("clients", spec.clients, ())
-    table.all_of("transactors", spec.clients, ())
-    table.all_of("lockers", spec.clients, ())
-    kind.check_workload(table, workload, asked.settings, spec.nodes)
+    workloads = system_of(asked.kind).workloads
+    default = workloads.default
+    if asked.kind in (*BUILT_IN, *HOSTS):
+        table = without_strange(table, asked.kind, default)
+    workload = table.settings(type(default), {**WORKLOAD, **default.RANGES}, default)
+    for key in ("clients", *default.CLIENT_FIELDS):
+        table.all_of(key, spec.clients, ())
+    workloads.validate(table, workload, asked.settings, spec.nodes)
     if wrong := why_not_only(workload, spec.clients):
         raise table.wrong("only", wrong)
     return msgspec.structs.replace(workload, service="" if named == names[0] else named)
@@ -351,7 +359,7 @@ def _service(cluster: Table, name: str, nodes: tuple[str, ...], names: tuple[str
         raise (
             table.wrong("kind", str(error)) if table.has("kind") else cluster.wrong("services", str(error))
         ) from None
-    if "voters" in table.values and "voters" not in kind.settings.__struct_fields__:
+    if "voters" in table.values and "voters" not in kind.machines.settings.__struct_fields__:
         sentence = f'the nodes that a service begins with are its "members", as in members = ["{nodes[0]}"]'
         raise table.wrong("voters", sentence)
     members = table.all_of("members", nodes, ())
@@ -359,11 +367,11 @@ def _service(cluster: Table, name: str, nodes: tuple[str, ...], names: tuple[str
         raise table.wrong("members", '"members" must be different nodes')
     clients = table.table("client")
     special = tuple(_special(clients, each, kind, nodes) for each in names if clients.has(each))
-    client = clients.settings(kind.client_settings, kind.client_ranges)
-    settings = table.settings(kind.settings, kind.ranges)
-    kind.check(table, settings, nodes)
-    kind.check(clients, client, nodes)
-    settings, client = kind.locate(table, settings, nodes), kind.locate(clients, client, nodes)
+    client = clients.settings(kind.machines.client_settings, kind.machines.client_ranges)
+    settings = table.settings(kind.machines.settings, kind.machines.ranges)
+    kind.machines.validate(table, settings, nodes)
+    kind.machines.validate(clients, client, nodes)
+    settings, client = kind.user_code.locate(table, settings, nodes), kind.user_code.locate(clients, client, nodes)
     return ServiceSpec(name, word, settings, client, special, members)
 
 
@@ -373,9 +381,9 @@ def _special(clients: Table, name: str, kind: System, nodes: tuple[str, ...]) ->
     own = clients.table(name)
     usual = {key: value for key, value in clients.values.items() if not isinstance(value, dict)}
     table = Table({**usual, **own.values}, own.where, own.source, own.path)
-    settings = table.settings(kind.client_settings, kind.client_ranges)
-    kind.check(table, settings, nodes)
-    return ClientSpec(name, kind.locate(table, settings, nodes))
+    settings = table.settings(kind.machines.client_settings, kind.machines.client_ranges)
+    kind.machines.validate(table, settings, nodes)
+    return ClientSpec(name, kind.user_code.locate(table, settings, nodes))
 
 
 def _presets(table: Table, nodes: tuple[str, ...], services: tuple[ServiceSpec, ...]) -> list[PresetSpec]:
@@ -392,7 +400,7 @@ def _presets(table: Table, nodes: tuple[str, ...], services: tuple[ServiceSpec, 
             presets.append(PresetSpec(node, current, terms, commands, "" if service == services[0].name else service))
             entry.finish()
             try:
-                system_of(kinds[service]).preset(presets[-1])
+                system_of(kinds[service]).machines.preset(presets[-1])
             except BadInput as error:
                 raise table.wrong(node, str(error)) from None
     table.finish()

@@ -1,7 +1,7 @@
 """The requests that clients make by themselves.
 
 A workload wraps the client machine of its node. It has its own random generator, and writes every value only once,
-across all lives of the node, so that a history can be judged.
+across all lives of the node, so that a history can be checked.
 """
 
 from __future__ import annotations
@@ -11,9 +11,7 @@ from bisect import bisect
 from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import accumulate
-from typing import Literal, Protocol
-
-from msgspec import structs
+from typing import ClassVar, Literal, Protocol
 
 from algorithms import kv
 from algorithms.machine import (
@@ -36,13 +34,9 @@ from algorithms.units import SECOND
 from nodes.dice import Dice
 from nodes.node import Factory
 from playground.io.escaping import brief
-from playground.io.ranges import PERCENT, TIME_OR_NONE, Range, Ranges
+from playground.io.ranges import TIME_OR_NONE, Range, Ranges
+from playground.session.plugin.flat import ReleasedWorkload
 
-MIX = (
-    "get", "put", "cas", "append", "delete", "produce", "transact",
-    "create", "set", "children", "exists", "sync", "multi", "lock", "elect", "queue", "join",
-)  # fmt: skip
-"""The operations, each with its share in the settings of a workload."""
 SKIPPED = 5_000
 """How long a skipped operation takes in a loop without pauses (us), so that time passes."""
 NEXT = "workload"
@@ -51,12 +45,30 @@ LOAD = "workload load"
 """The cell with the `Load`."""
 
 
-class WorkloadSpec(Record, frozen=True):
-    """The requests of clients. Times are microseconds. An operation with share 0 in the mix is not used.
+RANGES: Ranges = {
+    "concurrency": Range(1, 1_000),
+    "rate": Range(1, 10_000),
+    "keys": Range(1, 100_000),
+    "skew": Range(0, 10),
+    "value_size": Range(0, 2**20),
+    **dict.fromkeys(("think", "start", "until"), TIME_OR_NONE),
+}
+"""The permitted values of the fields that all workloads have."""
+
+
+class WorkloadSpec(ReleasedWorkload, frozen=True):
+    """What all workloads have in common. A system extends it with its own fields. Times are microseconds.
 
     `closed`: each of `concurrency` loops waits for its answer, then pauses for `think` on average. `open`: starts
     `rate` operations per second regardless of the answers. With `until` 0 the workload never ends.
     """
+
+    MIX: ClassVar[tuple[str, ...]] = ()
+    """The operations. Each has a field of its name with its share; an operation with the share 0 is not used."""
+    RANGES: ClassVar[Ranges] = {}
+    """The permitted values of the system's own fields."""
+    CLIENT_FIELDS: ClassVar[tuple[str, ...]] = ()
+    """Those of the system's own fields that list clients."""
 
     service: str = ""
     """The service that is used; empty for the spec's first."""
@@ -73,92 +85,26 @@ class WorkloadSpec(Record, frozen=True):
     """0: all keys are equally likely; 1: frequencies follow Zipf's law, the first key being the most frequent."""
     value_size: int = 0
     """The minimum size of a written value in bytes."""
-    get: int = 4
-    put: int = 3
-    cas: int = 2
-    append: int = 1
-    delete: int = 0
-    n: int = 0
-    r: int = 0
-    w: int = 0
-    """The quorums of each request; 0 uses the store's setting."""
-    produce: int = 0
-    transact: int = 0
-    """The shares of operations on topics: single records, and transactions."""
-    topic: str = "orders"
-    acks: Literal["", "0", "1", "all"] = ""
-    """The acks setting for single records; empty uses the client's setting."""
-    transactors: tuple[str, ...] = ()
-    """Clients that only perform transactions, whatever the mix of the others."""
-    batch: int = 1
-    """The number of records produced together, as one operation."""
-    records: int = 2
-    """The number of records in a transaction."""
-    aborted: int = 0
-    """The percentage of transactions that are aborted."""
-    poll: bool = False
-    """A transaction also polls its client's topics, and commits those offsets along with its records."""
-    create: int = 0
-    set: int = 0
-    children: int = 0
-    exists: int = 0
-    sync: int = 0
-    multi: int = 0
-    lock: int = 0
-    """The shares of operations on znodes in addition to `get` and `delete`. A lock is acquired, written under and
-    released."""
-    elect: int = 0
-    queue: int = 0
-    join: int = 0
-    """The shares of further recipes. Each alternates: elect and resign, enqueue and dequeue, join and leave."""
-    ephemeral: int = 0
-    """The percentage of created znodes that are ephemeral."""
-    watched: int = 0
-    """The percentage of reads that leave a watch."""
-    careful: bool = False
-    """Clients check whether a znode exists before they send a request for it, so that few requests are refused."""
-    lockers: tuple[str, ...] = ()
-    """Clients that only acquire the lock, one request at a time, whatever the mix of the others."""
     start: Microseconds = 0
     until: Microseconds = 0
     only: tuple[str, ...] = ()
     """If given, all other operations are skipped. "c1.12 put k3" makes operation 12 of c1 a put of the key k3, and
     "c1.2.12" is that of its second life."""
-    round_robin: int = 0
-    """Single records go to this many partitions in turn, whatever their keys; with 0, the key chooses the partition."""
 
     def of(self, client: str) -> WorkloadSpec:
         """The workload of this client, which may have its own."""
-        if client in self.transactors:
-            return structs.replace(self, produce=0, transact=1)
-        if client in self.lockers:
-            return structs.replace(self, kind="closed", concurrency=1, lock=1, **dict.fromkeys(OF_OTHERS, 0))
         return self
 
 
-OF_OTHERS = tuple(f for f in MIX if f != "lock")
+class KvWorkload(WorkloadSpec, frozen=True):
+    """The workload of a store of keys and values."""
 
-RANGES: Ranges = {
-    "concurrency": Range(1, 1_000),
-    "rate": Range(1, 10_000),
-    "keys": Range(1, 100_000),
-    "skew": Range(0, 10),
-    "value_size": Range(0, 2**20),
-    "records": Range(0, 1_000),
-    "round_robin": Range(0, 200),
-    "batch": Range(1, 1_000),
-    **dict.fromkeys(("aborted", "ephemeral", "watched"), PERCENT),
-    **dict.fromkeys(("think", "start", "until"), TIME_OR_NONE),
-}
-"""The permitted values of the fields of a `WorkloadSpec`."""
+    MIX = ("get", "put", "cas", "append")
 
-REACH = ("n", "r", "w")
-"""The quorum fields, for stores that let clients choose them."""
-
-
-def strange_to(known: Sequence[str], workload: WorkloadSpec) -> str:
-    """The first operation or quorum field of the workload that is not in `known`; empty if there is none."""
-    return next((key for key in (*MIX, *REACH) if getattr(workload, key) and key not in known), "")
+    get: int = 4
+    put: int = 3
+    cas: int = 2
+    append: int = 1
 
 
 def why_not_only(workload: WorkloadSpec, clients: Sequence[str]) -> str:
@@ -167,7 +113,7 @@ def why_not_only(workload: WorkloadSpec, clients: Sequence[str]) -> str:
         found = re.fullmatch(r"(\w+)(?:\.[0-9]+){1,2} (\w+) k[1-9][0-9]{0,5}", each)
         if found is None or found[1] not in (workload.clients or clients):
             return f'"only" takes operations of busy clients, like "c1.12 put k3", not "{brief(each)}"'
-        if found[2] not in MIX or not getattr(workload.of(found[1]), found[2]):
+        if found[2] not in workload.MIX or not getattr(workload.of(found[1]), found[2]):
             return f'"only" has "{brief(each)}", but the mix of {found[1]} has no {brief(found[2])}'
     return ""
 
@@ -188,7 +134,7 @@ class Operations(Protocol):
     """Creates the operations of one client in one life."""
 
     def operation(self, f: str, key: str, value: str) -> Record:
-        """`f` is one of `MIX`. `value` is the value to write; it is never used again."""
+        """`f` is one of `WorkloadSpec.MIX`. `value` is the value to write; it is never used again."""
 
     def learn(self, command: Record, result: Record) -> None:
         """Receives the result of an operation. Most kinds of service ignore it."""
@@ -267,7 +213,7 @@ class Workload(WallClock):
         """The name, kind and key of the latest operation, as in `WorkloadSpec.only`."""
         shares = [1.0 / (rank + 1) ** spec.skew for rank in range(spec.keys)]
         self._weights = list(accumulate(shares))
-        self._mix = list(accumulate(getattr(spec, f) for f in MIX))
+        self._mix = list(accumulate(getattr(spec, f) for f in spec.MIX))
         self.load = 1.0
         """See `Load`."""
 
@@ -354,6 +300,6 @@ class Workload(WallClock):
         value = f"{self._name}.{self._count}" if self._life == 1 else f"{self._name}.{self._life}.{self._count}"
         if self._only and value not in self._only:
             return None
-        f, key = self._only.get(value, (MIX[kind], key))
+        f, key = self._only.get(value, (self.spec.MIX[kind], key))
         self.latest = value, f, key
         return self.operations.operation(f, key, value.ljust(self.spec.value_size, "."))

@@ -140,7 +140,9 @@ class Trial:
 
         assert self.observed is not None, "It was observed."
         recording = self.observed.graph.recording = self.running.recording
-        has_sockets = any(self.running.session.system(each.name).sockets for each in recording.spec.services)
+        has_sockets = any(
+            self.running.session.system(each.name).user_code.has_sockets for each in recording.spec.services
+        )
         return page([chapter(self.running, self._result(), self.observed, repeat, is_replayable=not has_sockets)])
 
     def _result(self) -> RunResult:

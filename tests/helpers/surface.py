@@ -92,7 +92,7 @@ def reports():
 
 
 def settings():
-    records = {"cluster": Spec, "workload": WorkloadSpec, "chaos": Chaos, "expect": Expectations}
+    records = {"cluster": Spec, "workload": type(WorkloadSpec()), "chaos": Chaos, "expect": Expectations}
     for name in (*BUILT_IN, *HOSTS):
         records |= {name: system_of(name).settings, f"{name}.client": system_of(name).client_settings}
     yield from (f"{table}.{each.name}" for table, record in records.items() for each in msgspec.structs.fields(record))

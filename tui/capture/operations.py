@@ -50,7 +50,7 @@ class Operations:
             elif type(each) is Answer and (opened := self._open.pop((turn.node, each.request_id), None)):
                 began, command = opened
                 reason = each.result.reason if type(each.result) is Failed else ""
-                outcome = self._system.reading.outcome(command, each.result)[0]
+                outcome = self._system.requests.reading.outcome(command, each.result)[0]
                 self._end(began, turn.at, outcome)
                 self._end_wait(turn.node, opened, turn.at, self._reporter.is_served(outcome, reason))
 
@@ -61,14 +61,14 @@ class Operations:
             self._end_wait(client, opened, at, False)
 
     def _begin(self, turn: Turn, request_id: int, command: Record) -> None:
-        if self._system.reading.call(command) is None:
+        if self._system.requests.reading.call(command) is None:
             return
         self._open[turn.node, request_id] = turn.at, command
         if not self._may_block(command):
             self._unavailable = self._unavailable_with(self._outages.begin(turn.node, turn.at))
 
     def _may_block(self, command: Record) -> bool:
-        call = self._system.reading.call(command) if self._reporter.blocking else None
+        call = self._system.requests.reading.call(command) if self._reporter.blocking else None
         return call is not None and call[0] in self._reporter.blocking
 
     def _end(self, began: int, at: int, outcome: str) -> None:

@@ -67,7 +67,7 @@ class BreakpointControl:
             Choice(str(number) if number < 10 else " ", f"delete: break {point}", f"unbreak {number}")
             for number, point in run.breakpoints.all.items()
         ]
-        if "leader" in run.session.system(service).roles:
+        if "leader" in run.session.system(service).inspection.roles:
             line = f"break when leader({service}) changes"
             choices.append(Choice("l", line, line))
         choices += [Choice("v", "break on violation", "break on violation"), Choice("c", "break when ...", "")]

@@ -139,7 +139,7 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
 def _leads(picture: Picture, name: str, service: str) -> bool:
     session = picture.run.session
     is_newest = picture.run.log.services[service].leader == name
-    return is_newest and session.system(service).role(session.world, service, name) in LEADS
+    return is_newest and session.system(service).inspection.current_role(session.world, service, name) in LEADS
 
 
 def _remarks(canvas: Canvas, picture: Picture) -> None:

@@ -16,7 +16,7 @@ from playground.session.language.resolve import bind
 from playground.session.language.table import ROLES
 from playground.session.language.values import Group, InRole, SetLoad
 from playground.session.load import busy_clients, load_of
-from playground.session.plugin.changes import Consumer
+from playground.session.plugin.inspection import Consumer
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session
 from tui.input.key_commands import CannotNow
@@ -40,7 +40,7 @@ def add_machine(session: Session) -> NewMachine:
     world, spec = session.world, session.spec
     servers = [name for name in world.names if name not in spec.clients]
     name = next_name(servers[-1], (*world.names, *(each.name for each in spec.services)))
-    answers = ((each.name, system_of(each.kind).welcome(world, each.name, name)) for each in spec.services)
+    answers = ((each.name, system_of(each.kind).inspection.welcome(world, each.name, name)) for each in spec.services)
     welcomes = {service: each for service, each in answers if each is not None}
     ordered = sorted(welcomes.values(), key=lambda each: not each.creates_node)
     if not ordered or not ordered[0].creates_node:
@@ -53,7 +53,9 @@ def add_machine(session: Session) -> NewMachine:
 def consumers(session: Session) -> tuple[Consumer, ...]:
     """The consumers of all services, those that are down included. This is cheap enough for every frame."""
     services = session.spec.services
-    return tuple(consumer for each in services for consumer in system_of(each.kind).consumers(session.world, each))
+    return tuple(
+        consumer for each in services for consumer in system_of(each.kind).inspection.consumers(session.world, each)
+    )
 
 
 def idle_clients(session: Session) -> tuple[str, ...]:
@@ -97,7 +99,9 @@ def in_view(session: Session, line: str, service: str) -> str:
 
     Any other line comes back unchanged, also one with a mistake, which `Session.do` then explains.
     """
-    roles = (each for each in session.system(service).roles if each in ROLES and each not in session.world.names)
+    roles = (
+        each for each in session.system(service).inspection.roles if each in ROLES and each not in session.world.names
+    )
     meanings: dict[str, Group] = {role: (InRole(role, service),) for role in roles}
     try:
         command = parse(line)

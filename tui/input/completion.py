@@ -68,7 +68,7 @@ def instrument_completions(text: str, spec: Spec, world: World | None = None) ->
         if head.endswith(") "):
             lines.append(f"{head}changes")
         elif head.endswith((" when ", " and ", " or ", " not ")):
-            roles = (role for each in spec.services for role in system_of(each.kind).roles)
+            roles = (role for each in spec.services for role in system_of(each.kind).inspection.roles)
             lines += [f"{head}{name}(" for name in (*roles, *(question.name for question in QUESTIONS))]
     else:
         verbs = [form.verb for form in FORMS]

@@ -42,7 +42,7 @@ class Taught:
         self.log = ScreenLog(spec.services, spec.clients)
         session = Session(spec, seed, (self.log,))
         self.monitor = Monitor(session.world, spec)
-        self.judges = [system_of(each.kind).watcher(session.world, each.name) for each in spec.services]
+        self.judges = [system_of(each.kind).checking.watcher(session.world, each.name) for each in spec.services]
         for judge, service in zip(self.judges, spec.services, strict=True):
             session.world.add_observer(Watch(judge.observe, service.name))
         return session

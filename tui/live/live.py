@@ -113,7 +113,7 @@ class LiveRun:
         """When the story acts next, as it said before the horizon was raised to that instant."""
         self._open: dict[int, str] = {}
         self.judges = judges or [
-            system_of(each.kind).watcher(session.world, each.name) for each in session.spec.services
+            system_of(each.kind).checking.watcher(session.world, each.name) for each in session.spec.services
         ]
         """They report at once if an invariant of a system is broken."""
         for service, judge in zip(session.spec.services, self.judges, strict=True):

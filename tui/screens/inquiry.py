@@ -60,7 +60,7 @@ class Inquiry:
         if (line := self._controls.views.current.picked_event()) is not None:
             self._attempt(TRACING, lambda answers: answers.event(line))
         else:
-            has_role = node not in session.spec.clients and session.system(service).roles
+            has_role = node not in session.spec.clients and session.system(service).inspection.roles
             self._attempt(TRACING, lambda answers: answers.why(f"role({node}, {service})" if has_role else node))
 
     def action_diagram(self) -> None:

@@ -184,7 +184,8 @@ def _state(running: Run) -> Iterator[str]:
     for service in session.spec.services:
         before = f"{service.name}, " if len(session.spec.services) > 1 else ""
         yield from (
-            f"  {before}{visible(line)}" for line in system_of(service.kind).status(session.world, service.name)
+            f"  {before}{visible(line)}"
+            for line in system_of(service.kind).inspection.status(session.world, service.name)
         )
 
 

@@ -168,7 +168,7 @@ class Prompt:
         service, _, request = text.partition(": ")
         if isinstance(outcome, Failed | Unknown):
             return f"{type(outcome).__name__.lower()}, {outcome.reason}"
-        value = outcome.value if isinstance(outcome, Ok) else self._session.system(service).answer(outcome)
+        value = outcome.value if isinstance(outcome, Ok) else self._session.system(service).requests.answer(outcome)
         return repr(value) if value is not None else "null" if request.startswith("get ") else "ok"
 
     def notice(self, sentence: str) -> None:

@@ -300,7 +300,7 @@ class Graph:
             state = PAUSED
         else:
             is_server = node not in self.recording.spec.clients
-            state = (is_server and self._systems[service].role(world, service, node)) or ""
+            state = (is_server and self._systems[service].inspection.current_role(world, service, node)) or ""
         if not changes or changes[-1][1] != state:
             changes.append((world.now, state))
 

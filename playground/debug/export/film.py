@@ -158,7 +158,7 @@ class _Camera:
             return "paused"
         if node in self.recording.spec.clients:
             return "client"
-        return (self.log.systems[service].role(world, service, node) or "").replace("_", "-")
+        return (self.log.systems[service].inspection.current_role(world, service, node) or "").replace("_", "-")
 
     def _sample(self, service: str) -> None:
         world = self.session.world
@@ -166,7 +166,7 @@ class _Camera:
         self._due[service] = world.now + (self.recording.until - self.since) // SAMPLES
         self.leaders[service].note(world.now, self.log.services[service].leader)
         status: dict[str, list[str]] = {node: [] for node in (*world.names, "")}
-        for line in self.log.systems[service].status(world, service):
+        for line in self.log.systems[service].inspection.status(world, service):
             node, _, rest = line.partition(": ")
             status[node if node in status else ""].append(rest if node in status else line)
         for client in self.recording.spec.clients:

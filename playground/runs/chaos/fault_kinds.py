@@ -1,4 +1,4 @@
-"""The faults that a storm can consist of in any cluster. Those of a single system are in its room (`System.storm`)."""
+"""The kinds of random faults in any cluster. A system may add its own (`FaultModel.faults`)."""
 
 from __future__ import annotations
 

@@ -63,7 +63,7 @@ CHOICES = (
 SEVERE = ("kill", "power-loss", "pause", "halves", "isolate", "mute", "deafen", "swizzle", "failing-disk", "full-disk")
 """The kinds that put their victims out. They count against the budget."""
 EXTRA_REQUEST = "errand"
-"""The kind of `System.errands`. It takes part where the system's own kinds do."""
+"""The kind of `FaultModel.extra_requests`. It takes part where the system's own kinds do."""
 LATE = ("hold", "hold-kind", "slow-kind", "echo", "lose-kind")
 """The kinds that make servers disagree about how far things have come."""
 
@@ -134,7 +134,11 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
         return fixed if choice in chaos.fixed else among[_dice(chaos, seed, choice).below(len(among))]
 
     rows = (row for choice, row in _variations(spec, steps) if choice not in chaos.fixed)
-    kinds = _kinds(chaos, _dice(chaos, seed, "kinds"), any(system_of(each.kind).errands for each in spec.services))
+    kinds = _kinds(
+        chaos,
+        _dice(chaos, seed, "kinds"),
+        any(system_of(each.kind).fault_model.extra_requests for each in spec.services),
+    )
     unfair = [] if chaos.unfair else _unfair_settings(spec, kinds)
     drawn = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)
     spec, settings = _applied(spec, [[each for each in group if each not in unfair] for group in drawn])
@@ -157,7 +161,7 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
 def budget_of(spec: Spec) -> int:
     """How many servers every service can do without, but at least one."""
     minority = (len(spec.nodes) - 1) // 2
-    own = (system_of(each.kind).budget(each.settings) for each in spec.services)
+    own = (system_of(each.kind).fault_model.budget(each.settings) for each in spec.services)
     return max(1, min([minority, *(each for each in own if each is not None)]))
 
 
@@ -169,7 +173,7 @@ def _dice(chaos: Chaos, seed: int | str, *choice: str) -> Dice:
 
 
 def _unfair_settings(spec: Spec, kinds: tuple[str, ...]) -> list[str]:
-    pairs = ((each.name, *pair) for each in spec.services for pair in system_of(each.kind).unfair_with)
+    pairs = ((each.name, *pair) for each in spec.services for pair in system_of(each.kind).fault_model.unfair_with)
     return [f"{service}.{setting}" for service, kind, setting in pairs if kind in kinds]
 
 
@@ -209,13 +213,17 @@ def _kinds(chaos: Chaos, dice: Dice, has_errands: bool) -> tuple[str, ...]:
 
 def _core_time(chaos: Chaos, spec: Spec, kinds: tuple[str, ...]) -> int:
     """0 unless any majority of the nodes is one of every service, and clients keep asking until the end."""
-    timeouts = [system_of(each.kind).election_timeout(each.settings) or 0 for each in spec.services]
+    timeouts = [system_of(each.kind).fault_model.election_timeout(each.settings) or 0 for each in spec.services]
     works = [spec.work(each.name) for each in spec.services]
     end, time = chaos.start + chaos.duration, CORE_TIMEOUTS * max(timeouts)
     is_busy = all(each and each.start <= chaos.start and (each.until or end) >= end for each in works)
     may_change = any(each.members for each in spec.services) or not {*kinds} <= {*FaultKind, *RELATIVES}
     is_wanted = "kill" in chaos.kinds and chaos.profile != "calm" and not chaos.unfair
     return time if is_wanted and is_busy and all(timeouts) and not may_change and 2 * time <= chaos.duration else 0
+
+
+VARIED_SHARES = ("get", "put", "cas", "append", "create", "set", "delete")
+"""The operations of which a swarm may ask for more, where a workload has them."""
 
 
 def _variations(spec: Spec, steps: str) -> Iterator[tuple[str, tuple[str, ...]]]:
@@ -232,11 +240,11 @@ def _variations(spec: Spec, steps: str) -> Iterator[tuple[str, tuple[str, ...]]]
     for service in spec.services:
         name, work = service.name, spec.work(service.name)
         if work is not None:
-            shares = {each: getattr(work, each) for each in ("get", "put", "cas", "append", "create", "set", "delete")}
+            shares = {each: getattr(work, each) for each in VARIED_SHARES if each in work.MIX}
             yield "workload", ("", *(f"workload.{name}.rate={each}" for each in (work.rate // 3 + 1, work.rate * 2)))
             yield "workload", ("", *(f"workload.{name}.{each}" for each in ("keys=3", "keys=8", "skew=1")))
             yield "workload", ("", *(f"workload.{name}.{each}={4 * share}" for each, share in shares.items() if share))
-        for alternatives in system_of(service.kind).variations:
+        for alternatives in system_of(service.kind).fault_model.variations:
             if not any(_is_set(cluster[name], each) for each in " ".join(alternatives).split()):
                 yield (
                     "settings",

@@ -102,7 +102,7 @@ def _misfortunes(chaos: Chaos, seed: int | str, spec: Spec, requests: Sequence[A
 
 def _with_leader(spec: Spec) -> str:
     """The first service with a leader, which is the target of all misfortunes of leaders; empty if there is none."""
-    return next((each.name for each in spec.services if "leader" in system_of(each.kind).roles), "")
+    return next((each.name for each in spec.services if "leader" in system_of(each.kind).inspection.roles), "")
 
 
 def service_faults(spec: Spec, requests: Sequence[Ask]) -> tuple[ServiceFaults, ...]:
@@ -113,7 +113,7 @@ def service_faults(spec: Spec, requests: Sequence[Ask]) -> tuple[ServiceFaults, 
     order = (*names(), *HOSTS)
     found: dict[tuple[str, ...], ServiceFaults] = {}
     for service in sorted(spec.services, key=lambda each: order.index(each.kind)):
-        made = system_of(service.kind).storm(service, requests, spec.clients)
+        made = system_of(service.kind).fault_model.faults(service, requests, spec.clients)
         if made is not None:
             found.setdefault(made.kinds, made)
     return tuple(found.values())

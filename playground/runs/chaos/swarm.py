@@ -60,12 +60,16 @@ class Strike(NamedTuple):
 
 
 class ExtraRequests:
-    """The `System.errands` of all services, as a `ServiceStorm`."""
+    """The `FaultModel.extra_requests` of all services, as a `ServiceStorm`."""
 
     kinds = (EXTRA_REQUEST,)
 
     def __init__(self, spec: Spec) -> None:
-        texts = (text.format(service=each.name) for each in spec.services for text in system_of(each.kind).errands)
+        texts = (
+            text.format(service=each.name)
+            for each in spec.services
+            for text in system_of(each.kind).fault_model.extra_requests
+        )
         self._spec, self._texts = spec, tuple(texts)
 
     def begin(self, weather: FaultDraws) -> None:
@@ -95,7 +99,9 @@ class Swarm(FaultGenerator, Watchful):
         self._strikes: list[Strike] = []
         """Those under way, oldest first."""
         self._moments = Moments(spec.clients)
-        self._has_leaders = any(role in LEADING for each in spec.services for role in system_of(each.kind).roles)
+        self._has_leaders = any(
+            role in LEADING for each in spec.services for role in system_of(each.kind).inspection.roles
+        )
 
     @property
     def end(self) -> int:
@@ -156,8 +162,10 @@ class Swarm(FaultGenerator, Watchful):
     def _leading(self) -> str:
         service = self.any(self.session.spec.services).name
         system = self.session.system(service)
-        roles = (each for each in system.roles if each in LEADING)
-        return next((name for each in roles for name in system.in_role(self.session.world, service, each)), "")
+        roles = (each for each in system.inspection.roles if each in LEADING)
+        return next(
+            (name for each in roles for name in system.inspection.in_role(self.session.world, service, each)), ""
+        )
 
     def _victims(self, kind: str, moment: Moment) -> Names:
         if kind.startswith("client-"):

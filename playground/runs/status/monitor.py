@@ -141,7 +141,7 @@ class ServiceMonitor:
         kind = reporter_of(system_of(service.kind))
         self._world, self._name, self._clients = world, service.name, clients
         self.reporter = kind(world, service, clients, monitor.tell)
-        self.requests = Requests(self.reporter.system.reading, kind, patience)
+        self.requests = Requests(self.reporter.system.requests.reading, kind, patience)
         self.lane: list[tuple[int, Health]] = []
         self.latest = Status(Health.DOWN, "starting", "The servers are starting.")
         """The status at the last look, which costs nothing to read."""

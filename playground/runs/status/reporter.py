@@ -82,7 +82,7 @@ class Reporter:
 
     def episode_of(self, packet: Arrival) -> str:
         """What a message under way is part of; empty for routine."""
-        return self.episodes.get(type(self.system.carried(packet.message) or packet.message), "")
+        return self.episodes.get(type(self.system.messaging.payload(packet.message) or packet.message), "")
 
     def is_ready(self) -> bool:
         """Whether a new service has finished its start, beyond being healthy."""
@@ -95,7 +95,11 @@ class Reporter:
         self._tell(Line(self.world.now, self.service, text, tuple(nodes), health, is_outcome))
 
     def _leader(self) -> str:
-        leaders = self.system.in_role(self.world, self.service, "leader") if "leader" in self.system.roles else ()
+        leaders = (
+            self.system.inspection.in_role(self.world, self.service, "leader")
+            if "leader" in self.system.inspection.roles
+            else ()
+        )
         return leaders[0] if leaders else ""
 
 
@@ -106,5 +110,7 @@ def cites(turn: Turn, rule: Rule) -> bool:
 
 def reporter_of(system: System) -> type[Reporter]:
     """The class that reports on services of this system."""
-    found: type[Reporter] = import_module(system.reporter).REPORTER if system.reporter else Reporter
+    found: type[Reporter] = (
+        import_module(system.inspection.reporter).REPORTER if system.inspection.reporter else Reporter
+    )
     return found

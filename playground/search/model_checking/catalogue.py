@@ -27,7 +27,7 @@ def models() -> dict[str, Model]:
 
 def models_of(system: str) -> dict[str, Model]:
     """The models of one system by name; empty if it has none."""
-    room = system_of(system).models
+    room = system_of(system).checking.models
     return import_module(room).models() if room else {}
 
 

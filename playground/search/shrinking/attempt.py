@@ -121,5 +121,5 @@ class Attempt:
         )
 
     def _text(self, made: WorkloadOperation) -> str:
-        ask = self._session.system(made.service).as_request(made.command)
+        ask = self._session.system(made.service).requests.as_request(made.command)
         return write(replace(ask, client=made.client, service=made.service)) if request_of(type(ask.wish)) else ""

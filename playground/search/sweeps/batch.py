@@ -113,5 +113,5 @@ def version() -> str:
 def identity(scenario: Scenario) -> str:
     """A hash of everything in a scenario that decides its runs, with the files that its services run."""
     decisive = scenario.spec, [each.step for each in scenario.lines], scenario.chaos, scenario.expect.settle
-    files = (path for each in scenario.spec.services for path in system_of(each.kind).files(each))
+    files = (path for each in scenario.spec.services for path in system_of(each.kind).user_code.files(each))
     return hash_of_files(msgspec.json.encode(decisive), files)[:16]

@@ -41,7 +41,7 @@ class EventLog:
     def __init__(self, services: Iterable[ServiceSpec], limit: int | None = None) -> None:
         self.systems = {each.name: system_of(each.kind) for each in services}
         """The system of each service, by the service's name."""
-        self.services = {name: system.log() for name, system in self.systems.items()}
+        self.services = {name: system.messaging.log() for name, system in self.systems.items()}
         """What is remembered of each service, by its name."""
         self.lines: deque[Happening] = deque(maxlen=limit)
         self.total = 0

@@ -193,7 +193,9 @@ def _arguments(function: str, cluster: ClusterNames) -> list[str]:
             return [*cluster.services, *cluster.nodes]
         case "SERVICE":
             return [
-                each.name for each in cluster.spec.services if function not in roles() or system_of(each.kind).roles
+                each.name
+                for each in cluster.spec.services
+                if function not in roles() or system_of(each.kind).inspection.roles
             ]
         case word:
             return cluster.named((word,))
@@ -208,13 +210,18 @@ class ClusterNames:
         names = world.names if world else spec.nodes
         self.nodes = [name for name in names if name not in spec.clients]
         systems = {each.name: system_of(each.kind) for each in spec.services}
-        self.roles = [f"{role}({name})" for role in roles() for name in systems if role in systems[name].roles]
-        self.places = [place for each in systems.values() for place in each.places]
+        self.roles = [
+            f"{role}({name})" for role in roles() for name in systems if role in systems[name].inspection.roles
+        ]
+        self.places = [place for each in systems.values() for place in each.inspection.selectors]
 
     def commands(self, service: str) -> list[str]:
-        """Verbs that are valid only after the name of the service; see `System.commands`."""
+        """Verbs that are valid only after the name of the service; see `Requests.commands`."""
         return [
-            command for each in self.spec.services if each.name == service for command in system_of(each.kind).commands
+            command
+            for each in self.spec.services
+            if each.name == service
+            for command in system_of(each.kind).requests.commands
         ]
 
     def named(self, words: Iterable[str]) -> list[str]:
@@ -254,7 +261,9 @@ class ClusterNames:
         """Keys that need no quotes."""
         if self.world is None:
             return []
-        found = (key for each in self.spec.services for key in system_of(each.kind).keys(self.world, each.name))
+        found = (
+            key for each in self.spec.services for key in system_of(each.kind).inspection.keys(self.world, each.name)
+        )
         return sorted({key for key in found if is_bare(key)})
 
     def _held(self, word: str) -> list[str]:
@@ -262,7 +271,9 @@ class ClusterNames:
         if self.world is None:
             return []
         found = [
-            name for each in self.spec.services for name in system_of(each.kind).names(self.world, each.name, word)
+            name
+            for each in self.spec.services
+            for name in system_of(each.kind).inspection.completions(self.world, each.name, word)
         ]
         return [name for name in dict.fromkeys(found) if write_place(name) == name]
 

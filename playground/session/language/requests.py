@@ -51,7 +51,7 @@ class Request(NamedTuple):
     makes_node: bool = False
     """Whether the node is created if it does not exist."""
     picks_client: bool = False
-    """Whether `System.resolve` chooses the client if the command names none."""
+    """Whether `Requests.resolve` chooses the client if the command names none."""
     read_in: Callable[[Any, Session], Record] | None = None
     """Reads the request's input from a file on this machine, before the request is recorded."""
     needs_input: Callable[[Any], bool] | None = None

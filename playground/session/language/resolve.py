@@ -269,8 +269,8 @@ class Resolution:
         request = self._resolved_request(command.wish)
         row = request_of(type(request))
         if row is not None and row.picks_client and command.client is None:
-            return kind.resolve(Ask(request, None, service.name, command.reach), service, self.world)
-        return kind.resolve(Ask(request, client, service.name, command.reach), service, self.world)
+            return kind.requests.resolve(Ask(request, None, service.name, command.reach), service, self.world)
+        return kind.requests.resolve(Ask(request, client, service.name, command.reach), service, self.world)
 
     def _of_a_socket(self, command: Ask) -> Ask:
         if command.client not in self.spec.gateways:
@@ -353,7 +353,7 @@ class Resolution:
         """A role by itself, as in `kill leader`, is that of the first service that has such a role."""
         if not isinstance(who, Named) or who.name not in ROLES or who.name in self.world.names:
             return who
-        services = (each.name for each in self.spec.services if who.name in system_of(each.kind).roles)
+        services = (each.name for each in self.spec.services if who.name in system_of(each.kind).inspection.roles)
         return InRole(who.name, next(services, self.spec.services[0].name))
 
     def names(self, who: Who) -> tuple[str, ...]:
@@ -402,7 +402,7 @@ class Resolution:
         self._known("service", service, tuple(each.name for each in self.spec.services))
         self._must_be_possible(InRole(role, service))
         kind = next(each.kind for each in self.spec.services if each.name == service)
-        return system_of(kind).in_role(self.world, service, role)
+        return system_of(kind).inspection.in_role(self.world, service, role)
 
     def _in_role(self, role: str, service: str) -> str:
         found = self._all_in_role(role, service)
@@ -414,8 +414,8 @@ class Resolution:
     def _placed(self, placed: PlaceSelector) -> str:
         """Ask the first service whose kind has such places."""
         self._must_be_possible(placed)
-        service = next(each for each in self.spec.services if placed.place in system_of(each.kind).places)
-        return system_of(service.kind).place(placed, service.name, self.world, self.dice, self.taken)
+        service = next(each for each in self.spec.services if placed.place in system_of(each.kind).inspection.selectors)
+        return system_of(service.kind).inspection.select(placed, service.name, self.world, self.dice, self.taken)
 
     def _some(self, choice: Choice) -> tuple[str, ...]:
         match choice:

@@ -332,12 +332,12 @@ def question_for(name: str, words: Sequence[str]) -> Question | None:
 
 def roles() -> tuple[str, ...]:
     """`ROLES`, and those of the systems of other packages, which are loaded for that."""
-    return (*ROLES, *(role for system in from_elsewhere() for role in system.roles))
+    return (*ROLES, *(role for system in from_elsewhere() for role in system.inspection.roles))
 
 
 def asked_of_services() -> tuple[str, ...]:
     """What a condition can ask as `WORD(SERVICE)`, beyond `QUESTIONS`: roles, and questions of other packages."""
-    return (*roles(), *(question for system in from_elsewhere() for question in system.questions))
+    return (*roles(), *(question for system in from_elsewhere() for question in system.inspection.questions))
 
 
 PLACES = tuple(each for room in _FORMS for each in room.places)

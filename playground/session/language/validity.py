@@ -26,14 +26,14 @@ def names_of(spec: Spec) -> Names:
 
 def checks_of(spec: Spec) -> tuple[str, ...]:
     """The checks of all services. If two have a check of one name, the service comes first: `raft2:same-store`."""
-    own = [(service.name, name) for service in spec.services for name in system_of(service.kind).checks]
+    own = [(service.name, name) for service in spec.services for name in system_of(service.kind).checking.names]
     names = [name for _, name in own]
     return tuple(name if names.count(name) == 1 else f"{service}:{name}" for service, name in own)
 
 
 def messages_of(spec: Spec) -> tuple[str, ...]:
     """The types of the messages of all services, by name; empty if a system does not say which it has."""
-    kinds = [system_of(each.kind).messages for each in spec.services]
+    kinds = [system_of(each.kind).messaging.types for each in spec.services]
     return tuple(sorted({each.__name__ for kind in kinds for each in kind})) if all(kinds) else ()
 
 
@@ -45,11 +45,11 @@ def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:
             refusals = [system_of(each.kind).refuses(saying, each.name) for each in asked]
             return refusals[0] if refusals and all(refusals) else ""
         case InRole(role, service):
-            roles = next((system_of(each.kind).roles for each in services if each.name == service), (role,))
+            roles = next((system_of(each.kind).inspection.roles for each in services if each.name == service), (role,))
             there = f"; its roles are {', '.join(roles)}" if roles else ": its servers are all alike"
             return "" if role in roles else f"{service} has no {role}{there}"
         case _:
-            if any(saying.place in system_of(each.kind).places for each in services):
+            if any(saying.place in system_of(each.kind).inspection.selectors for each in services):
                 return ""
-            owner = next((each for each in names() if saying.place in system_of(each).places), "")
+            owner = next((each for each in names() if saying.place in system_of(each).inspection.selectors), "")
             return f"{saying.place}() is asked of a service of kind {owner}, and this cluster has none"

@@ -151,7 +151,7 @@ class Reach(Record, frozen=True):
 class PluginRequest(Record, frozen=True, tag="Said"):
     """A request to a system from another package, such as `token: pass n2 5`. Its verbs are not reserved words.
 
-    `System.commands` converts it to a record.
+    `Requests.commands` converts it to a record.
     """
 
     verb: str

@@ -31,9 +31,9 @@ def planted_bugs() -> dict[str, PlantedBug]:
     """Every planted bug by its name, in the order of the systems."""
     found: dict[str, PlantedBug] = {}
     for system in (*map(system_of, BUILT_IN), *from_elsewhere()):
-        if not system.mutations:
+        if not system.checking.planted_bugs:
             continue
-        collection: Collection = import_module(system.mutations).COLLECTION
+        collection: Collection = import_module(system.checking.planted_bugs).COLLECTION
         for each in collection.mutations:
             assert each.name not in found, f"two planted bugs are called {each.name}"
             found[each.name] = PlantedBug(system.name, collection.storm, each, each.name in collection.benchmark)

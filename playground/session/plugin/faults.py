@@ -1,11 +1,15 @@
-"""How a system adds faults of its own to the random faults of nodes and links."""
+"""Which faults a system claims to survive, and those that it adds to the random faults of nodes and links."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from playground.session.language.steps import StepActions
+from playground.session.language.values import Ask
+
+if TYPE_CHECKING:
+    from playground.session.spec import ServiceSpec
 
 T = TypeVar("T")
 
@@ -46,3 +50,27 @@ class ServiceFaults(Protocol):
 
     def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
         """Generate a fault of this kind that ends after `lasts` us."""
+
+
+class FaultModel:
+    """What random fault schedules and swarm tests need to know of a system."""
+
+    variations: tuple[tuple[str, ...], ...] = ()
+    """Settings under which it keeps its guarantee, for a swarm to draw from. Each tuple has alternatives to the
+    default, such as `("reads=log", "reads=lease lease_drift_bound=50ms")` or `("client.linger=5ms",)`."""
+    unfair_with: tuple[tuple[str, str], ...] = ()
+    """Pairs of a kind of fault and a setting of `variations` under which the system does not claim to survive it."""
+    extra_requests: tuple[str, ...] = ()
+    """Steps with requests that no workload makes, for a swarm to add. `{service}` stands for the service's name."""
+
+    def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> ServiceFaults | None:
+        """The service's own faults. `asked` are the requests in the scenario's steps."""
+        return None
+
+    def budget(self, settings: Any) -> int | None:
+        """How many servers may be out while the service still serves all clients; None for any minority."""
+        return None
+
+    def election_timeout(self, settings: Any) -> int | None:
+        """The longest election timeout (us), if any healthy majority serves clients whatever the other servers do."""
+        return None

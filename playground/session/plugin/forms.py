@@ -65,7 +65,7 @@ class Forms(Record, frozen=True):
     """What completion offers after some words of a sentence; of several matches, the longest counts.
 
     `"group NAME add": ("CLIENT",)` offers clients. Capitals in a key are a terminal of the grammar; `_` is any word.
-    Capitals in a value are placeholders for names, as in forms; `System.names` has those of a single system.
+    Capitals in a value are placeholders for names, as in forms; `Inspection.completions` has those of a single system.
     """
     flags: Mapping[str, Flags] = {}
     """What completion offers for flags, by their terminal."""

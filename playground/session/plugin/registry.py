@@ -98,7 +98,7 @@ def _loaded(entry: EntryPoint) -> System:
         found = entry.load()
     except Exception as error:
         raise BadInput(f"the system {entry.name} ({entry.value}) cannot be loaded: {error}") from error
-    seam = getattr(found, "seam", None)
+    seam = getattr(found, "api_version", getattr(found, "seam", None))
     if seam != API_VERSION or not isinstance(found, System):
         raise BadInput(
             f"the system {entry.name} ({entry.value}) was made for seam {seam}, and this is seam {API_VERSION}"

@@ -1,4 +1,4 @@
-"""How a system appears in the cluster that `playground` opens (`System.showing`)."""
+"""How a system appears in the clusters that open when no scenario is named."""
 
 from __future__ import annotations
 
@@ -24,3 +24,14 @@ class Showing(msgspec.Struct, frozen=True, kw_only=True):
     own_clients: Mapping[str, Mapping[str, Any]] = {}
     """Client machines that only this service uses, with their further settings. They run no workload, so that one can
     be killed without disturbing another service."""
+
+
+class Demo(msgspec.Struct, frozen=True, kw_only=True):
+    """Whether and how a system takes part in those clusters."""
+
+    workload: WorkloadSpec | None = None
+    """What its clients do there, at a rate that one can follow. None leaves the system out."""
+    settings: Mapping[str, Any] = {}
+    """The settings of its servers there that differ from the defaults."""
+    showing: Showing | None = None
+    """Its part of the cluster that `playground` opens, if that differs from `workload` and `settings`."""

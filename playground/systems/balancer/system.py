@@ -11,15 +11,24 @@ from algorithms.balancer.view import BalancerView, WorkerView
 from algorithms.machine import Record, counted
 from nodes.node import Factory
 from nodes.world import World
+from playground.checks.histories.history import HistoryRecorder
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES, SOME, Range
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceLog
 from playground.session.language.names import no_such
-from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask, Named, Reach
-from playground.session.plugin.system import System
-from playground.session.workload import WorkloadSpec, strange_to
+from playground.session.plugin.system import (
+    Checker,
+    Checking,
+    Inspection,
+    Machines,
+    Messaging,
+    Requests,
+    System,
+    Workloads,
+)
+from playground.session.workload import WorkloadSpec
 from playground.systems.balancer.checks import PROMISES, BalancerChecker
 from playground.systems.balancer.ledger import BalancerLedger, section, views
 from playground.systems.replicated.verbs import Members
@@ -32,63 +41,10 @@ if TYPE_CHECKING:
 VERBS = ("get", "members")
 
 
-def server(name: str, nodes: tuple[str, ...], settings: BalancerSettings) -> Factory:
-    if name in nodes[: settings.balancers]:
-        return partial(Balancer, nodes[settings.balancers :], settings)
-    return partial(Worker, name, settings)
-
-
-def client(name: str, nodes: tuple[str, ...], settings: BalancerClientSettings) -> Factory:
-    return partial(BalancerClient, name, nodes, settings)
-
-
 def balancers(nodes: tuple[str, ...], settings: Record) -> tuple[str, ...]:
     """The balancers among a service's first members."""
     assert isinstance(settings, BalancerSettings)
     return nodes[: settings.balancers]
-
-
-def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
-    if not isinstance(settings, BalancerSettings):
-        return
-    members = table.all_of("members", nodes, ()) or nodes
-    if settings.balancers >= len(members):
-        raise table.wrong(
-            "balancers",
-            f"with {counted(settings.balancers, 'balancer')} among {counted(len(members), 'node')}, no worker is left",
-        )
-    workers = [name for name in nodes if name not in balancers(members, settings)]
-    for name in settings.slow_workers:
-        if name not in workers:
-            raise table.wrong("slow_workers", no_such("worker", name, workers, workers))
-
-
-def check_workload(table: Table, workload: WorkloadSpec, settings: Record, nodes: tuple[str, ...]) -> None:
-    if key := strange_to(("get",), workload):
-        raise table.wrong(key, f'a balancer workload has no "{key}"; its only operation is get')
-    if not workload.get:
-        raise table.wrong("get", "a balancer workload needs get with a share above 0")
-
-
-# ---------------------------------------------------------------- commands
-
-
-def refusal(ask: Ask, service: str) -> str:
-    if (verb := verb_of(ask.wish)) not in VERBS:
-        return f'{service} has no command "{verb}"; it has {", ".join(VERBS)}'
-    return f"{service} has no --n and --r: one worker serves a request" if ask.reach != Reach() else ""
-
-
-def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
-    if isinstance(ask.wish, Members) and not _pool(ask.wish, service, world).workers:
-        raise BadInput(f"{service.name} needs at least one worker, and these nodes are its balancers")
-    return ask
-
-
-def request(ask: Ask, session: Session) -> Record:
-    if not isinstance(ask.wish, Members):
-        return ask.wish
-    return _pool(ask.wish, next(each for each in session.spec.services if each.name == ask.service), session.world)
 
 
 def _pool(members: Members, service: ServiceSpec, world: World) -> Pool:
@@ -97,23 +53,12 @@ def _pool(members: Members, service: ServiceSpec, world: World) -> Pool:
     return Pool(tuple(name for name in world.names if Named(name) in members.voters and name not in staying))
 
 
-# ---------------------------------------------------------------- how it is doing
-
-
 class BalancerLog(ServiceLog):
     """Changes of the pool stand out; single requests do not."""
 
     requests: ClassVar = (Request, Job)
     responses: ClassVar = (Response, Finished, Busy)
     notes: ClassVar = {rules.HEALTH: Sort.SUSPICION, rules.FAIL_OVER: Sort.SUSPICION, rules.POOL: Sort.EPOCH}
-
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    fronts, workers = views(world, service, BalancerView), views(world, service, WorkerView)
-    return (
-        *(f"{name}: balancer, {counted(view.pending, 'request')} in progress" for name, view in fronts.items()),
-        *(f"{name}: worker, {counted(view.queue, 'job')}" for name, view in workers.items()),
-    )
 
 
 class Settling:
@@ -135,6 +80,95 @@ class Settling:
         return next((f"{each.name} was out of rotation" for pool in pools for each in pool if not each.healthy), "")
 
 
+class BalancerMachines(Machines):
+    settings, client_settings = BalancerSettings, BalancerClientSettings
+    ranges = {
+        "balancers": NODES,
+        "load_bound": Range(100, 10_000),
+        "slowdown": Range(1, 1_000),
+        "retries": Range(0, 100),
+        "unhealthy_after": SOME,
+    }
+    contacts = staticmethod(balancers)
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: BalancerSettings) -> Factory:
+        if name in nodes[: settings.balancers]:
+            return partial(Balancer, nodes[settings.balancers :], settings)
+        return partial(Worker, name, settings)
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: BalancerClientSettings) -> Factory:
+        return partial(BalancerClient, name, nodes, settings)
+
+    def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
+        if not isinstance(settings, BalancerSettings):
+            return
+        members = table.all_of("members", nodes, ()) or nodes
+        if settings.balancers >= len(members):
+            among = f"{counted(settings.balancers, 'balancer')} among {counted(len(members), 'node')}"
+            raise table.wrong("balancers", f"with {among}, no worker is left")
+        workers = [name for name in nodes if name not in balancers(members, settings)]
+        for name in settings.slow_workers:
+            if name not in workers:
+                raise table.wrong("slow_workers", no_such("worker", name, workers, workers))
+
+
+class BalancerRequests(Requests):
+    verbs = VERBS
+
+    def refusal(self, ask: Ask, service: str) -> str:
+        quorums = f"{service} has no --n and --r: one worker serves a request"
+        return super().refusal(ask, service) or (quorums if ask.reach != Reach() else "")
+
+    def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
+        if isinstance(ask.wish, Members) and not _pool(ask.wish, service, world).workers:
+            raise BadInput(f"{service.name} needs at least one worker, and these nodes are its balancers")
+        return ask
+
+    def request(self, ask: Ask, session: Session) -> Record:
+        if not isinstance(ask.wish, Members):
+            return ask.wish
+        return _pool(ask.wish, next(each for each in session.spec.services if each.name == ask.service), session.world)
+
+
+class BalancerWorkload(WorkloadSpec, frozen=True):
+    """Every request is a get."""
+
+    MIX = ("get",)
+
+    get: int = 1
+
+
+class BalancerMessaging(Messaging):
+    types = get_args(Message)
+    log = BalancerLog
+
+
+class BalancerInspection(Inspection):
+    roles = ("balancer", "worker")
+    reporter = "playground.systems.balancer.status"
+    ledger = staticmethod(BalancerLedger)
+    section = staticmethod(section)
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        fronts, workers = views(world, service, BalancerView), views(world, service, WorkerView)
+        return (
+            *(f"{name}: balancer, {counted(view.pending, 'request')} in progress" for name, view in fronts.items()),
+            *(f"{name}: worker, {counted(view.queue, 'job')}" for name, view in workers.items()),
+        )
+
+
+class BalancerChecking(Checking):
+    names = tuple(PROMISES)
+    planted_bugs = "playground.systems.balancer.mutations"
+    watcher = staticmethod(BalancerChecker)
+    settling = staticmethod(Settling)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        return (BalancerChecker(world, service.name),)
+
+
 SYSTEM = System(
     name="balancer",
     guarantee="stores nothing; a request is served while one balancer and one worker with room can be reached",
@@ -146,35 +180,10 @@ SYSTEM = System(
         "retry budget": "A limit on retries, as a share of the requests.",
         "load shedding": "Refusing work at once that could not be done in time.",
     },
-    server=server,
-    settings=BalancerSettings,
-    ranges={
-        "balancers": NODES,
-        "load_bound": Range(100, 10_000),
-        "slowdown": Range(1, 1_000),
-        "retries": Range(0, 100),
-        "unhealthy_after": SOME,
-    },
-    client=client,
-    contacts=balancers,
-    client_settings=BalancerClientSettings,
-    check=check,
-    usual_workload=WorkloadSpec(get=1, put=0, cas=0, append=0),
-    check_workload=check_workload,
-    verbs=VERBS,
-    refusal=refusal,
-    resolve=resolve,
-    request=request,
-    log=BalancerLog,
-    messages=get_args(Message),
-    roles=("balancer", "worker"),
-    reporter="playground.systems.balancer.status",
-    status=status,
-    ledger=BalancerLedger,
-    section=section,
-    watcher=BalancerChecker,
-    checks=tuple(PROMISES),
-    judges=lambda world, service, clients, history: (BalancerChecker(world, service.name),),
-    settling=Settling,
-    mutations="playground.systems.balancer.mutations",
+    machines=BalancerMachines(),
+    requests=BalancerRequests(),
+    workloads=Workloads(BalancerWorkload()),
+    messaging=BalancerMessaging(),
+    inspection=BalancerInspection(),
+    checking=BalancerChecking(),
 )

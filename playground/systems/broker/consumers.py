@@ -9,7 +9,7 @@ from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import Consume
 from nodes.world import World
 from playground.io.errors import BadInput
-from playground.session.plugin.changes import Consumer
+from playground.session.plugin.inspection import Consumer
 from playground.systems.broker import overview
 
 if TYPE_CHECKING:

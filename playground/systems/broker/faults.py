@@ -103,8 +103,8 @@ def _killed(who: Who, lasts: int) -> StepActions:
     return StepAction(OnNodes("kill", (who,))), StepAction(OnNodes("restart", it), lasts)
 
 
-def storm(service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> BrokerFaults:
-    """The storm on this service. It disturbs the topic and the group that the scenario's requests create."""
+def faults_for(service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> BrokerFaults:
+    """The faults of this service. They disturb the topic and the group that the scenario's requests create."""
     found = BrokerFaults(service.name)
     for ask in asked:
         match ask.wish:

@@ -83,7 +83,7 @@ class BrokerLog(ServiceLog):
 
 
 def carried(message: Record) -> Record:
-    """See `System.carried`."""
+    """See `Messaging.payload`."""
     return message.message if isinstance(message, MetadataQuorum) else message
 
 

@@ -12,7 +12,6 @@ from algorithms.broker.transactions.transaction import LAST_EPOCH
 from algorithms.machine import Record
 from playground.io.escaping import brief
 from playground.io.ranges import COUNT, NODES, SOME, TIME_OR_NONE, Range, Ranges
-from playground.session.workload import WorkloadSpec, strange_to
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
@@ -104,13 +103,3 @@ def _check_fetching(table: Table, settings: BrokerSettings) -> None:
     if settings.replica_fetch_wait_max > settings.replica_fetch_timeout:
         sentence = "replica_fetch_timeout may not be shorter than replica_fetch_wait_max, or idle fetches time out"
         raise table.wrong("replica_fetch_timeout", sentence)
-
-
-def check_workload(table: Table, workload: WorkloadSpec, settings: Record, nodes: tuple[str, ...]) -> None:
-    """Raise BadInput if clients of brokers cannot run this workload."""
-    if key := strange_to(("produce", "transact"), workload):
-        raise table.wrong(key, f'brokers have no "{key}"; their workload consists of "produce" and "transact"')
-    if workload.produce + workload.transact == 0:
-        raise table.wrong("produce", "a workload needs a share above 0 for produce or transact")
-    if not workload.topic:
-        raise table.wrong("topic", "a workload needs a topic to produce to")

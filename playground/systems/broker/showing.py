@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from playground.session.plugin.showing import Showing
-from playground.session.workload import WorkloadSpec
+from playground.systems.broker.workload import BrokerWorkload
 
 TOPIC, GROUP, PARTITIONS = "orders", "billing", 6
 CONSUMERS = 2
@@ -11,9 +11,7 @@ CONSUMERS = 2
 
 SHOWING = Showing(
     place=3,
-    workload=WorkloadSpec(
-        keys=12, get=0, put=0, cas=0, append=0, produce=1, topic=TOPIC, round_robin=PARTITIONS, start=300_000
-    ),
+    workload=BrokerWorkload(keys=12, topic=TOPIC, round_robin=PARTITIONS, start=300_000),
     settings={
         "initial_topics": (TOPIC,),
         "num_partitions": PARTITIONS,

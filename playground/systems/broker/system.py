@@ -18,72 +18,37 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
-from playground.session.plugin.system import Checker, System
-from playground.session.workload import WorkloadSpec
+from playground.session.plugin.system import (
+    Checker,
+    Checking,
+    Demo,
+    FaultModel,
+    Inspection,
+    Machines,
+    Messaging,
+    Requests,
+    System,
+)
 from playground.systems.broker import checks
 from playground.systems.broker.checks.invariants import BrokerInvariants
 from playground.systems.broker.consumers import consumers
-from playground.systems.broker.faults import storm
+from playground.systems.broker.faults import faults_for
 from playground.systems.broker.ledger import BrokerLedger
 from playground.systems.broker.log import BrokerLog, carried
 from playground.systems.broker.overview import brokers, groups, newest_image
 from playground.systems.broker.reading import BrokerReading, answer
 from playground.systems.broker.section import section_of
-from playground.systems.broker.settings import CLIENT_RANGES, RANGES, check, check_workload
+from playground.systems.broker.settings import CLIENT_RANGES, RANGES, check
 from playground.systems.broker.settling import BrokerSettling, repair_time
 from playground.systems.broker.showing import SHOWING
 from playground.systems.broker.validation import PLACES, VERBS, place, refusal, request, resolve
 from playground.systems.broker.verbs import write_partition
 from playground.systems.broker.watcher import BrokerWatcher
 from playground.systems.broker.welcome import welcome
-from playground.systems.broker.workload import BrokerOperations
+from playground.systems.broker.workload import BrokerWorkload, BrokerWorkloads
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
-
-
-def server(name: str, nodes: tuple[str, ...], settings: BrokerSettings) -> Factory:
-    """A factory of brokers. A node that is not in `nodes` registers as a broker when it boots."""
-    return partial(BrokerMachine, name, nodes, settings)
-
-
-def client(name: str, nodes: tuple[str, ...], settings: BrokerClientSettings) -> Factory:
-    return partial(BrokerClient, name, nodes, settings)
-
-
-def term_of(message: Record) -> int | None:
-    """The term of a controller's `AppendEntries`; None for other messages."""
-    inner = message.message if isinstance(message, MetadataQuorum) else None
-    return inner.term if isinstance(inner, AppendEntries) else None
-
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    return tuple(
-        f"{name}: leads {sum(each.leading is not None for each in state.replicas.values())} of "
-        f"{len(state.replicas)} partitions{', fenced' if state.is_fenced else ''}"
-        for name, state in brokers(world, service).items()
-    )
-
-
-def names(world: World, service: str, what: str) -> Iterable[str]:
-    if what == "GROUP":
-        return groups(world, service)
-    image = newest_image(world, service)
-    partitions = [each for each in image.partitions if each.topic not in INTERNAL] if image is not None else []
-    match what:
-        case "TOPIC":
-            return sorted({each.topic for each in partitions})
-        case "TOPIC/N":
-            return map(write_partition, partitions)
-        case _:
-            return ()
-
-
-def judges(
-    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
-) -> tuple[Checker, ...]:
-    assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
-    return (*checks.judges(world, service.name, service.settings, clients), BrokerInvariants(world, service.name))
 
 
 MESSAGES = (*Request.__subclasses__(), *Response.__subclasses__(), MetadataQuorum, *get_args(Message))
@@ -98,52 +63,87 @@ GLOSSARY = {
     "generation": "A set of members of a group with one assignment.",
 }
 
-SYSTEM = System(
-    name="broker",
-    guarantee=(
-        "records acknowledged with acks=all survive as long as one in-sync replica; partitions fail independently"
-    ),
-    glossary=GLOSSARY,
-    server=server,
-    client=client,
-    settings=BrokerSettings,
-    client_settings=BrokerClientSettings,
-    ranges=RANGES,
-    client_ranges=CLIENT_RANGES,
-    check=check,
-    usual_workload=WorkloadSpec(get=0, put=0, cas=0, append=0, delete=0, produce=1, keys=20),
-    check_workload=check_workload,
-    demo_workload=WorkloadSpec(keys=12, get=0, put=0, cas=0, append=0, produce=1, start=1_000_000),
-    # With Kafka's retention of seven days, a screen that stays open would fill the memory.
-    demo_settings={"auto_create_topics_enable": True, "num_partitions": 3, "retention_bytes": 65_536},
-    showing=SHOWING,
-    operations=BrokerOperations,
-    reading=BrokerReading(),
-    verbs=VERBS,
-    refusal=refusal,
-    resolve=resolve,
-    request=request,
-    answer=answer,
-    term_of=term_of,
-    carried=carried,
-    log=BrokerLog,
-    messages=MESSAGES,
-    places=PLACES,
-    place=place,
-    reporter="playground.systems.broker.status",
-    status=status,
-    names=names,
-    welcome=welcome,
-    consumers=consumers,
-    ledger=BrokerLedger,
-    section=section_of,
-    watcher=BrokerWatcher,
-    checks=(*checks.NAMES, INVARIANTS),
-    judges=judges,
-    storm=storm,
-    settling=BrokerSettling,
-    repair_time=repair_time,
-    variations=(
+
+class BrokerMachines(Machines):
+    settings, ranges = BrokerSettings, RANGES
+    client_settings, client_ranges = BrokerClientSettings, CLIENT_RANGES
+    validate = staticmethod(check)
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: BrokerSettings) -> Factory:
+        """A factory of brokers. A node that is not in `nodes` registers as a broker when it boots."""
+        return partial(BrokerMachine, name, nodes, settings)
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: BrokerClientSettings) -> Factory:
+        return partial(BrokerClient, name, nodes, settings)
+
+
+class BrokerRequests(Requests):
+    verbs = VERBS
+    reading = BrokerReading()
+    refusal = staticmethod(refusal)
+    resolve = staticmethod(resolve)
+    request = staticmethod(request)
+    answer = staticmethod(answer)
+
+
+class BrokerMessaging(Messaging):
+    types = MESSAGES
+    log = BrokerLog
+    payload = staticmethod(carried)
+
+    def term_of(self, message: Record) -> int | None:
+        """The term of a controller's `AppendEntries`; None for other messages."""
+        inner = message.message if isinstance(message, MetadataQuorum) else None
+        return inner.term if isinstance(inner, AppendEntries) else None
+
+
+class BrokerInspection(Inspection):
+    selectors = PLACES
+    reporter = "playground.systems.broker.status"
+    select = staticmethod(place)
+    welcome = staticmethod(welcome)
+    consumers = staticmethod(consumers)
+    ledger = staticmethod(BrokerLedger)
+    section = staticmethod(section_of)
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        return tuple(
+            f"{name}: leads {sum(each.leading is not None for each in state.replicas.values())} of "
+            f"{len(state.replicas)} partitions{', fenced' if state.is_fenced else ''}"
+            for name, state in brokers(world, service).items()
+        )
+
+    def completions(self, world: World, service: str, what: str) -> Iterable[str]:
+        if what == "GROUP":
+            return groups(world, service)
+        image = newest_image(world, service)
+        partitions = [each for each in image.partitions if each.topic not in INTERNAL] if image is not None else []
+        match what:
+            case "TOPIC":
+                return sorted({each.topic for each in partitions})
+            case "TOPIC/N":
+                return map(write_partition, partitions)
+            case _:
+                return ()
+
+
+class BrokerChecking(Checking):
+    names = (*checks.NAMES, INVARIANTS)
+    planted_bugs = "playground.systems.broker.mutations"
+    watcher = staticmethod(BrokerWatcher)
+    settling = staticmethod(BrokerSettling)
+    repair_time = staticmethod(repair_time)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
+        return (*checks.checkers(world, service.name, service.settings, clients), BrokerInvariants(world, service.name))
+
+
+class BrokerFaultModel(FaultModel):
+    faults = staticmethod(faults_for)
+    variations = (
         ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
         ("broker_session_timeout=450ms",),
         ("offsets_topic_num_partitions=1 transaction_topic_num_partitions=1",) * 3,
@@ -154,8 +154,28 @@ SYSTEM = System(
         ("client.linger=20ms", "client.max_in_flight=1"),
         ("client.session_timeout=1s",),
         ("client.transaction_timeout=1s",),
+    )
+
+
+SYSTEM = System(
+    name="broker",
+    guarantee=(
+        "records acknowledged with acks=all survive as long as one in-sync replica; partitions fail independently"
     ),
-    mutations="playground.systems.broker.mutations",
+    glossary=GLOSSARY,
+    machines=BrokerMachines(),
+    requests=BrokerRequests(),
+    workloads=BrokerWorkloads(),
+    messaging=BrokerMessaging(),
+    inspection=BrokerInspection(),
+    checking=BrokerChecking(),
+    fault_model=BrokerFaultModel(),
+    demo=Demo(
+        workload=BrokerWorkload(keys=12, start=1_000_000),
+        # With Kafka's retention of seven days, a screen that stays open would fill the memory.
+        settings={"auto_create_topics_enable": True, "num_partitions": 3, "retention_bytes": 65_536},
+        showing=SHOWING,
+    ),
     adapter="playground.systems.broker.kafka.adapter",
     earlier_gateway={"kafka_version": "2.3"},
 )

@@ -15,7 +15,7 @@ from algorithms.machine import counted
 from nodes.world import World
 from playground.session.language.values import Ask, Named
 from playground.session.language.write import write
-from playground.session.plugin.changes import Welcome
+from playground.session.plugin.inspection import Welcome
 from playground.systems.broker import overview
 from playground.systems.broker.verbs import Reassign
 

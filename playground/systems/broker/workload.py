@@ -6,15 +6,53 @@ part of the workload: after `consume` they poll on their own.
 
 from __future__ import annotations
 
+from typing import Literal
+
+from msgspec.structs import replace
+
 from algorithms.broker.commands import PollAlone, ProduceRecord, ProduceRecords, Transact
 from algorithms.machine import Record
+from playground.io.ranges import PERCENT, Range
+from playground.io.tables import Table
+from playground.session.plugin.system import Workloads
 from playground.session.workload import Operations, WorkloadSpec
+
+
+class BrokerWorkload(WorkloadSpec, frozen=True):
+    """What producers do."""
+
+    MIX = ("produce", "transact")
+    RANGES = {"records": Range(0, 1_000), "round_robin": Range(0, 200), "batch": Range(1, 1_000), "aborted": PERCENT}
+    CLIENT_FIELDS = ("transactors",)
+
+    keys: int = 20
+    produce: int = 1
+    transact: int = 0
+    """The shares of operations on topics: single records, and transactions."""
+    topic: str = "orders"
+    acks: Literal["", "0", "1", "all"] = ""
+    """The acks setting for single records; empty uses the client's setting."""
+    transactors: tuple[str, ...] = ()
+    """Clients that only perform transactions, whatever the mix of the others."""
+    batch: int = 1
+    """The number of records produced together, as one operation."""
+    records: int = 2
+    """The number of records in a transaction."""
+    aborted: int = 0
+    """The percentage of transactions that are aborted."""
+    poll: bool = False
+    """A transaction also polls its client's topics, and commits those offsets along with its records."""
+    round_robin: int = 0
+    """Single records go to this many partitions in turn, whatever their keys; with 0, the key chooses the partition."""
+
+    def of(self, client: str) -> BrokerWorkload:
+        return replace(self, produce=0, transact=1) if client in self.transactors else self
 
 
 class BrokerOperations(Operations):
     """Creates the requests. A transaction's number decides whether it is aborted, so that no dice are needed."""
 
-    def __init__(self, workload: WorkloadSpec) -> None:
+    def __init__(self, workload: BrokerWorkload) -> None:
         self._topic, self._batch, self._records = workload.topic, workload.batch, max(1, workload.records)
         self._aborted, self._poll, self._acks = workload.aborted, workload.poll, workload.acks
         self._round_robin = workload.round_robin
@@ -50,3 +88,13 @@ class BrokerOperations(Operations):
             ProduceRecord(self._topic, f"{key}.{part}" if part else key, f"{value}/{part + 1}", None, self._acks)
             for part in range(count)
         )
+
+
+class BrokerWorkloads(Workloads):
+    default = BrokerWorkload()
+    operations = staticmethod(BrokerOperations)
+
+    def validate(self, table: Table, workload: BrokerWorkload, settings: Record, nodes: tuple[str, ...]) -> None:
+        super().validate(table, workload, settings, nodes)
+        if not workload.topic:
+            raise table.wrong("topic", "a workload needs a topic to produce to")

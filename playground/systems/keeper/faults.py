@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from algorithms.keeper.commands import CloseSession, Reconnect
@@ -11,7 +10,6 @@ from playground.session.language.values import Ask, Named, OnNodes
 
 if TYPE_CHECKING:
     from playground.session.plugin.faults import FaultDraws
-    from playground.session.spec import ServiceSpec
 
 
 class KeeperFaults:
@@ -37,8 +35,3 @@ class KeeperFaults:
                 return (StepAction(Ask(Reconnect(), client, self.service)),)
             case _:
                 return (StepAction(Ask(CloseSession(), client, self.service)),)
-
-
-def storm(service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
-    """The storm on this service; None if it has no clients."""
-    return KeeperFaults(service.name) if clients else None

@@ -9,13 +9,10 @@ from algorithms.keeper.settings import KeeperSettings
 from algorithms.machine import Record
 from playground.io.errors import nearest
 from playground.io.ranges import SOME, Range, Ranges
-from playground.session.workload import WorkloadSpec, strange_to
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
 
-SHARES = ("create", "set", "get", "delete", "children", "exists", "sync", "multi", "lock", "elect", "queue", "join")
-"""The operations that a workload can have."""
 
 RANGES: Ranges = {
     **dict.fromkeys(("init_limit", "sync_limit", "snap_count", "max_in_flight", "max_data"), SOME),
@@ -56,11 +53,3 @@ def _check_servers(table: Table, settings: KeeperSettings, nodes: tuple[str, ...
 
 def _no_node(key: str, name: str, nodes: tuple[str, ...]) -> str:
     return f'"{key}" names "{name}", which is not a node{nearest(name, nodes)}; nodes are {", ".join(nodes)}'
-
-
-def check_workload(table: Table, workload: WorkloadSpec, settings: Record, nodes: tuple[str, ...]) -> None:
-    """Raise BadInput if clients of a keeper cannot run this workload."""
-    if key := strange_to(SHARES, workload):
-        raise table.wrong(key, f'a keeper has no "{key}"; its workload consists of {", ".join(SHARES)}')
-    if not any(getattr(workload, key) for key in SHARES):
-        raise table.wrong("set", f"a workload needs a share above 0 for at least one of {', '.join(SHARES)}")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, get_args
 
@@ -20,63 +20,35 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
-from playground.session.plugin.showing import Showing
-from playground.session.plugin.system import Checker, System
-from playground.session.workload import WorkloadSpec
+from playground.session.language.values import Ask
+from playground.session.plugin.system import (
+    Checker,
+    Checking,
+    Demo,
+    FaultModel,
+    Inspection,
+    Machines,
+    Messaging,
+    Requests,
+    Showing,
+    System,
+)
 from playground.systems.keeper import checks, overview
 from playground.systems.keeper.checks.invariants import KeeperInvariants
-from playground.systems.keeper.faults import storm
+from playground.systems.keeper.faults import KeeperFaults
 from playground.systems.keeper.forms import FORMS
 from playground.systems.keeper.ledger import KeeperLedger
 from playground.systems.keeper.log import KeeperLog, carried
 from playground.systems.keeper.reading import KeeperReading
 from playground.systems.keeper.section import section_of
-from playground.systems.keeper.settings import RANGES, check, check_workload
+from playground.systems.keeper.settings import RANGES, check
 from playground.systems.keeper.settling import KeeperSettling
 from playground.systems.keeper.validation import PLACES, place, refusal, request, resolve
 from playground.systems.keeper.watcher import KeeperWatcher
-from playground.systems.keeper.workload import KeeperOperations
+from playground.systems.keeper.workload import KeeperWorkload, KeeperWorkloads
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
-
-
-def server(name: str, nodes: tuple[str, ...], settings: KeeperSettings) -> Factory:
-    """A factory of servers. The voters are fixed, so a node that is not in `nodes` is an observer."""
-    return partial(KeeperMachine, name, nodes, settings)
-
-
-def client(name: str, nodes: tuple[str, ...], settings: KeeperClientSettings) -> Factory:
-    return partial(KeeperClient, name, nodes, settings, settings.resource_node)
-
-
-def term_of(message: Record) -> int | None:
-    """The epoch in a leader's `NewLeader`; None for other messages."""
-    inner = message.segment.carried if isinstance(message, PeerSegment) else None
-    return inner.epoch if isinstance(inner, NewLeader) else None
-
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    return tuple(
-        f"{name}: {overview.role_of(state)}, epoch {state.zab.state.current_epoch}, "
-        f"applied {state.tree.last_zxid}, logged {state.zab.state.last_logged}"
-        for name, state in overview.servers(world, service).items()
-    )
-
-
-def names(world: World, service: str, what: str) -> Iterable[str]:
-    state = overview.furthest(world, service) if what == "PATH" else None
-    return (each.path for each in state.tree.walk()) if state is not None else ()
-
-
-def ledger(world: World, service: str, clients: tuple[str, ...]) -> KeeperLedger:
-    return KeeperLedger(world, service)
-
-
-def judges(
-    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
-) -> tuple[Checker, ...]:
-    return (*checks.judges(world, service.name, clients), KeeperInvariants(world, service.name))
 
 
 MESSAGES = (
@@ -95,70 +67,108 @@ GLOSSARY = {
     "observer": "A server that follows the leader and never votes.",
 }
 
-DEMO = WorkloadSpec(
-    keys=2,
-    get=5,
-    put=0,
-    cas=0,
-    append=0,
-    create=1,
-    set=3,
-    children=1,
-    ephemeral=30,
-    watched=20,
-    careful=True,
-    start=1_000_000,
-)
+
+DEMO = KeeperWorkload(keys=2, get=5, delete=0, create=1, set=3, ephemeral=30, watched=20, careful=True, start=1_000_000)
+
+
+class KeeperMachines(Machines):
+    settings, ranges = KeeperSettings, RANGES
+    client_settings = KeeperClientSettings
+    validate = staticmethod(check)
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: KeeperSettings) -> Factory:
+        """A factory of servers. The voters are fixed, so a node that is not in `nodes` is an observer."""
+        return partial(KeeperMachine, name, nodes, settings)
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: KeeperClientSettings) -> Factory:
+        return partial(KeeperClient, name, nodes, settings, settings.resource_node)
+
+
+class KeeperRequests(Requests):
+    reading = KeeperReading()
+    refusal = staticmethod(refusal)
+    resolve = staticmethod(resolve)
+    request = staticmethod(request)
+
+
+class KeeperMessaging(Messaging):
+    types = MESSAGES
+    log = KeeperLog
+    payload = staticmethod(carried)
+
+    def term_of(self, message: Record) -> int | None:
+        """The epoch in a leader's `NewLeader`; None for other messages."""
+        inner = message.segment.carried if isinstance(message, PeerSegment) else None
+        return inner.epoch if isinstance(inner, NewLeader) else None
+
+
+class KeeperInspection(Inspection):
+    roles = ("leader", "follower", *FORMS.roles)
+    selectors = PLACES
+    reporter = "playground.systems.keeper.status"
+    current_role = staticmethod(overview.role)
+    in_role = staticmethod(overview.in_role)
+    select = staticmethod(place)
+    section = staticmethod(section_of)
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        return tuple(
+            f"{name}: {overview.role_of(state)}, epoch {state.zab.state.current_epoch}, "
+            f"applied {state.tree.last_zxid}, logged {state.zab.state.last_logged}"
+            for name, state in overview.servers(world, service).items()
+        )
+
+    def completions(self, world: World, service: str, what: str) -> Iterable[str]:
+        state = overview.furthest(world, service) if what == "PATH" else None
+        return (each.path for each in state.tree.walk()) if state is not None else ()
+
+    def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> KeeperLedger:
+        return KeeperLedger(world, service)
+
+
+class KeeperChecking(Checking):
+    names = (*checks.NAMES, INVARIANTS)
+    models = "playground.systems.keeper.models"
+    planted_bugs = "playground.systems.keeper.mutations"
+    watcher = staticmethod(KeeperWatcher)
+    settling = staticmethod(KeeperSettling)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        return (*checks.checkers(world, service.name, clients), KeeperInvariants(world, service.name))
+
+
+class KeeperFaultModel(FaultModel):
+    variations = (
+        ("snap_count=20 keep_transactions=5",),
+        ("", "sync_is_quorum=true"),
+        ("client.session_timeout=500ms", "client.session_timeout=500ms", "client.session_timeout=4s"),
+        ("finalize_wait=1ms",),
+    )
+    extra_requests = (
+        '{service}: create /hidden --acl "world:anyone:cdw" then {service}: delete /hidden after 200ms',
+        "{service}: lock /long --timeout 1s then {service}: unlock /long after 3s",
+    )
+
+    def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
+        return KeeperFaults(service.name) if clients else None
+
 
 SYSTEM = System(
     name="keeper",
     guarantee="writes are linearizable and need a majority; reads may be outdated, but never go back in time",
     glossary=GLOSSARY,
-    server=server,
-    client=client,
-    settings=KeeperSettings,
-    client_settings=KeeperClientSettings,
-    ranges=RANGES,
-    check=check,
-    usual_workload=WorkloadSpec(get=4, put=0, cas=0, append=0, delete=1, create=2, set=2, children=1),
-    check_workload=check_workload,
-    demo_workload=DEMO,
-    showing=Showing(place=5, workload=replace(DEMO, rate=3, start=200_000), client={"connect_on_demand": True}),
-    operations=KeeperOperations,
-    reading=KeeperReading(),
-    refusal=refusal,
-    resolve=resolve,
-    request=request,
-    term_of=term_of,
-    carried=carried,
-    log=KeeperLog,
-    messages=MESSAGES,
+    machines=KeeperMachines(),
+    requests=KeeperRequests(),
+    workloads=KeeperWorkloads(),
+    messaging=KeeperMessaging(),
+    inspection=KeeperInspection(),
+    checking=KeeperChecking(),
+    fault_model=KeeperFaultModel(),
+    demo=Demo(
+        workload=DEMO,
+        showing=Showing(place=5, workload=replace(DEMO, rate=3, start=200_000), client={"connect_on_demand": True}),
+    ),
     adapter="playground.systems.keeper.zookeeper.gateway",
-    roles=("leader", "follower", *FORMS.roles),
-    role=overview.role,
-    in_role=overview.in_role,
-    places=PLACES,
-    place=place,
-    reporter="playground.systems.keeper.status",
-    status=status,
-    names=names,
-    ledger=ledger,
-    section=section_of,
-    watcher=KeeperWatcher,
-    checks=(*checks.NAMES, INVARIANTS),
-    judges=judges,
-    storm=storm,
-    settling=KeeperSettling,
-    variations=(
-        ("snap_count=20 keep_transactions=5",),
-        ("", "sync_is_quorum=true"),
-        ("client.session_timeout=500ms", "client.session_timeout=500ms", "client.session_timeout=4s"),
-        ("finalize_wait=1ms",),
-    ),
-    models="playground.systems.keeper.models",
-    errands=(
-        '{service}: create /hidden --acl "world:anyone:cdw" then {service}: delete /hidden after 200ms',
-        "{service}: lock /long --timeout 1s then {service}: unlock /long after 3s",
-    ),
-    mutations="playground.systems.keeper.mutations",
 )

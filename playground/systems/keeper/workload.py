@@ -6,9 +6,15 @@ lock, writes under it and releases it in three consecutive operations, which onl
 
 from __future__ import annotations
 
+from typing import Any
+
+from msgspec.structs import replace
+
 from algorithms.keeper import commands
 from algorithms.keeper.commands import Mode
 from algorithms.machine import Ok, Record
+from playground.io.ranges import PERCENT
+from playground.session.plugin.system import Workloads
 from playground.session.workload import Operations, WorkloadSpec
 
 LOCK = "/lock"
@@ -18,10 +24,45 @@ RESOURCE = "ledger"
 """The resource that the lock protects."""
 
 
+class KeeperWorkload(WorkloadSpec, frozen=True):
+    """What clients do with znodes and recipes."""
+
+    MIX = ("get", "delete", "create", "set", "children", "exists", "sync", "multi", "lock", "elect", "queue", "join")
+    RANGES = dict.fromkeys(("ephemeral", "watched"), PERCENT)
+    CLIENT_FIELDS = ("lockers",)
+
+    get: int = 4
+    delete: int = 1
+    create: int = 2
+    set: int = 2
+    children: int = 1
+    exists: int = 0
+    sync: int = 0
+    multi: int = 0
+    lock: int = 0
+    """The shares of operations on znodes. A lock is acquired, written under and released."""
+    elect: int = 0
+    queue: int = 0
+    join: int = 0
+    """The shares of further recipes. Each alternates: elect and resign, enqueue and dequeue, join and leave."""
+    ephemeral: int = 0
+    """The percentage of created znodes that are ephemeral."""
+    watched: int = 0
+    """The percentage of reads that leave a watch."""
+    careful: bool = False
+    """Clients check whether a znode exists before they send a request for it, so that few requests are refused."""
+    lockers: tuple[str, ...] = ()
+    """Clients that only acquire the lock, one request at a time, whatever the mix of the others."""
+
+    def of(self, client: str) -> KeeperWorkload:
+        only_locks: dict[str, Any] = dict.fromkeys(self.MIX, 0) | {"lock": 1}
+        return replace(self, kind="closed", concurrency=1, **only_locks) if client in self.lockers else self
+
+
 class KeeperOperations(Operations):
     """Creates the requests. The key k3 becomes the znode /k3."""
 
-    def __init__(self, workload: WorkloadSpec) -> None:
+    def __init__(self, workload: KeeperWorkload) -> None:
         self._ephemeral, self._watched = workload.ephemeral, workload.watched
         self._careful = workload.careful
         self._creates = self._reads = self._locks = self._sets = 0
@@ -127,6 +168,11 @@ class KeeperOperations(Operations):
                 return commands.Guarded(LOCK, RESOURCE, value)
             case _:
                 return commands.Unlock(LOCK)
+
+
+class KeeperWorkloads(Workloads):
+    default = KeeperWorkload()
+    operations = staticmethod(KeeperOperations)
 
 
 def _turn(number: int, share: int) -> bool:

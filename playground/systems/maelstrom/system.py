@@ -22,7 +22,17 @@ from playground.session.events.service_log import ServiceLog
 from playground.session.language.names import no_such
 from playground.session.language.values import Ask, PluginRequest
 from playground.session.own_code import OPTIONS, with_node
-from playground.session.plugin.system import Checker, System
+from playground.session.plugin.system import (
+    Checker,
+    Checking,
+    Inspection,
+    Machines,
+    Messaging,
+    Requests,
+    System,
+    UserCode,
+    Workloads,
+)
 from playground.systems.maelstrom.checks import PROMISES, Answers, Conduct
 from playground.systems.maelstrom.client import Call, ClientLives, FinalRead, WindDown
 from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED
@@ -33,101 +43,14 @@ from playground.systems.maelstrom.server import DIES, LEADS, RESIGNS, Lives
 from playground.systems.maelstrom.settings import NAME, RANGES, MaelstromClientSettings, MaelstromSettings, Setup, check
 from playground.systems.maelstrom.settling import Settling, repair_time
 from playground.systems.maelstrom.workloads import Draws, MaelstromReading
-from playground.systems.replicated.system import check_workload
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec, Spec
 
 
-def _unsituated(kind: type, name: str, nodes: tuple[str, ...], settings: Record) -> Factory:
-    return partial(kind, name, nodes)
-
-
-def situate(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-    """Give a machine its `Setup`. Raises BadInput if the service names code that was not asked for."""
-    assert isinstance(factory, partial), "It has the node's name and the servers."
-    settings, client = service.settings, service.client_settings(factory.args[0])
-    assert isinstance(settings, MaelstromSettings), "These are the system's."
-    assert isinstance(client, MaelstromClientSettings), "These are the system's."
-    if taken := next((name for name in (OPERATOR, *LOCAL_SERVICES) if name in (*spec.nodes, *spec.clients)), None):
-        raise BadInput(f'no node can be called "{taken}" here, because Maelstrom\'s protocol uses that name')
-    setup = Setup(settings, client, spec.clients, seed)
-    if settings.node and not settings.transcript and settings.node not in ADMITTED:
-        if settings.node not in (OPTIONS.get().node, *os.environ.get(INHERITED, "").split("\n")):
-            raise BadInput(f"this run needs code of your own; if you trust it, add --node {as_argument(settings.node)}")
-        with_node(spec, settings.node)
-    known(setup)  # A damaged transcript is refused now, and not in a turn.
-    return cast(Factory, factory(setup))
-
-
-def files(service: ServiceSpec) -> list[Path]:
-    """Those among the words of the command, and what they import from their folders."""
-    node = getattr(service.settings, "node", "")
-    named = [Path(each) for each in dict.fromkeys((node, *node.split())) if os.path.isfile(each)]
-    return [*named, *(file for each in named for file in neighbours(each))]
-
-
-def recorded(world: World, service: ServiceSpec) -> ServiceSpec:
-    """The service with everything that its guests have written."""
-    whole = {key: output for each in lives(world, service.name) for key, output in each.transcript.items()}
-    return replace(service, settings=replace(service.settings, transcript=packed(whole))) if whole else service
-
-
-def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
-    """A request may go to `leader`. Raises BadInput if it does not fit the workload."""
-    (first, *_), wish = lives(world, service.name), ask.wish
-    workload = first.setup.settings.workload
-    if not isinstance(wish, PluginRequest):
-        if workload != "lin-kv":
-            raise BadInput(f'the workload {workload} has no keys; write "{service.name}: rpc NODE REQUEST VALUES"')
-        return ask
-    if not wish.arguments:
-        return ask
-    node, *rest = wish.arguments
-    if node == "leader" and not (node := next(iter(in_role(world, service.name, "leader")), "")):
-        raise BadInput("no server reports the role leader")
-    if not isinstance(node, str) or node not in first.nodes:
-        raise BadInput(no_such("server", str(node), first.nodes, first.nodes))
-    if rest:
-        Call(node, str(rest[0]), *rest[1:]).body(workload)
-    elif workload not in CONVERGENT:
-        raise BadInput(f"the workload {workload} has no final read")
-    return replace(ask, wish=PluginRequest(wish.verb, (node, *rest)))
-
-
-def role(world: World, service: str, node: str) -> str | None:
-    server = servers(world, service).get(node)
-    return server.status.role or None if server is not None else None
-
-
-def in_role(world: World, service: str, wanted: str) -> tuple[str, ...]:
-    terms = {
-        name: each.status.term or 0 for name, each in servers(world, service).items() if each.status.role == wanted
-    }
+def in_role(world: World, service: str, role: str) -> tuple[str, ...]:
+    terms = {name: each.status.term or 0 for name, each in servers(world, service).items() if each.status.role == role}
     return tuple(sorted(terms, key=lambda name: -terms[name]))
-
-
-def term(world: World, service: str, node: str) -> int | None:
-    server = servers(world, service).get(node)
-    return server.status.term if server is not None else None
-
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    return tuple(
-        f"{name}: {', '.join(map(' '.join, each.view().facts.items()))}"
-        for name, each in servers(world, service).items()
-    )
-
-
-def answer(outcome: Record) -> str:
-    """A list or an object, as JSON."""
-    return outcome.text if isinstance(outcome, Compound) else str(outcome)
-
-
-def judges(
-    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
-) -> tuple[Checker, ...]:
-    return Conduct(world, service.name), Answers(Ledger(world, service.name, clients, history))
 
 
 class MaelstromLog(ServiceLog):
@@ -149,37 +72,130 @@ class MaelstromLog(ServiceLog):
         """The names of a guest's timers say nothing about its role."""
 
 
+class MaelstromMachines(Machines):
+    settings, ranges = MaelstromSettings, RANGES
+    client_settings = MaelstromClientSettings
+    validate = staticmethod(check)
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: Record) -> Factory:
+        return cast(Factory, partial(Lives, name, nodes))
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: Record) -> Factory:
+        return cast(Factory, partial(ClientLives, name, nodes))
+
+    def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+        """Give a machine its `Setup`. Raises BadInput if the service names code that was not asked for."""
+        assert isinstance(factory, partial), "It has the node's name and the servers."
+        settings, client = service.settings, service.client_settings(factory.args[0])
+        assert isinstance(settings, MaelstromSettings), "These are the system's."
+        assert isinstance(client, MaelstromClientSettings), "These are the system's."
+        if taken := next((name for name in (OPERATOR, *LOCAL_SERVICES) if name in (*spec.nodes, *spec.clients)), None):
+            raise BadInput(f'no node can be called "{taken}" here, because Maelstrom\'s protocol uses that name')
+        setup = Setup(settings, client, spec.clients, seed)
+        if settings.node and not settings.transcript and settings.node not in ADMITTED:
+            if settings.node not in (OPTIONS.get().node, *os.environ.get(INHERITED, "").split("\n")):
+                raise BadInput(
+                    f"this run needs code of your own; if you trust it, add --node {as_argument(settings.node)}"
+                )
+            with_node(spec, settings.node)
+        known(setup)  # A damaged transcript is refused now, and not in a turn.
+        return cast(Factory, factory(setup))
+
+
+class MaelstromCode(UserCode):
+    def files(self, service: ServiceSpec) -> list[Path]:
+        """Those among the words of the command, and what they import from their folders."""
+        node = getattr(service.settings, "node", "")
+        named = [Path(each) for each in dict.fromkeys((node, *node.split())) if os.path.isfile(each)]
+        return [*named, *(file for each in named for file in neighbours(each))]
+
+    def recorded(self, world: World, service: ServiceSpec) -> ServiceSpec:
+        """The service with everything that its guests have written."""
+        whole = {key: output for each in lives(world, service.name) for key, output in each.transcript.items()}
+        return replace(service, settings=replace(service.settings, transcript=packed(whole))) if whole else service
+
+
+class MaelstromRequests(Requests):
+    verbs = ("put", "get", "cas")
+    commands = {"rpc": Call, "final-read": FinalRead, "wind-down": WindDown}
+    reading = MaelstromReading()
+
+    def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
+        """A request may go to `leader`. Raises BadInput if it does not fit the workload."""
+        (first, *_), wish = lives(world, service.name), ask.wish
+        workload = first.setup.settings.workload
+        if not isinstance(wish, PluginRequest):
+            if workload != "lin-kv":
+                raise BadInput(f'the workload {workload} has no keys; write "{service.name}: rpc NODE REQUEST VALUES"')
+            return ask
+        if not wish.arguments:
+            return ask
+        node, *rest = wish.arguments
+        if node == "leader" and not (node := next(iter(in_role(world, service.name, "leader")), "")):
+            raise BadInput("no server reports the role leader")
+        if not isinstance(node, str) or node not in first.nodes:
+            raise BadInput(no_such("server", str(node), first.nodes, first.nodes))
+        if rest:
+            Call(node, str(rest[0]), *rest[1:]).body(workload)
+        elif workload not in CONVERGENT:
+            raise BadInput(f"the workload {workload} has no final read")
+        return replace(ask, wish=PluginRequest(wish.verb, (node, *rest)))
+
+    def answer(self, outcome: Record) -> str:
+        """A list or an object, as JSON."""
+        return outcome.text if isinstance(outcome, Compound) else str(outcome)
+
+
+class MaelstromWorkloads(Workloads):
+    operations = staticmethod(Draws)
+
+
+class MaelstromMessaging(Messaging):
+    log = MaelstromLog
+
+
+class MaelstromInspection(Inspection):
+    roles = ("leader", "follower", "candidate")
+    ledger = staticmethod(Ledger)
+    section = staticmethod(section)
+    in_role = staticmethod(in_role)
+
+    def current_role(self, world: World, service: str, node: str) -> str | None:
+        server = servers(world, service).get(node)
+        return server.status.role or None if server is not None else None
+
+    def term(self, world: World, service: str, node: str) -> int | None:
+        server = servers(world, service).get(node)
+        return server.status.term if server is not None else None
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        return tuple(
+            f"{name}: {', '.join(map(' '.join, each.view().facts.items()))}"
+            for name, each in servers(world, service).items()
+        )
+
+
+class MaelstromChecking(Checking):
+    names = tuple(PROMISES)
+    watcher = staticmethod(Conduct)
+    settling = staticmethod(Settling)
+    repair_time = staticmethod(repair_time)
+    excuse = staticmethod(excuse)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        return Conduct(world, service.name), Answers(Ledger(world, service.name, clients, history))
+
+
 SYSTEM = System(
     name=NAME,
     guarantee="whatever your code guarantees; the workload says what it is judged by",
-    server=partial(_unsituated, Lives),
-    client=partial(_unsituated, ClientLives),
-    settings=MaelstromSettings,
-    client_settings=MaelstromClientSettings,
-    ranges=RANGES,
-    check=check,
-    situate=situate,
-    files=files,
-    recorded=recorded,
-    check_workload=partial(check_workload, "Maelstrom"),
-    operations=Draws,
-    reading=MaelstromReading(),
-    verbs=("put", "get", "cas"),
-    commands={"rpc": Call, "final-read": FinalRead, "wind-down": WindDown},
-    resolve=resolve,
-    answer=answer,
-    log=MaelstromLog,
-    roles=("leader", "follower", "candidate"),
-    role=role,
-    in_role=in_role,
-    term=term,
-    status=status,
-    ledger=Ledger,
-    section=section,
-    watcher=Conduct,
-    checks=tuple(PROMISES),
-    judges=judges,
-    settling=Settling,
-    repair_time=repair_time,
-    excuse=excuse,
+    machines=MaelstromMachines(),
+    user_code=MaelstromCode(),
+    requests=MaelstromRequests(),
+    workloads=MaelstromWorkloads(),
+    messaging=MaelstromMessaging(),
+    inspection=MaelstromInspection(),
+    checking=MaelstromChecking(),
 )

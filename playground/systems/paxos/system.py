@@ -17,9 +17,13 @@ from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import LINEARIZABLE
 from playground.io.ranges import NODES, Range
-from playground.session.plugin.showing import Showing
-from playground.session.plugin.system import Checker
-from playground.session.workload import WorkloadSpec
+from playground.session.plugin.system import (
+    Checker,
+    Demo,
+    Messaging,
+    Showing,
+)
+from playground.session.workload import KvWorkload
 from playground.systems.paxos.checks import NAMES, PaxosChecker
 from playground.systems.paxos.checks.invariants import PaxosInvariants
 from playground.systems.paxos.ledger import PaxosLedger
@@ -29,8 +33,12 @@ from playground.systems.paxos.watcher import PaxosWatcher
 from playground.systems.replicated.agreement import SAME_STORE
 from playground.systems.replicated.checkers import OneCopy, SameStore
 from playground.systems.replicated.system import (
+    DEMO,
     RANGES,
-    check_client,
+    LogChecking,
+    LogFaultModel,
+    LogInspection,
+    LogMachines,
     check_election_timeout,
     preset_entries,
     store_on_a_log,
@@ -40,30 +48,6 @@ from playground.systems.replicated.views import log_views
 if TYPE_CHECKING:
     from playground.io.tables import Table
     from playground.session.spec import PresetSpec, ServiceSpec
-
-
-def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
-    check_client(table, settings, nodes)
-    if not isinstance(settings, PaxosSettings):
-        return
-    check_election_timeout(table, settings.election_timeout_shortest, settings.election_timeout_longest)
-    quorums = quorums_of(len(nodes), settings.phase_1_quorum, settings.phase_2_quorum)
-    reason = why_broken(len(nodes), quorums)
-    if reason and not settings.allow_broken_quorums:
-        key = "phase_2_quorum" if table.has("phase_2_quorum") else "phase_1_quorum"
-        raise table.wrong(key, f"{reason}; allow_broken_quorums = true permits this for a lesson")
-
-
-def server(name: str, nodes: tuple[str, ...], settings: PaxosSettings) -> Factory:
-    """A node that is not in `nodes` is outside the configuration until it is added."""
-    return partial(PaxosMachine, name, Configuration(tuple(sorted(nodes))), settings)
-
-
-def after_wipe(world: World, service: str, node: str) -> Factory:
-    """Tell the server which slots it must learn to know the acceptors, by what the other disks hold."""
-    factory: Any = world.node(node).factories[service]
-    disks = (world.node(name).disk.saved(service) for name in world.names)
-    return partial(factory, joins_at=max(_last_change(saved, factory().state.settings.alpha) for saved in disks))
 
 
 def _last_change(saved: Saved, alpha: int) -> int:
@@ -77,81 +61,107 @@ def _last_change(saved: Saved, alpha: int) -> int:
     return min(max(slots, default=0), max(known, snapshot.last_included_slot if isinstance(snapshot, Snapshot) else 0))
 
 
-def preset(preset: PresetSpec) -> tuple[Save, Append]:
-    """An acceptor that has accepted these values. Terms are the rounds of ballots, of a proposer that is gone."""
-    proposals = tuple(Proposal(slot, Ballot(term, "preset"), value) for slot, term, value in preset_entries(preset))
-    return Save("acceptor", AcceptorState(Ballot(preset.current_term, "preset"))), Append("log", 1, proposals)
-
-
-def term_of(message: Record) -> int | None:
-    """The round of the leader's ballot."""
-    return message.ballot.round if isinstance(message, Heartbeat | Accept) else None
-
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    views = log_views(world, service).items()
-    return tuple(
-        f"{node}: {each.role}, promised {each.promised}, chosen up to {each.commit_index}"
-        for node, each in views
-        if isinstance(each, PaxosView)
-    )
-
-
-def ledger(world: World, service: str, clients: tuple[str, ...]) -> PaxosLedger:
-    return PaxosLedger(world, service)
-
-
-def judges(
-    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
-) -> tuple[Checker, ...]:
-    return (
-        PaxosChecker(world, service.name),
-        SameStore(service.name),
-        OneCopy(history),
-        PaxosInvariants(world, service.name),
-    )
-
-
-def election_timeout(settings: PaxosSettings) -> int | None:
-    """A majority is enough if quorums are majorities, and if a deaf server can neither lead on nor disturb."""
-    is_live = settings.pre_prepare and settings.check_quorum and settings.leader_stickiness
-    is_flexible = settings.phase_1_quorum or settings.phase_2_quorum
-    return settings.election_timeout_longest if is_live and not is_flexible else None
-
-
-SYSTEM = store_on_a_log(
-    "Paxos",
-    name="paxos",
-    showing=Showing(place=4, workload=WorkloadSpec(keys=3, append=0, rate=3, start=200_000)),
-    server=server,
-    settings=PaxosSettings,
-    ranges={
+class PaxosMachines(LogMachines):
+    settings = PaxosSettings
+    ranges = {
         **RANGES,
         "alpha": Range(1, 1_000),
         **dict.fromkeys(("phase_1_quorum", "phase_2_quorum"), Range(0, NODES.most)),
-    },
-    check=check,
-    preset=preset,
-    after_wipe=after_wipe,
-    term_of=term_of,
-    log=PaxosLog,
-    messages=get_args(Message),
-    roles=("leader", "follower", "preparing", "outsider"),
-    reporter="playground.systems.paxos.status",
-    status=status,
-    ledger=ledger,
-    section=section_of,
-    watcher=PaxosWatcher,
-    checks=(*NAMES, SAME_STORE, LINEARIZABLE, INVARIANTS),
-    judges=judges,
-    variations=(
+    }
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: PaxosSettings) -> Factory:
+        """A node that is not in `nodes` is outside the configuration until it is added."""
+        return partial(PaxosMachine, name, Configuration(tuple(sorted(nodes))), settings)
+
+    def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
+        super().validate(table, settings, nodes)
+        if not isinstance(settings, PaxosSettings):
+            return
+        check_election_timeout(table, settings.election_timeout_shortest, settings.election_timeout_longest)
+        quorums = quorums_of(len(nodes), settings.phase_1_quorum, settings.phase_2_quorum)
+        reason = why_broken(len(nodes), quorums)
+        if reason and not settings.allow_broken_quorums:
+            key = "phase_2_quorum" if table.has("phase_2_quorum") else "phase_1_quorum"
+            raise table.wrong(key, f"{reason}; allow_broken_quorums = true permits this for a lesson")
+
+    def preset(self, preset: PresetSpec) -> tuple[Save, Append]:
+        """An acceptor that has accepted these values. Terms are the rounds of ballots, of a proposer that is gone."""
+        proposals = tuple(Proposal(slot, Ballot(term, "preset"), value) for slot, term, value in preset_entries(preset))
+        return Save("acceptor", AcceptorState(Ballot(preset.current_term, "preset"))), Append("log", 1, proposals)
+
+    def after_wipe(self, world: World, service: str, node: str) -> Factory:
+        """Tell the server which slots it must learn to know the acceptors, by what the other disks hold."""
+        factory: Any = world.node(node).factories[service]
+        disks = (world.node(name).disk.saved(service) for name in world.names)
+        return partial(factory, joins_at=max(_last_change(saved, factory().state.settings.alpha) for saved in disks))
+
+
+class PaxosMessaging(Messaging):
+    types = get_args(Message)
+    log = PaxosLog
+
+    def term_of(self, message: Record) -> int | None:
+        """The round of the leader's ballot."""
+        return message.ballot.round if isinstance(message, Heartbeat | Accept) else None
+
+
+class PaxosInspection(LogInspection):
+    roles = ("leader", "follower", "preparing", "outsider")
+    reporter = "playground.systems.paxos.status"
+    section = staticmethod(section_of)
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        views = log_views(world, service).items()
+        return tuple(
+            f"{node}: {each.role}, promised {each.promised}, chosen up to {each.commit_index}"
+            for node, each in views
+            if isinstance(each, PaxosView)
+        )
+
+    def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> PaxosLedger:
+        return PaxosLedger(world, service)
+
+
+class PaxosChecking(LogChecking):
+    names = (*NAMES, SAME_STORE, LINEARIZABLE, INVARIANTS)
+    planted_bugs = "playground.systems.paxos.mutations"
+    watcher = staticmethod(PaxosWatcher)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        return (
+            PaxosChecker(world, service.name),
+            SameStore(service.name),
+            OneCopy(history),
+            PaxosInvariants(world, service.name),
+        )
+
+
+class PaxosFaultModel(LogFaultModel):
+    variations = (
         ("", "reads=log", "reads=lease lease_drift_bound=50ms", "pre_prepare=false leader_stickiness=false"),
         ("max_batch=2",),
         ("alpha=8",),
         ("client.request_timeout=400ms",),
         ("election_timeout_longest=180ms",),
         ("snapshot_after=10 keep_slots=2",),
-    ),
-    election_timeout=election_timeout,
-    mutations="playground.systems.paxos.mutations",
+    )
+
+    def election_timeout(self, settings: PaxosSettings) -> int | None:
+        """A majority is enough if quorums are majorities, and if a deaf server can neither lead on nor disturb."""
+        is_live = settings.pre_prepare and settings.check_quorum and settings.leader_stickiness
+        is_flexible = settings.phase_1_quorum or settings.phase_2_quorum
+        return settings.election_timeout_longest if is_live and not is_flexible else None
+
+
+SYSTEM = store_on_a_log(
+    "Paxos",
+    name="paxos",
+    machines=PaxosMachines(),
+    messaging=PaxosMessaging(),
+    inspection=PaxosInspection("Paxos"),
+    checking=PaxosChecking(),
+    fault_model=PaxosFaultModel(),
+    demo=Demo(workload=DEMO, showing=Showing(place=4, workload=KvWorkload(keys=3, append=0, rate=3, start=200_000))),
 )

@@ -10,65 +10,34 @@ from algorithms.machine import Record
 from algorithms.primary_backup import PrimaryBackupMachine, PrimaryBackupSettings
 from algorithms.primary_backup.messages import Message, StateUpdate
 from algorithms.primary_backup.view import PrimaryBackupView
-from algorithms.replicated.client_settings import LogClientSettings
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
-from playground.session.plugin.system import Checker, System
+from playground.session.plugin.system import (
+    Checker,
+    Checking,
+    Inspection,
+    Messaging,
+    Requests,
+    System,
+    Workloads,
+)
 from playground.systems.primary_backup.checks import PROMISES, PrimaryBackupChecker
 from playground.systems.primary_backup.invariants import PrimaryBackupInvariants
 from playground.systems.primary_backup.log import PrimaryBackupLog
 from playground.systems.replicated.checkers import OneCopy
-from playground.systems.replicated.system import CLIENT_RANGES, check_client, check_workload, client
+from playground.systems.replicated.system import LogMachines
 
 if TYPE_CHECKING:
     from playground.session.session import Session
     from playground.session.spec import ServiceSpec
 
 
-def server(name: str, nodes: tuple[str, ...], settings: PrimaryBackupSettings) -> Factory:
-    return partial(PrimaryBackupMachine, name, nodes, settings)
-
-
-def term_of(message: Record) -> int | None:
-    """The epoch. Two primaries may have begun the same one."""
-    return message.epoch if isinstance(message, StateUpdate) else None
-
-
 def views(world: World, service: str) -> dict[str, PrimaryBackupView]:
     """The view of each running server."""
     found = {name: world.view(name, service) for name in world.names}
     return {name: view for name, view in found.items() if isinstance(view, PrimaryBackupView)}
-
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    return tuple(
-        f"{name}: {view.role}, version {view.version} of epoch {view.epoch}"
-        for name, view in views(world, service).items()
-    )
-
-
-def keys(world: World, service: str) -> tuple[str, ...]:
-    return tuple(pair.key for view in views(world, service).values() for pair in view.store.pairs)
-
-
-def term(world: World, service: str, node: str) -> int | None:
-    view = views(world, service).get(node)
-    return view.epoch if view is not None else None
-
-
-def value(world: World, service: str, key: str, node: str | None) -> kv.Value:
-    """The value on the server with the newest state."""
-    asked = [view for name, view in views(world, service).items() if node in (None, name)]
-    newest = max(asked, key=lambda view: (view.epoch, view.version), default=None)
-    return next((pair.value for pair in newest.store.pairs if pair.key == key), None) if newest else None
-
-
-def judges(
-    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
-) -> tuple[Checker, ...]:
-    return PrimaryBackupChecker(world, service.name), OneCopy(history), PrimaryBackupInvariants(world, service.name)
 
 
 class Settling:
@@ -91,31 +60,71 @@ class Settling:
         return f"{', '.join(late)} did not have the state of {primaries[0]}" if late else ""
 
 
+class PrimaryBackupMachines(LogMachines):
+    settings = PrimaryBackupSettings
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: PrimaryBackupSettings) -> Factory:
+        return partial(PrimaryBackupMachine, name, nodes, settings)
+
+
+class PrimaryBackupRequests(Requests):
+    verbs = ("put", "get", "cas", "append")
+
+
+class PrimaryBackupMessaging(Messaging):
+    types = get_args(Message)
+    log = PrimaryBackupLog
+
+    def term_of(self, message: Record) -> int | None:
+        """The epoch. Two primaries may have begun the same one."""
+        return message.epoch if isinstance(message, StateUpdate) else None
+
+
+class PrimaryBackupInspection(Inspection):
+    roles = ("primary", "backup")
+    reporter = "playground.systems.primary_backup.status"
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        return tuple(
+            f"{name}: {view.role}, version {view.version} of epoch {view.epoch}"
+            for name, view in views(world, service).items()
+        )
+
+    def keys(self, world: World, service: str) -> tuple[str, ...]:
+        return tuple(pair.key for view in views(world, service).values() for pair in view.store.pairs)
+
+    def term(self, world: World, service: str, node: str) -> int | None:
+        view = views(world, service).get(node)
+        return view.epoch if view is not None else None
+
+    def value(self, world: World, service: str, key: str, node: str | None) -> kv.Value:
+        """The value on the server with the newest state."""
+        asked = [view for name, view in views(world, service).items() if node in (None, name)]
+        newest = max(asked, key=lambda view: (view.epoch, view.version), default=None)
+        return next((pair.value for pair in newest.store.pairs if pair.key == key), None) if newest else None
+
+
+class PrimaryBackupChecking(Checking):
+    names = (*PROMISES, INVARIANTS)
+    models = "playground.systems.primary_backup.models"
+    planted_bugs = "playground.systems.primary_backup.mutations"
+    watcher = staticmethod(partial(PrimaryBackupChecker, live=True))
+    settling = staticmethod(Settling)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        return PrimaryBackupChecker(world, service.name), OneCopy(history), PrimaryBackupInvariants(world, service.name)
+
+
 SYSTEM = System(
     name="primary_backup",
     guarantee="linearizable as long as silence means a crash; each side of a cut serves every key",
-    server=server,
-    settings=PrimaryBackupSettings,
-    client=client,
-    client_settings=LogClientSettings,
-    client_ranges=CLIENT_RANGES,
-    check=check_client,
-    check_workload=partial(check_workload, "primary-backup"),
-    verbs=("put", "get", "cas", "append"),
+    machines=PrimaryBackupMachines(),
+    requests=PrimaryBackupRequests(),
+    workloads=Workloads(),
+    messaging=PrimaryBackupMessaging(),
+    inspection=PrimaryBackupInspection(),
+    checking=PrimaryBackupChecking(),
     adapter="playground.systems.replicated.adapter",
-    term_of=term_of,
-    log=PrimaryBackupLog,
-    messages=get_args(Message),
-    roles=("primary", "backup"),
-    reporter="playground.systems.primary_backup.status",
-    status=status,
-    term=term,
-    keys=keys,
-    value=value,
-    watcher=partial(PrimaryBackupChecker, live=True),
-    checks=(*PROMISES, INVARIANTS),
-    judges=judges,
-    settling=Settling,
-    models="playground.systems.primary_backup.models",
-    mutations="playground.systems.primary_backup.mutations",
 )

@@ -24,9 +24,14 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.io.ranges import COUNT, SOME, Range
-from playground.session.plugin.showing import Showing
-from playground.session.plugin.system import Checker, Section
-from playground.session.workload import WorkloadSpec
+from playground.session.plugin.system import (
+    Checker,
+    Demo,
+    Messaging,
+    Section,
+    Showing,
+)
+from playground.session.workload import KvWorkload
 from playground.systems.raft.checkers import CHECKS, AlwaysTrue
 from playground.systems.raft.invariants import RaftInvariants
 from playground.systems.raft.log import RaftLog
@@ -34,8 +39,12 @@ from playground.systems.raft.protocol_invariants import RaftProtocolInvariants
 from playground.systems.replicated.checkers import OneCopy, SameStore
 from playground.systems.replicated.leaderless import Vacancies
 from playground.systems.replicated.system import (
+    DEMO,
     RANGES,
-    check_client,
+    LogChecking,
+    LogFaultModel,
+    LogInspection,
+    LogMachines,
     check_election_timeout,
     preset_entries,
     store_on_a_log,
@@ -45,25 +54,6 @@ from playground.systems.replicated.views import log_views
 if TYPE_CHECKING:
     from playground.io.tables import Table
     from playground.session.spec import PresetSpec, ServiceSpec
-
-
-def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
-    check_client(table, settings, nodes)
-    if isinstance(settings, RaftSettings):
-        check_election_timeout(table, settings.election_timeout_shortest, settings.election_timeout_longest)
-
-
-def server(name: str, nodes: tuple[str, ...], settings: RaftSettings) -> Factory:
-    """A node that is not in `nodes` is outside the configuration until it is added."""
-    return partial(RaftMachine, name, Configuration(tuple(sorted(nodes))), settings)
-
-
-def after_wipe(world: World, service: str, node: str) -> Factory:
-    """Tell the server up to which index it must catch up to know the members, by the newest log on any disk."""
-    disks = (world.node(name).disk.saved(service) for name in world.names)
-    factory: Any = world.node(node).factories[service]
-    _, joins_at = max(_last_change(saved, factory().state.configuration) for saved in disks)
-    return partial(factory, joins_at=joins_at)
 
 
 def _last_change(saved: Saved, first: Configuration) -> tuple[tuple[int, int], int]:
@@ -80,97 +70,119 @@ def _last_change(saved: Saved, first: Configuration) -> tuple[tuple[int, int], i
     return end, change
 
 
-def preset(preset: PresetSpec) -> Sequence[Save | Append | Trim]:
-    """A log with these entries, none of which is known to be committed."""
-    entries = tuple(Entry(term, payload) for _, term, payload in preset_entries(preset))
-    return (Save("hard_state", HardState(preset.current_term)), Append("log", 1, entries))
-
-
-def term_of(message: Record) -> int | None:
-    return message.term if isinstance(message, AppendEntries) else None
-
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    views = log_views(world, service).items()
-    return tuple(f"{node}: {each.role} of term {each.term}, committed {each.commit_index}" for node, each in views)
-
-
-def ledger(world: World, service: str, clients: tuple[str, ...]) -> Vacancies:
-    return Vacancies(world, service, (RequestVoteResponse,))
-
-
-def section(world: World, service: str, ledger: Vacancies) -> Section | None:
-    """The section, without the leaders, which every report lists."""
-    return ledger.section()
-
-
-def judges(
-    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
-) -> tuple[Checker, ...]:
-    return (
-        AlwaysTrue(RaftInvariants(world, service.name)),
-        SameStore(service.name),
-        OneCopy(history),
-        RaftProtocolInvariants(world, service.name),
-    )
-
-
-def election_timeout(settings: RaftSettings) -> int | None:
-    """Without both extensions, one deaf server can stop a majority (Howard and Abraham 2020).
-
-    Without `fast_backup`, a leader needs a round trip for each entry that a follower lacks, which no timeout bounds.
-    """
-    is_live = settings.pre_vote and settings.check_quorum and settings.leader_stickiness and settings.fast_backup
-    return settings.election_timeout_longest if is_live else None
-
-
-def repair_time(world: World, service: str) -> int:
-    """Without `fast_backup`, a leader may go back through its whole log, one entry for each round trip."""
-    machines = (world.machine(name, service) for name in world.names)
-    slow = (each.state for each in machines if isinstance(each, RaftMachine) and not each.state.settings.fast_backup)
-    return max(
-        ((each.log.last_index - each.log.base_index) * each.settings.heartbeat_interval for each in slow), default=0
-    )
-
-
-SYSTEM = store_on_a_log(
-    "Raft",
-    name="raft",
-    server=server,
-    settings=RaftSettings,
-    ranges={
+class RaftMachines(LogMachines):
+    settings = RaftSettings
+    ranges = {
         **RANGES,
         **dict.fromkeys(("max_in_flight", "learner_rounds"), SOME),
         **dict.fromkeys(("max_batch_bytes", "max_in_flight_bytes"), Range(1_024, COUNT.most)),
-    },
-    check=check,
-    preset=preset,
-    after_wipe=after_wipe,
-    showing=Showing(place=2, workload=WorkloadSpec(keys=3, get=1, put=3, cas=0, append=0, start=250_000)),
-    term_of=term_of,
-    log=RaftLog,
-    messages=get_args(Message),
-    of_leaders=(AppendEntries, LogSaved),  # A sole voter sends no AppendEntries, but tracks its own log.
-    roles=("leader", "follower", "candidate", "pre_candidate"),
-    reporter="playground.systems.raft.status",
-    status=status,
-    ledger=ledger,
-    section=section,
-    watcher=RaftInvariants,
-    checks=(*CHECKS, INVARIANTS),
-    judges=judges,
-    variations=(
+    }
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: RaftSettings) -> Factory:
+        """A node that is not in `nodes` is outside the configuration until it is added."""
+        return partial(RaftMachine, name, Configuration(tuple(sorted(nodes))), settings)
+
+    def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
+        super().validate(table, settings, nodes)
+        if isinstance(settings, RaftSettings):
+            check_election_timeout(table, settings.election_timeout_shortest, settings.election_timeout_longest)
+
+    def preset(self, preset: PresetSpec) -> Sequence[Save | Append | Trim]:
+        """A log with these entries, none of which is known to be committed."""
+        entries = tuple(Entry(term, payload) for _, term, payload in preset_entries(preset))
+        return (Save("hard_state", HardState(preset.current_term)), Append("log", 1, entries))
+
+    def after_wipe(self, world: World, service: str, node: str) -> Factory:
+        """Tell the server up to which index it must catch up to know the members, by the newest log on any disk."""
+        disks = (world.node(name).disk.saved(service) for name in world.names)
+        factory: Any = world.node(node).factories[service]
+        _, joins_at = max(_last_change(saved, factory().state.configuration) for saved in disks)
+        return partial(factory, joins_at=joins_at)
+
+
+class RaftMessaging(Messaging):
+    types = get_args(Message)
+    of_leaders = (AppendEntries, LogSaved)  # A sole voter sends no AppendEntries, but tracks its own log.
+    log = RaftLog
+
+    def term_of(self, message: Record) -> int | None:
+        return message.term if isinstance(message, AppendEntries) else None
+
+
+class RaftInspection(LogInspection):
+    roles = ("leader", "follower", "candidate", "pre_candidate")
+    reporter = "playground.systems.raft.status"
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        views = log_views(world, service).items()
+        return tuple(f"{node}: {each.role} of term {each.term}, committed {each.commit_index}" for node, each in views)
+
+    def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> Vacancies:
+        return Vacancies(world, service, (RequestVoteResponse,))
+
+    def section(self, world: World, service: str, ledger: Vacancies) -> Section | None:
+        """The section, without the leaders, which every report lists."""
+        return ledger.section()
+
+
+class RaftChecking(LogChecking):
+    names = (*CHECKS, INVARIANTS)
+    models = "playground.systems.raft.models"
+    planted_bugs = "playground.systems.raft.mutations"
+    watcher = staticmethod(RaftInvariants)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        return (
+            AlwaysTrue(RaftInvariants(world, service.name)),
+            SameStore(service.name),
+            OneCopy(history),
+            RaftProtocolInvariants(world, service.name),
+        )
+
+    def repair_time(self, world: World, service: str) -> int:
+        """Without `fast_backup`, a leader may go back through its whole log, one entry for each round trip."""
+        machines = (world.machine(name, service) for name in world.names)
+        slow = (
+            each.state for each in machines if isinstance(each, RaftMachine) and not each.state.settings.fast_backup
+        )
+        return max(
+            ((each.log.last_index - each.log.base_index) * each.settings.heartbeat_interval for each in slow), default=0
+        )
+
+
+class RaftFaultModel(LogFaultModel):
+    variations = (
         ("", "reads=log", "reads=lease lease_drift_bound=50ms", "pre_vote=false leader_stickiness=false"),
         ("max_batch=1", "max_batch=2 max_in_flight=2"),
         ("election_timeout_longest=180ms",),
         ("", "fast_backup=false"),
         ("client.request_timeout=400ms",),
         ("snapshot_after=10 keep_entries=2",),
-    ),
+    )
     # Without stickiness, a removed server deposes every leader (dissertation 4.2.3).
-    unfair_with=(("members", "leader_stickiness=false"),),
-    election_timeout=election_timeout,
-    repair_time=repair_time,
-    models="playground.systems.raft.models",
-    mutations="playground.systems.raft.mutations",
+    unfair_with = (("members", "leader_stickiness=false"),)
+
+    def election_timeout(self, settings: RaftSettings) -> int | None:
+        """Without both extensions, one deaf server can stop a majority (Howard and Abraham 2020).
+
+        Without `fast_backup`, a leader needs a round trip for each entry that a follower lacks, and no timeout
+        bounds that.
+        """
+        is_live = settings.pre_vote and settings.check_quorum and settings.leader_stickiness and settings.fast_backup
+        return settings.election_timeout_longest if is_live else None
+
+
+SYSTEM = store_on_a_log(
+    "Raft",
+    name="raft",
+    machines=RaftMachines(),
+    messaging=RaftMessaging(),
+    inspection=RaftInspection("Raft"),
+    checking=RaftChecking(),
+    fault_model=RaftFaultModel(),
+    demo=Demo(
+        workload=DEMO, showing=Showing(place=2, workload=KvWorkload(keys=3, get=1, cas=0, append=0, start=250_000))
+    ),
 )

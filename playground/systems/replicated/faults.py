@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from playground.session.language.steps import StepAction, StepActions
@@ -11,7 +10,6 @@ from playground.systems.replicated.verbs import Members, Transfer
 
 if TYPE_CHECKING:
     from playground.session.plugin.faults import FaultDraws
-    from playground.session.spec import ServiceSpec
 
 
 class LogFaults:
@@ -32,7 +30,3 @@ class LogFaults:
         voters = weather.shuffled(weather.servers)[: weather.between(fewest, len(weather.servers))]
         fewer = Ask(Members(tuple(Named(name) for name in sorted(voters))))
         return StepAction(fewer), StepAction(Ask(Members((Some(Choice.ALL),))), lasts)
-
-
-def storm(service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> LogFaults:
-    return LogFaults()

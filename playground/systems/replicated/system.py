@@ -5,7 +5,7 @@ Nothing here depends on the consensus algorithm.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -19,12 +19,21 @@ from nodes.world import World
 from playground.io.errors import BadInput
 from playground.io.ranges import SOME, TIME_OR_NONE, Ranges
 from playground.session.language.names import no_such
-from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask, Named, Reach
-from playground.session.plugin.changes import Welcome
-from playground.session.plugin.system import AtServer, System
-from playground.session.workload import WorkloadSpec, strange_to
-from playground.systems.replicated.faults import storm
+from playground.session.plugin.system import (
+    AtServer,
+    Checking,
+    Demo,
+    FaultModel,
+    Inspection,
+    Machines,
+    Requests,
+    System,
+    Welcome,
+    Workloads,
+)
+from playground.session.workload import KvWorkload
+from playground.systems.replicated.faults import LogFaults
 from playground.systems.replicated.settling import LogSettling
 from playground.systems.replicated.verbs import Members, Transfer
 from playground.systems.replicated.views import in_role, log_views, survivor, term, value
@@ -33,7 +42,8 @@ from playground.systems.servers.verbs import ShutDown, terminate
 if TYPE_CHECKING:
     from playground.io.tables import Table
     from playground.session.session import Session
-    from playground.session.spec import PresetSpec
+    from playground.session.spec import PresetSpec, ServiceSpec
+
 
 VERBS = ("put", "get", "cas", "append", "transfer", "members", "shut down")
 
@@ -44,46 +54,7 @@ RANGES: Ranges = {
 """The ranges of the settings common to all servers of replicated logs."""
 CLIENT_RANGES: Ranges = dict.fromkeys(("backoff_shortest", "backoff_longest"), TIME_OR_NONE)
 """The ranges of the clients' settings."""
-
-
-def store_on_a_log(title: str, **own: Any) -> System:
-    """Create a system with its own machine, settings and judges; everything else is common to all stores on a
-    replicated log.
-
-    `title` is the name used in messages.
-    """
-    usual: dict[str, Any] = {
-        "guarantee": "linearizable; only the side with a majority of the servers answers",
-        "client": client,
-        "client_settings": LogClientSettings,
-        "client_ranges": CLIENT_RANGES,
-        "check": check_client,
-        "check_workload": partial(check_workload, title),
-        "demo_workload": WorkloadSpec(keys=3, start=500_000),
-        "verbs": VERBS,
-        "refusal": refusal,
-        "request": request,
-        "adapter": "playground.systems.replicated.adapter",
-        "in_role": in_role,
-        "term": term,
-        "keys": keys,
-        "value": value,
-        "welcome": partial(welcome, title),
-        "storm": storm,
-        "settling": LogSettling,
-    }
-    return System(**{**usual, **own})
-
-
-def welcome(title: str, world: World, service: str, node: str) -> Welcome:
-    """A machine is not made a voter unasked: one more voter can raise the majority without tolerating another fault."""
-    newest = max(log_views(world, service).values(), key=lambda view: (view.term, view.last_index), default=None)
-    members = " ".join((*newest.voters, node)) if newest is not None else "NODES"
-    return Welcome(f'To {title}, {node} is an outsider without a vote until you type "{service}: members {members}".')
-
-
-def client(name: str, nodes: tuple[str, ...], settings: LogClientSettings) -> Factory:
-    return partial(LogClient, name, nodes, settings)
+DEMO = KvWorkload(keys=3, start=500_000)
 
 
 def preset_entries(preset: PresetSpec) -> Iterator[tuple[int, int, ClientCommand | NoOp]]:
@@ -97,58 +68,100 @@ def preset_entries(preset: PresetSpec) -> Iterator[tuple[int, int, ClientCommand
             raise BadInput(f"command {index} cannot be in a log; use put, cas, append, or an empty text for a no-op")
 
 
-def check_client(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
-    if not isinstance(settings, LogClientSettings):
-        return
-    if settings.stick_to not in (None, *nodes):
-        name = settings.stick_to or ""
-        raise table.wrong("stick_to", no_such("node", name, nodes, nodes))
-    if settings.backoff_longest < settings.backoff_shortest:
-        raise table.wrong("backoff_longest", "the longest back-off cannot be below the shortest")
-
-
 def check_election_timeout(table: Table, shortest: int, longest: int) -> None:
     """Raise BadInput if the range from `shortest` to `longest` is empty."""
     if longest < shortest:
         raise table.wrong("election_timeout_longest", "the longest election timeout cannot be below the shortest")
 
 
-# ---------------------------------------------------------------- what clients do
+class LogMachines(Machines):
+    """The clients of a replicated log. A subclass adds the server."""
+
+    client_settings = LogClientSettings
+    client_ranges = CLIENT_RANGES
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: LogClientSettings) -> Factory:
+        return partial(LogClient, name, nodes, settings)
+
+    def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
+        if not isinstance(settings, LogClientSettings):
+            return
+        if settings.stick_to not in (None, *nodes):
+            name = settings.stick_to or ""
+            raise table.wrong("stick_to", no_such("node", name, nodes, nodes))
+        if settings.backoff_longest < settings.backoff_shortest:
+            raise table.wrong("backoff_longest", "the longest back-off cannot be below the shortest")
 
 
-def check_workload(title: str, table: Table, workload: WorkloadSpec, settings: Record, nodes: tuple[str, ...]) -> None:
-    if key := strange_to(("get", "put", "cas", "append"), workload):
-        raise table.wrong(key, f'a {title} workload has no "{key}"; that is for another system')
-    if workload.get + workload.put + workload.cas + workload.append == 0:
-        raise table.wrong("get", "a workload needs one of get, put, cas and append with a share above 0")
+class LogRequests(Requests):
+    verbs = VERBS
+
+    def refusal(self, ask: Ask, service: str) -> str:
+        quorums = f"{service} has no --n, --r and --w: a majority of its voters takes part in everything"
+        return super().refusal(ask, service) or (quorums if ask.reach != Reach() else "")
+
+    def request(self, ask: Ask, session: Session) -> Record:
+        """A client numbers administrators' requests itself, so they come without a number."""
+        match ask.wish:
+            case Transfer(Named(target)):
+                return TransferLeadership(0, target)
+            case ShutDown():
+                return terminate(ask.wish)
+            case Members(voters, force):
+                names = tuple(sorted(who.name for who in voters if isinstance(who, Named)))
+                change = ChangeConfiguration(0, names, force=force)
+                node = survivor(session.world, ask.service or "", names) if force else None
+                return change if node is None else AtServer(node, change)
+            case kv.Put() | kv.Get() | kv.CompareAndSet() | kv.Append():
+                return ask.wish
+            case _:
+                raise AssertionError(f"{ask} has not been resolved for a replicated log.")
 
 
-def refusal(ask: Ask, service: str) -> str:
-    verb = verb_of(ask.wish)
-    if verb not in VERBS:
-        return f'{service} has no command "{verb}"; it has {", ".join(VERBS)}'
-    if ask.reach != Reach():
-        return f"{service} has no --n, --r and --w: a majority of its voters takes part in everything"
-    return ""
+class LogInspection(Inspection):
+    """`title` is the algorithm's name in sentences."""
+
+    in_role = staticmethod(in_role)
+    term = staticmethod(term)
+    value = staticmethod(value)
+
+    def __init__(self, title: str) -> None:
+        self._title = title
+
+    def keys(self, world: World, service: str) -> Iterable[str]:
+        return (pair.key for view in log_views(world, service).values() for pair in view.store.pairs)
+
+    def welcome(self, world: World, service: str, node: str) -> Welcome:
+        return welcome(self._title, world, service, node)
 
 
-def request(ask: Ask, session: Session) -> Record:
-    """A client numbers administrators' requests itself, so they come without a number."""
-    match ask.wish:
-        case Transfer(Named(target)):
-            return TransferLeadership(0, target)
-        case ShutDown():
-            return terminate(ask.wish)
-        case Members(voters, force):
-            names = tuple(sorted(who.name for who in voters if isinstance(who, Named)))
-            change = ChangeConfiguration(0, names, force=force)
-            node = survivor(session.world, ask.service or "", names) if force else None
-            return change if node is None else AtServer(node, change)
-        case kv.Put() | kv.Get() | kv.CompareAndSet() | kv.Append():
-            return ask.wish
-        case _:
-            raise AssertionError(f"{ask} has not been resolved for a replicated log.")
+def welcome(title: str, world: World, service: str, node: str) -> Welcome:
+    """A machine is not made a voter unasked: one more voter can raise the majority without tolerating another fault."""
+    newest = max(log_views(world, service).values(), key=lambda view: (view.term, view.last_index), default=None)
+    members = " ".join((*newest.voters, node)) if newest is not None else "NODES"
+    return Welcome(f'To {title}, {node} is an outsider without a vote until you type "{service}: members {members}".')
 
 
-def keys(world: World, service: str) -> Iterable[str]:
-    return (pair.key for view in log_views(world, service).values() for pair in view.store.pairs)
+class LogChecking(Checking):
+    settling = staticmethod(LogSettling)
+
+
+class LogFaultModel(FaultModel):
+    def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> LogFaults:
+        return LogFaults()
+
+
+def store_on_a_log(title: str, **own: Any) -> System:
+    """A system with these parts of its own. The others are those of any store on a replicated log."""
+    usual: dict[str, Any] = {
+        "guarantee": "linearizable; only the side with a majority of the servers answers",
+        "machines": LogMachines(),
+        "requests": LogRequests(),
+        "workloads": Workloads(),
+        "inspection": LogInspection(title),
+        "checking": LogChecking(),
+        "fault_model": LogFaultModel(),
+        "demo": Demo(workload=DEMO),
+        "adapter": "playground.systems.replicated.adapter",
+    }
+    return System(**{**usual, **own})

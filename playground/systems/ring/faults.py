@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from itertools import count, islice
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
-from algorithms.ring.settings import RingSettings
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Named
 from playground.systems.ring.verbs import AddNode, RemoveNode, SetWeight
 
 if TYPE_CHECKING:
     from playground.session.plugin.faults import FaultDraws
-    from playground.session.spec import ServiceSpec
 
 NEWCOMERS = 2
 """The maximum number of nodes that a storm adds to the original ones."""
@@ -61,8 +58,3 @@ class RingFaults:
     def _ask(self, wish: Record, weather: FaultDraws, delay: int = 0) -> StepAction:
         client = weather.any(weather.clients) if weather.clients else None
         return StepAction(Ask(wish, client, self.service), delay)
-
-
-def storm(service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
-    assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
-    return RingFaults(service.name, service.settings.n)

@@ -10,7 +10,6 @@ from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
 from playground.io.errors import nearest
 from playground.io.ranges import NODES, SOME, TIME_OR_NONE, Range, Ranges
-from playground.session.workload import REACH, WorkloadSpec, strange_to
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
@@ -37,11 +36,11 @@ def check(table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
         hash_named(settings.hash)
     except ValueError as error:
         raise table.wrong("hash", str(error)) from None
-    _check_reach(table, settings.n, settings.r, settings.w, nodes)
+    check_reach(table, settings.n, settings.r, settings.w, nodes)
     _check_zones(table, settings.zones, nodes)
 
 
-def _check_reach(table: Table, n: int, r: int, w: int, nodes: tuple[str, ...]) -> None:
+def check_reach(table: Table, n: int, r: int, w: int, nodes: tuple[str, ...]) -> None:
     """Check the quorums. If there are too few nodes, the error is reported for n."""
     if n > len(nodes):
         sentence = f"n = {n} replicas need more than {len(nodes)} nodes; reduce n"
@@ -72,17 +71,3 @@ def _check_zones(table: Table, zones: tuple[str, ...], nodes: tuple[str, ...]) -
 
 def _nearest(word: str, nodes: tuple[str, ...]) -> str:
     return nearest(word, nodes) or f"; there are {', '.join(nodes)}"
-
-
-def check_workload(table: Table, workload: WorkloadSpec, settings: Record, nodes: tuple[str, ...]) -> None:
-    """Raise BadInput if a ring does not support this workload."""
-    assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."
-    if key := strange_to(("get", "put", "delete", *REACH), workload):
-        raise table.wrong(key, f'a ring has no {key}; its mix consists of "get", "put" and "delete"')
-    if workload.get + workload.put + workload.delete == 0:
-        raise table.wrong("get", "a workload needs one of get, put and delete with a share above 0")
-    n, r, w = (
-        given or usual
-        for given, usual in ((workload.n, settings.n), (workload.r, settings.r), (workload.w, settings.w))
-    )
-    _check_reach(table, n, r, w, nodes)

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from algorithms.ring.preload import VALUE_SIZE
 from playground.session.plugin.showing import Showing
-from playground.session.workload import WorkloadSpec
+from playground.systems.ring.workload import RingWorkload
 
 KEYS = 240
 
 SHOWING = Showing(
     place=1,
     # Only writes: with sloppy quorums a read during a fault can be stale, and the check `fresh-reads` would say so.
-    workload=WorkloadSpec(keys=KEYS, value_size=VALUE_SIZE, get=0, put=1, cas=0, append=0, start=250_000),
+    workload=RingWorkload(keys=KEYS, value_size=VALUE_SIZE, get=0, put=1, delete=0, start=250_000),
     settings={
         "virtual_nodes": 6,  # Few enough that each arc can be seen.
         "preloaded_keys": KEYS,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, get_args
@@ -18,70 +18,37 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
-from playground.session.plugin.changes import Welcome
-from playground.session.plugin.system import Checker, System
-from playground.session.workload import WorkloadSpec
+from playground.session.language.values import Ask
+from playground.session.plugin.system import (
+    Checker,
+    Checking,
+    Demo,
+    FaultModel,
+    Inspection,
+    Machines,
+    Messaging,
+    Requests,
+    System,
+    Welcome,
+)
 from playground.systems.ring import checks
 from playground.systems.ring.checks.invariants import RingInvariants
-from playground.systems.ring.faults import storm
+from playground.systems.ring.faults import RingFaults
 from playground.systems.ring.holdings import holdings
 from playground.systems.ring.log import RingLog
 from playground.systems.ring.overview import servers, value
 from playground.systems.ring.preloading import preload, situate
 from playground.systems.ring.reading import RingReading, answer
 from playground.systems.ring.section import section_of
-from playground.systems.ring.settings import CLIENT_RANGES, RANGES, check, check_workload
+from playground.systems.ring.settings import CLIENT_RANGES, RANGES, check
 from playground.systems.ring.settling import RingSettling
 from playground.systems.ring.showing import SHOWING
 from playground.systems.ring.validation import VERBS, files, place, refusal, request, resolve
 from playground.systems.ring.watcher import RingWatcher
-from playground.systems.ring.workload import RingOperations, as_request
+from playground.systems.ring.workload import RingWorkload, RingWorkloads, as_request
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
-
-
-def server(name: str, nodes: tuple[str, ...], settings: RingSettings) -> Factory:
-    """A node that is not in `nodes` waits until it learns of a ring that contains it."""
-    return partial(RingMachine, name, nodes, settings)
-
-
-def after_wipe(world: World, service: str, node: str) -> Factory | None:
-    """A founder gets the newest table on any disk, or it would take itself for a member of the first one."""
-    factory: Any = world.node(node).factories[service]
-    cells = (world.node(name).disk.saved(service).cell("ring") for name in world.names)
-    table = max((each for each in cells if isinstance(each, Ring)), key=attrgetter("epoch", "proposer"), default=None)
-    return partial(factory, table=table) if table is not None and node in factory().state.everyone else None
-
-
-def client(name: str, nodes: tuple[str, ...], settings: RingClientSettings) -> Factory:
-    return partial(RingClient, name, nodes, settings)
-
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    states = servers(world, service).items()
-    return tuple(f"{name}: {len(state.storage)} keys, epoch {state.ring.epoch}" for name, state in states)
-
-
-def keys(world: World, service: str) -> Iterable[str]:
-    states = servers(world, service).values()
-    return (key for state in states for key in state.storage.keys if not key.startswith(FILES))
-
-
-def names(world: World, service: str, what: str) -> Iterable[str]:
-    return files(world, service) if what == "NAME" else ()
-
-
-def welcome(world: World, service: str, node: str) -> Welcome:
-    sentence = f"{node} joins the ring and fetches its share of the keys from their present owners."
-    return Welcome(sentence, (f"{service}: add node {node}",), creates_node=True)
-
-
-def judges(
-    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
-) -> tuple[Checker, ...]:
-    assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
-    return (*checks.judges(world, service.name, service.settings, clients), RingInvariants(world, service.name))
 
 
 GLOSSARY = {
@@ -95,56 +62,111 @@ GLOSSARY = {
     "member": "A node that owns ranges of the ring.",
 }
 
-SYSTEM = System(
-    name="ring",
-    guarantee="writes succeed while any server is up; replicas converge later, and reads may return siblings",
-    glossary=GLOSSARY,
-    server=server,
-    after_wipe=after_wipe,
-    client=client,
-    settings=RingSettings,
-    client_settings=RingClientSettings,
-    ranges=RANGES,
-    client_ranges=CLIENT_RANGES,
-    check=check,
-    preload=preload,
-    situate=situate,
-    usual_workload=WorkloadSpec(get=5, put=4, cas=0, append=0, delete=1),
-    check_workload=check_workload,
-    demo_workload=WorkloadSpec(keys=12, cas=0, append=0, start=500_000),
-    showing=SHOWING,
-    operations=RingOperations,
-    reading=RingReading(),
-    verbs=VERBS,
-    refusal=refusal,
-    resolve=resolve,
-    request=request,
-    as_request=as_request,
-    answer=answer,
-    adapter="playground.systems.ring.adapter",
-    messages=(*get_args(Message), RingResponse),
-    places=("owner", "replica", "outsider"),
-    place=place,
-    log=RingLog,
-    reporter="playground.systems.ring.status",
-    status=status,
-    keys=keys,
-    names=names,
-    value=value,
-    holdings=holdings,
-    welcome=welcome,
-    section=section_of,
-    watcher=RingWatcher,
-    checks=(*checks.NAMES, INVARIANTS),
-    judges=judges,
-    storm=storm,
-    settling=RingSettling,
-    variations=(
+
+class RingMachines(Machines):
+    settings, ranges = RingSettings, RANGES
+    client_settings, client_ranges = RingClientSettings, CLIENT_RANGES
+    validate = staticmethod(check)
+    preload = staticmethod(preload)
+    in_cluster = staticmethod(situate)
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: RingSettings) -> Factory:
+        """A node that is not in `nodes` waits until it learns of a ring that contains it."""
+        return partial(RingMachine, name, nodes, settings)
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: RingClientSettings) -> Factory:
+        return partial(RingClient, name, nodes, settings)
+
+    def after_wipe(self, world: World, service: str, node: str) -> Factory | None:
+        """A founder gets the newest table on any disk, or it would take itself for a member of the first one."""
+        factory: Any = world.node(node).factories[service]
+        cells = (world.node(name).disk.saved(service).cell("ring") for name in world.names)
+        table = max(
+            (each for each in cells if isinstance(each, Ring)), key=attrgetter("epoch", "proposer"), default=None
+        )
+        return partial(factory, table=table) if table is not None and node in factory().state.everyone else None
+
+
+class RingRequests(Requests):
+    verbs = VERBS
+    reading = RingReading()
+    refusal = staticmethod(refusal)
+    resolve = staticmethod(resolve)
+    request = staticmethod(request)
+    as_request = staticmethod(as_request)
+    answer = staticmethod(answer)
+
+
+class RingMessaging(Messaging):
+    types = (*get_args(Message), RingResponse)
+    log = RingLog
+
+
+class RingInspection(Inspection):
+    selectors = ("owner", "replica", "outsider")
+    is_sharded = True
+    reporter = "playground.systems.ring.status"
+    select = staticmethod(place)
+    value = staticmethod(value)
+    holdings = staticmethod(holdings)
+    section = staticmethod(section_of)
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        states = servers(world, service).items()
+        return tuple(f"{name}: {len(state.storage)} keys, epoch {state.ring.epoch}" for name, state in states)
+
+    def keys(self, world: World, service: str) -> Iterable[str]:
+        states = servers(world, service).values()
+        return (key for state in states for key in state.storage.keys if not key.startswith(FILES))
+
+    def completions(self, world: World, service: str, what: str) -> Iterable[str]:
+        return files(world, service) if what == "NAME" else ()
+
+    def welcome(self, world: World, service: str, node: str) -> Welcome:
+        sentence = f"{node} joins the ring and fetches its share of the keys from their present owners."
+        return Welcome(sentence, (f"{service}: add node {node}",), creates_node=True)
+
+
+class RingChecking(Checking):
+    names = (*checks.NAMES, INVARIANTS)
+    planted_bugs = "playground.systems.ring.mutations"
+    watcher = staticmethod(RingWatcher)
+    settling = staticmethod(RingSettling)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
+        return (*checks.checkers(world, service.name, service.settings, clients), RingInvariants(world, service.name))
+
+
+class RingFaultModel(FaultModel):
+    variations = (
         ("sloppy_quorum=false", "sloppy_quorum=false hinted_handoff=false", "tombstone_grace=5s"),
         ("read_repair=false", "blocking_read_repair=true"),
         ("transfer_chunk=16",),
         ("anti_entropy_interval=2s",),
-    ),
-    budget=lambda settings: settings.n - max(settings.r, settings.w) + settings.sloppy_quorum,
-    mutations="playground.systems.ring.mutations",
+    )
+
+    def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
+        assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
+        return RingFaults(service.name, service.settings.n)
+
+    def budget(self, settings: RingSettings) -> int:
+        return settings.n - max(settings.r, settings.w) + settings.sloppy_quorum
+
+
+SYSTEM = System(
+    name="ring",
+    guarantee="writes succeed while any server is up; replicas converge later, and reads may return siblings",
+    glossary=GLOSSARY,
+    machines=RingMachines(),
+    requests=RingRequests(),
+    workloads=RingWorkloads(),
+    messaging=RingMessaging(),
+    inspection=RingInspection(),
+    checking=RingChecking(),
+    fault_model=RingFaultModel(),
+    demo=Demo(workload=RingWorkload(keys=12, get=4, put=3, delete=0, start=500_000), showing=SHOWING),
+    adapter="playground.systems.ring.adapter",
 )

@@ -5,15 +5,32 @@ from __future__ import annotations
 from algorithms import kv
 from algorithms.machine import Record
 from algorithms.ring.commands import Delete, Quorum, Read, Write
+from algorithms.ring.settings import RingSettings
+from playground.io.tables import Table
 from playground.session.language.values import Ask, Reach
+from playground.session.plugin.system import Workloads
 from playground.session.workload import Operations, WorkloadSpec
 from playground.systems.ring import verbs
+from playground.systems.ring.settings import check_reach
+
+
+class RingWorkload(WorkloadSpec, frozen=True):
+    """The shares of the operations, and the quorums of each request. A quorum of 0 uses the store's setting."""
+
+    MIX = ("get", "put", "delete")
+
+    get: int = 5
+    put: int = 4
+    delete: int = 1
+    n: int = 0
+    r: int = 0
+    w: int = 0
 
 
 class RingOperations(Operations):
     """A put or delete replaces the versions that its client has seen, as tracked by the client machine."""
 
-    def __init__(self, workload: WorkloadSpec) -> None:
+    def __init__(self, workload: RingWorkload) -> None:
         self._reads = Quorum(workload.n, workload.r, 0)
         self._writes = Quorum(workload.n, 0, workload.w)
 
@@ -27,6 +44,15 @@ class RingOperations(Operations):
                 return Delete(key, self._writes)
             case _:
                 raise AssertionError(f"a ring knows no {f}")
+
+
+class RingWorkloads(Workloads):
+    default = RingWorkload()
+    operations = staticmethod(RingOperations)
+
+    def validate(self, table: Table, workload: RingWorkload, settings: RingSettings, nodes: tuple[str, ...]) -> None:
+        super().validate(table, workload, settings, nodes)
+        check_reach(table, workload.n or settings.n, workload.r or settings.r, workload.w or settings.w, nodes)
 
 
 def as_request(command: Record) -> Ask:

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, NoReturn, get_args
+from typing import TYPE_CHECKING, get_args
 
-from algorithms.machine import Record
 from algorithms.synod.client import SynodClient
 from algorithms.synod.commands import Learn, Propose
 from algorithms.synod.machine import SynodMachine
@@ -17,8 +16,16 @@ from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
 from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask, Reach
-from playground.session.plugin.system import Checker, System
-from playground.session.workload import WorkloadSpec
+from playground.session.plugin.system import (
+    Checker,
+    Checking,
+    Inspection,
+    Machines,
+    Messaging,
+    NoWorkloads,
+    Requests,
+    System,
+)
 from playground.systems.synod.checks import NAMES, SynodChecker
 from playground.systems.synod.checks.invariants import SynodInvariants
 from playground.systems.synod.ledger import SynodLedger
@@ -31,74 +38,76 @@ from playground.systems.synod.settling import SynodSettling
 from playground.systems.synod.watcher import SynodWatcher
 
 if TYPE_CHECKING:
-    from playground.io.tables import Table
     from playground.session.spec import ServiceSpec
 
 VERBS = ("propose", "learn")
 
 
-def server(name: str, nodes: tuple[str, ...], settings: SynodSettings) -> Factory:
-    """A node that is not in `nodes` is not an acceptor. It can propose, but does not learn."""
-    return partial(SynodMachine, name, nodes, settings)
+class SynodMachines(Machines):
+    settings, ranges = SynodSettings, RANGES
+    client_settings = SynodClientSettings
+    validate = staticmethod(check)
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: SynodSettings) -> Factory:
+        """A node that is not in `nodes` is not an acceptor. It can propose, but does not learn."""
+        return partial(SynodMachine, name, nodes, settings)
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: SynodClientSettings) -> Factory:
+        return partial(SynodClient, name, nodes, settings)
 
 
-def client(name: str, nodes: tuple[str, ...], settings: SynodClientSettings) -> Factory:
-    return partial(SynodClient, name, nodes, settings)
+class SynodRequests(Requests):
+    verbs = VERBS
+    reading = SynodReading()
+
+    def refusal(self, ask: Ask, service: str) -> str:
+        verb = verb_of(ask.wish)
+        if verb not in VERBS:
+            return f'{service} has no command "{verb}", because it decides a single value; it has {", ".join(VERBS)}'
+        if ask.reach != Reach():
+            return f"{service} has no --n, --r and --w: its quorums are settings"
+        return ""
+
+    def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
+        if isinstance(ask.wish, Propose | Learn) and ask.wish.server:
+            must_be_a_server(ask.wish.server, service.name, world)
+        return ask
 
 
-def check_workload(table: Table, workload: WorkloadSpec, settings: Record, nodes: tuple[str, ...]) -> NoReturn:
-    raise table.wrong("service", "single-decree Paxos has no workload, because it chooses a single value")
+class SynodMessaging(Messaging):
+    types = get_args(Message)
+    log = SynodLog
 
 
-def refusal(ask: Ask, service: str) -> str:
-    verb = verb_of(ask.wish)
-    if verb not in VERBS:
-        return f'{service} has no command "{verb}", because it decides a single value; it has {", ".join(VERBS)}'
-    if ask.reach != Reach():
-        return f"{service} has no --n, --r and --w: its quorums are settings"
-    return ""
+class SynodInspection(Inspection):
+    ledger = staticmethod(SynodLedger)
+    section = staticmethod(section_of)
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        return tuple(f"{name}: {words(view)}" for name, view in views(world, service).items())
 
 
-def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
-    if isinstance(ask.wish, Propose | Learn) and ask.wish.server:
-        must_be_a_server(ask.wish.server, service.name, world)
-    return ask
+class SynodChecking(Checking):
+    names = (*NAMES, INVARIANTS)
+    models = "playground.systems.synod.models"
+    planted_bugs = "playground.systems.synod.mutations"
+    watcher = staticmethod(SynodWatcher)
+    settling = staticmethod(SynodSettling)
 
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    return tuple(f"{name}: {words(view)}" for name, view in views(world, service).items())
-
-
-def judges(
-    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
-) -> tuple[Checker, ...]:
-    there = next(iter(views(world, service.name).values()))
-    return SynodChecker(world, service.name, there.quorums), SynodInvariants(world, service.name)
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        there = next(iter(views(world, service.name).values()))
+        return SynodChecker(world, service.name, there.quorums), SynodInvariants(world, service.name)
 
 
 SYSTEM = System(
     name="synod",
     guarantee="one value, chosen by a majority of the acceptors, for ever",
-    server=server,
-    client=client,
-    settings=SynodSettings,
-    client_settings=SynodClientSettings,
-    ranges=RANGES,
-    check=check,
-    check_workload=check_workload,
-    reading=SynodReading(),
-    verbs=VERBS,
-    refusal=refusal,
-    resolve=resolve,
-    log=SynodLog,
-    messages=get_args(Message),
-    status=status,
-    ledger=SynodLedger,
-    section=section_of,
-    watcher=SynodWatcher,
-    checks=(*NAMES, INVARIANTS),
-    judges=judges,
-    settling=SynodSettling,
-    models="playground.systems.synod.models",
-    mutations="playground.systems.synod.mutations",
+    machines=SynodMachines(),
+    requests=SynodRequests(),
+    workloads=NoWorkloads("single-decree Paxos has no workload, because it chooses a single value"),
+    messaging=SynodMessaging(),
+    inspection=SynodInspection(),
+    checking=SynodChecking(),
 )

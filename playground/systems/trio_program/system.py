@@ -14,10 +14,21 @@ from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.verdict import LINEARIZABLE, CheckResult
-from playground.session.plugin.system import AllUp, Checker, Section, System
-from playground.session.workload import WorkloadSpec
+from playground.session.plugin.system import (
+    AllUp,
+    Checker,
+    Checking,
+    Inspection,
+    Machines,
+    Messaging,
+    Requests,
+    Section,
+    System,
+    UserCode,
+    Workloads,
+)
+from playground.session.workload import KvWorkload
 from playground.systems.replicated.checkers import OneCopy
-from playground.systems.replicated.system import check_workload
 from playground.systems.trio_program.machine import Launch, ProgramMachine, ProgramView
 from playground.systems.trio_program.packets import PACKETS
 from playground.systems.trio_program.program import FUNCTIONS
@@ -34,42 +45,15 @@ RETRY = 250_000
 """Virtual time between two reads that look whether the service is back, microseconds."""
 
 
-def server(name: str, nodes: tuple[str, ...], settings: ProgramSettings) -> Factory:
-    return _factory(name, nodes, settings.words(name) if name in nodes else [], 0)
-
-
-def client(name: str, nodes: tuple[str, ...], settings: ProgramClientSettings) -> Factory:
-    return _factory(name, nodes, shlex.split(settings.program), settings.timeout)
-
-
 def _factory(name: str, nodes: tuple[str, ...], words: list[str], patience: int) -> Factory:
     arguments = tuple(each.replace("{node}", name).replace("{nodes}", ",".join(nodes)) for each in words)
     return partial(ProgramMachine, Launch(name, arguments, patience))
-
-
-def situate(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
-    """A program has random numbers of its own, and can reach every node by name."""
-    assert isinstance(factory, partial), "It is what `_factory` has made."
-    return partial(ProgramMachine, factory.args[0]._replace(hosts=addresses(spec.nodes, spec.clients), seed=seed))
-
-
-def status(world: World, service: str) -> tuple[str, ...]:
-    views = ((name, world.view(name, service)) for name in world.names)
-    return tuple(
-        f"{name}: {view.program} {view.role}" for name, view in views if isinstance(view, ProgramView) and view.program
-    )
 
 
 class Programs(Record, frozen=True):
     """The state of each program at the end of a run."""
 
     states: tuple[str, ...]
-
-
-def section(world: World, service: str, ledger: None) -> Section:
-    """No check notices a script that ends at once, as one without `trio.run` does. The report shows it."""
-    states = status(world, service)
-    return Section(service, (", ".join(states) or "no node has a program",), Programs(states))
 
 
 class NoCrash:
@@ -106,12 +90,6 @@ class NoCrash:
         return (self._findings.result(NO_CRASH, "no program ends with an exception"),)
 
 
-def judges(
-    world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
-) -> tuple[Checker, ...]:
-    return NoCrash(world, service.name), OneCopy(history)
-
-
 class Settling(AllUp):
     """Waits until a `get` succeeds, if the first client has that function or a workload needs it.
 
@@ -141,25 +119,70 @@ class Settling(AllUp):
         return f"no get has succeeded: {self._reason}" if self._must_read else super().why_not()
 
 
+class ProgramMachines(Machines):
+    settings, client_settings = ProgramSettings, ProgramClientSettings
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: ProgramSettings) -> Factory:
+        return _factory(name, nodes, settings.words(name) if name in nodes else [], 0)
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: ProgramClientSettings) -> Factory:
+        return _factory(name, nodes, shlex.split(settings.program), settings.timeout)
+
+    def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+        """A program has random numbers of its own, and can reach every node by name."""
+        assert isinstance(factory, partial), "It is what `_factory` has made."
+        return partial(ProgramMachine, factory.args[0]._replace(hosts=addresses(spec.nodes, spec.clients), seed=seed))
+
+
+class ProgramCode(UserCode):
+    has_sockets = True
+    locate = staticmethod(locate)
+    files = staticmethod(files)
+    programs = staticmethod(programs)
+    sockets = staticmethod(sockets_for_tasks)
+
+
+class ProgramRequests(Requests):
+    verbs = tuple(FUNCTIONS.values())
+
+
+class ProgramMessaging(Messaging):
+    types = PACKETS
+
+
+class ProgramInspection(Inspection):
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        views = ((name, world.view(name, service)) for name in world.names)
+        return tuple(
+            f"{name}: {view.program} {view.role}"
+            for name, view in views
+            if isinstance(view, ProgramView) and view.program
+        )
+
+    def section(self, world: World, service: str, ledger: None) -> Section:
+        """No check notices a script that ends at once, as one without `trio.run` does. The report shows it."""
+        states = self.status(world, service)
+        return Section(service, (", ".join(states) or "no node has a program",), Programs(states))
+
+
+class ProgramChecking(Checking):
+    names = (NO_CRASH, LINEARIZABLE)
+    watcher = staticmethod(NoCrash)
+    settling = staticmethod(Settling)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        return NoCrash(world, service.name), OneCopy(history)
+
+
 SYSTEM = System(
     name="trio_program",
-    server=server,
-    client=client,
-    situate=situate,
-    settings=ProgramSettings,
-    client_settings=ProgramClientSettings,
-    locate=locate,
-    files=files,
-    programs=programs,
-    sockets=sockets_for_tasks,
-    usual_workload=WorkloadSpec(kind="closed", cas=0, append=0),
-    check_workload=partial(check_workload, "program's"),
-    verbs=tuple(FUNCTIONS.values()),
-    messages=PACKETS,
-    status=status,
-    section=section,
-    watcher=NoCrash,
-    checks=(NO_CRASH, LINEARIZABLE),
-    judges=judges,
-    settling=Settling,
+    machines=ProgramMachines(),
+    user_code=ProgramCode(),
+    requests=ProgramRequests(),
+    workloads=Workloads(KvWorkload(kind="closed", cas=0, append=0)),
+    messaging=ProgramMessaging(),
+    inspection=ProgramInspection(),
+    checking=ProgramChecking(),
 )

@@ -18,7 +18,6 @@ from playground.session.language import write_duration
 from playground.session.plugin.registry import names as systems
 from playground.session.plugin.registry import system_of
 from playground.session.workload import RANGES as WORKLOAD
-from playground.session.workload import WorkloadSpec
 
 
 def numbers(settings: type, ranges: Ranges) -> Iterator[tuple[str, bool, Range]]:
@@ -36,7 +35,7 @@ def places(system: str) -> Iterator[tuple[str, type, Ranges]]:
     yield f"cluster.{system}", kind.settings, kind.ranges
     yield f"cluster.{system}.client", kind.client_settings, kind.client_ranges
     if kind.demo_workload is not None:  # Clients of the other services send no requests by themselves.
-        yield "workload", WorkloadSpec, WORKLOAD
+        yield "workload", type(kind.workloads.default), {**WORKLOAD, **kind.workloads.default.RANGES}
 
 
 def scenario(system: str, table: str, name: str, value: Any) -> Scenario:

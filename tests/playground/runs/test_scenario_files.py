@@ -218,7 +218,7 @@ def test_a_step_on_one_line_has_the_line_of_its_key() -> None:
         (f"{'a.' * 400}a = 1", "line 2: a key has at most 50 parts"),
         ("[workload]\nkeys = 50000000", 'line 3: "keys" must be at most 100000, not 50000000'),
         ("[workload]\nskew = nan", 'line 3: "skew" must be'),
-        ("[workload]\nproduce = 1", 'line 3: a Raft workload has no "produce"'),
+        ("[workload]\nproduce = 1", 'line 3: a raft workload has no "produce"'),
         ('[chaos]\ngap = "0s"', 'line 3: "gap" must be at least 1ms, not 0s'),
         ('[expect]\nsettle = "1000000000min"', 'line 3: "settle": 1000000000min is too much'),
         ('steps = "every 0s for 1s kill n1"', "line 2, column 1: every 0us is too often; the shortest interval is 1ms"),

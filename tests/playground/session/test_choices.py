@@ -12,7 +12,6 @@ from playground.runs.run import Run
 from playground.runs.scenario import Scenario, read_scenario
 from playground.session.plugin.registry import names as systems
 from playground.session.plugin.registry import system_of
-from playground.session.workload import WorkloadSpec
 
 FORBIDDEN = {str: '"sometimes"', int: "9", bool: '"yes"'}
 """A forbidden value for each type of allowed values, as written in a file."""
@@ -31,7 +30,7 @@ CASES = [
     for table, settings in (
         (f"cluster.{system}", system_of(system).settings),
         (f"cluster.{system}.client", system_of(system).client_settings),
-        *([("workload", WorkloadSpec)] if system != "synod" else []),
+        *([("workload", type(system_of(system).workloads.default))] if system != "synod" else []),
     )
     for name, values in choices(settings)
 ]

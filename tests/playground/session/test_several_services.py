@@ -101,13 +101,16 @@ def test_a_service_may_have_a_name_of_its_own() -> None:
         ("[workload]\nrate = 1\n[workload.raft]\nrate = 2", "line 10: raft has two workloads"),
         ("[workload.rong]\nrate = 1", 'line 8: there is no service "rong"; did you mean "ring"?'),
         ('[workload]\nservice = "rong"', 'line 9: "service" cannot be "rong"; did you mean "ring"?'),
-        ("[workload.ring]\ncas = 1", 'line 9: a ring has no cas; its mix consists of "get", "put" and "delete"'),
-        ("[workload.ring]\nappend = 1", "line 9: a ring has no append"),
+        ("[workload.ring]\ncas = 1", 'line 9: a ring workload has no "cas"; its operations are get, put, delete'),
+        ("[workload.ring]\nappend = 1", 'line 9: a ring workload has no "append"'),
         ("[workload.ring]\nw = 9", "line 9: w = 9 of n = 3 replicas cannot have written; w is 3 at most"),
         ("[workload.ring]\nn = 6", "line 9: n = 6 replicas need more than 5 nodes"),
-        ("[workload.ring]\nget = 0\nput = 0\ndelete = 0", "a workload needs one of get, put and delete"),
-        ("[workload]\ndelete = 1", 'line 9: a Raft workload has no "delete"; that is for another system'),
-        ("[workload]\nr = 1", 'line 9: a Raft workload has no "r"; that is for another system'),
+        (
+            "[workload.ring]\nget = 0\nput = 0\ndelete = 0",
+            "a workload needs a share above 0 for one of get, put, delete",
+        ),
+        ("[workload]\ndelete = 1", 'line 9: a raft workload has no "delete"; its operations are get, put, cas, append'),
+        ("[workload]\nr = 1", 'line 9: a raft workload has no "r"'),
     ],
 )
 def test_a_mistake_about_a_ring_is_reported_with_its_place(rest: str, sentence: str) -> None:

@@ -96,8 +96,8 @@ def _settings_of(system: str, shown: dict[type[Record], str]) -> str:
     """`shown` has the records that an earlier system has listed: Raft and Paxos have the same client settings."""
     found, parts = system_of(system), [f"## {system}\n"]
     for where, record, ranges in (
-        (f"[cluster.{system}]", found.settings, found.ranges),
-        (f"[cluster.{system}.client]", found.client_settings, found.client_ranges),
+        (f"[cluster.{system}]", found.machines.settings, found.machines.ranges),
+        (f"[cluster.{system}.client]", found.machines.client_settings, found.machines.client_ranges),
     ):
         if record in shown:
             parts.append(f"`{where}` has the settings of `{shown[record]}`.\n")
@@ -161,7 +161,7 @@ def checks() -> str:
 
 def _promises(system: str) -> Iterable[tuple[str, str]]:
     promises: dict[str, str] = import_module(f"playground.systems.{system}.checks").PROMISES
-    promises = promises | ({INVARIANTS: PROMISE} if INVARIANTS in system_of(system).checks else {})
+    promises = promises | ({INVARIANTS: PROMISE} if INVARIANTS in system_of(system).checking.names else {})
     return ((f"`{name}`", promise) for name, promise in promises.items())
 
 
@@ -172,7 +172,7 @@ def storms() -> str:
     """What a storm is made of, by the systems that can suffer it."""
     own: dict[tuple[str, ...], list[str]] = {}
     for name in BUILT_IN:
-        storm = system_of(name).storm(service_of(name), (), ("c1",))
+        storm = system_of(name).fault_model.faults(service_of(name), (), ("c1",))
         own.setdefault(storm.kinds if storm is not None else (), []).append(name)
     rows: list[tuple[str, Iterable[str]]] = [("all", OF_ALL), ("systems with a leader", OF_LEADERS)]
     rows += [(", ".join(systems), kinds) for kinds, systems in own.items() if kinds]

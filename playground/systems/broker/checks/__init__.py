@@ -6,9 +6,11 @@ from algorithms.broker.settings import BrokerSettings
 from nodes.world import World
 from playground.systems.broker.checks.checker import NAMES, PROMISES, BrokerChecker
 
-__all__ = ["NAMES", "PROMISES", "BrokerChecker", "judges"]
+__all__ = ["NAMES", "PROMISES", "BrokerChecker", "checkers"]
 
 
-def judges(world: World, service: str, settings: BrokerSettings, clients: tuple[str, ...]) -> tuple[BrokerChecker, ...]:
-    """Judges that follow `service` from now on; `clients` are the nodes that run its clients."""
+def checkers(
+    world: World, service: str, settings: BrokerSettings, clients: tuple[str, ...]
+) -> tuple[BrokerChecker, ...]:
+    """Checkers that follow `service` from now on; `clients` are the nodes that run its clients."""
     return (BrokerChecker(world, service, settings, clients),)

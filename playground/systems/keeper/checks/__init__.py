@@ -6,9 +6,9 @@ from nodes.world import World
 from playground.systems.keeper.checks.checker import KeeperChecker
 from playground.systems.keeper.checks.names import NAMES, PROMISES
 
-__all__ = ["NAMES", "PROMISES", "KeeperChecker", "judges"]
+__all__ = ["NAMES", "PROMISES", "KeeperChecker", "checkers"]
 
 
-def judges(world: World, service: str, clients: tuple[str, ...]) -> tuple[KeeperChecker, ...]:
-    """Judges that follow `service` from now on; `clients` are the nodes that run its clients."""
+def checkers(world: World, service: str, clients: tuple[str, ...]) -> tuple[KeeperChecker, ...]:
+    """Checkers that follow `service` from now on; `clients` are the nodes that run its clients."""
     return (KeeperChecker(world, service, clients),)

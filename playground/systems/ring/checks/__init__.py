@@ -6,9 +6,9 @@ from algorithms.ring.settings import RingSettings
 from nodes.world import World
 from playground.systems.ring.checks.checker import NAMES, PROMISES, RingChecker
 
-__all__ = ["NAMES", "PROMISES", "RingChecker", "judges"]
+__all__ = ["NAMES", "PROMISES", "RingChecker", "checkers"]
 
 
-def judges(world: World, service: str, settings: RingSettings, clients: tuple[str, ...]) -> tuple[RingChecker, ...]:
-    """The judges of `service` in this world, starting now; `clients` are the nodes with client machines."""
+def checkers(world: World, service: str, settings: RingSettings, clients: tuple[str, ...]) -> tuple[RingChecker, ...]:
+    """The checkers of `service` in this world, starting now; `clients` are the nodes with client machines."""
     return (RingChecker(world, service, settings, clients),)

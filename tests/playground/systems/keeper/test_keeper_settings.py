@@ -36,10 +36,10 @@ def spec(text: str) -> Spec:
         ('[cluster.keeper.client]\nserver = "c1"', '"server" names "c1", which is not a node'),
         ('[cluster.keeper.client]\nresource_node = "x"', '"resource_node" names "x", which is not a node'),
         ('[cluster.keeper.client]\nbackoff_shortest = "9s"', "the shortest backoff is longer than the longest"),
-        ("[workload]\nput = 1", 'a keeper has no "put"'),
+        ("[workload]\nput = 1", 'a keeper workload has no "put"'),
         (
             "[workload]\nget = 0\ncreate = 0\nset = 0\ndelete = 0\nchildren = 0",
-            "a share above 0 for at least one of create, set",
+            "a share above 0 for one of get, delete, create",
         ),
         ("[workload]\nephemeral = 101", '"ephemeral" must be at most 100, not 101'),
         ('[workload]\nlockers = ["c9"]', "c9"),

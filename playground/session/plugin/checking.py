@@ -1,0 +1,117 @@
+"""How a system's runs are checked: for safety while they last, and for liveness once all faults have ended."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Protocol
+
+from nodes.observation import Observation, Observer
+from nodes.world import World
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.verdict import CheckResult
+
+if TYPE_CHECKING:
+    from playground.session.session import Session
+    from playground.session.spec import ServiceSpec
+
+
+class Checker(Protocol):
+    """Gives the verdicts of one check or of several."""
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """The names of its checks, as reports and scenario files have them."""
+
+    @property
+    def observe(self) -> Observer | None:
+        """Receives the turns of the service and what happens to nodes; None if it needs no observations."""
+
+    def look(self, world: World) -> None:
+        """Called every tenth of a virtual second, and more often once everything has healed."""
+
+    def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
+        """The verdicts so far, in the order of `names`; what is undecided when `expired()` holds is `unknown`."""
+
+
+class Watcher(Protocol):
+    """Watches a world and reports violations of invariants at once, for the screen."""
+
+    rules: int
+    """The number of rules that are watched."""
+
+    @property
+    def violations(self) -> Sequence[object]:
+        """The violations in order; `str` gives a sentence."""
+
+    def observe(self, observation: Observation) -> None:
+        """Take one observation."""
+
+
+class Settling(Protocol):
+    """Waits, after all faults have ended, until a service makes progress and is calm."""
+
+    def look(self) -> str | None:
+        """Act if necessary. Returns None while the service is not calm, and then what was found, in words that precede
+        "after ..."."""
+
+    def why_not(self) -> str:
+        """What is still missing, in words that follow "after ..."."""
+
+
+class NoWatcher:
+    """Watches nothing."""
+
+    rules = 0
+    violations: Sequence[object] = ()
+
+    def observe(self, observation: Observation) -> None:
+        """Take one observation."""
+
+
+class AllUp:
+    """Calm as soon as every node is up."""
+
+    def __init__(self, session: Session, service: str) -> None:
+        self._world = session.world
+
+    def look(self) -> str | None:
+        return None if self._down() else "every node was up"
+
+    def why_not(self) -> str:
+        return f"{', '.join(self._down())} is down"
+
+    def _down(self) -> list[str]:
+        return [name for name in self._world.names if not self._world.node(name).up]
+
+
+class Checking:
+    """Creates what checks a service."""
+
+    names: tuple[str, ...] = ()
+    """The names of the checks of all its checkers, in order."""
+    models = ""
+    """The module whose function `models` returns the small clusters for model checking, by name."""
+    planted_bugs = ""
+    """The module whose `COLLECTION` has the bugs that can be planted to test the checkers."""
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        """The checkers of one run, in the order of the report."""
+        return ()
+
+    def watcher(self, world: World, service: str) -> Watcher:
+        """What watches the service's invariants from now on, for the screen."""
+        return NoWatcher()
+
+    def settling(self, session: Session, service: str) -> Settling:
+        """What waits until the service has recovered, once all faults have ended."""
+        return AllUp(session, service)
+
+    def repair_time(self, world: World, service: str) -> int:
+        """How much longer than the scenario's `settle` the recovery may take (us), if that depends on the damage."""
+        return 0
+
+    def excuse(self, world: World, service: str) -> str:
+        """A clause if it is not the service's fault that it has not recovered. Liveness is then unknown."""
+        return ""

@@ -1,0 +1,149 @@
+"""What a system says about its servers and its messages, for conditions, selectors, reports and the screen."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Protocol
+
+from algorithms import kv
+from algorithms.machine import Record
+from nodes.dice import Dice
+from nodes.observation import Observation
+from nodes.world import World
+from playground.io.errors import BadInput
+from playground.session.events.service_log import ServiceLog
+from playground.session.language.values import PlaceSelector
+
+if TYPE_CHECKING:
+    from playground.session.spec import ServiceSpec
+
+
+class Ledger(Protocol):
+    """A session's record of one service."""
+
+    def observe(self, observation: Observation) -> None:
+        """Take one observation."""
+
+
+class Section(Record, frozen=True):
+    """What a report says of one service: lines to display, and a record of facts for programs."""
+
+    service: str
+    lines: tuple[str, ...]
+    facts: Record
+
+
+class Holdings:
+    """Which node holds how much at one moment: a table, and lines about it. A system may keep more, to compare."""
+
+    columns: tuple[str, ...] = ()
+    rows: tuple[tuple[str, ...], ...] = ()
+    lines: tuple[str, ...] = ()
+
+
+class Welcome(Record, frozen=True):
+    """How a service takes in a new machine."""
+
+    sentence: str
+    """What the machine is to the service, for the person who has added it."""
+    commands: tuple[str, ...] = ()
+    """The lines of the command language that make the service use it."""
+    creates_node: bool = False
+    """Whether the commands create the machine, so that they must come before those of other services."""
+
+
+class Consumer(Record, frozen=True):
+    """A client machine that consumes, or that is down and will consume again after a restart."""
+
+    name: str
+    service: str
+    group: str
+    """Empty if it reads without a group."""
+    up: bool
+
+
+class Inspection:
+    """Reads the state of a service, and never changes it."""
+
+    roles: tuple[str, ...] = ()
+    """The roles of its servers; empty if they are all alike."""
+    selectors: tuple[str, ...] = ()
+    """The selectors that `select` resolves, such as `owner` in `owner(x)`."""
+    questions: Mapping[str, Callable[[World, str], kv.Value]] = {}
+    """Simple questions, which conditions ask as `NAME(SERVICE)`. Each function gets the world and the service."""
+    is_sharded = False
+    """Whether the nodes hold different data, which `holdings` then describes."""
+    reporter = ""
+    """The module whose `REPORTER`, a subclass of `runs.status.reporter.Reporter`, gives the service's health."""
+
+    def current_role(self, world: World, service: str, node: str) -> str | None:
+        """The server's role now, by default the field `role` of its view; None if it is down."""
+        role: str | None = getattr(world.view(node, service), "role", None)
+        return role
+
+    def in_role(self, world: World, service: str, role: str) -> tuple[str, ...]:
+        """The nodes whose server has this role. Of several leaders, the newest comes first."""
+        return tuple(name for name in world.names if self.current_role(world, service, name) == role)
+
+    def term(self, world: World, service: str, node: str) -> int | None:
+        """The newest term that the server knows; None if there is no such thing."""
+        return None
+
+    def select(self, placed: PlaceSelector, service: str, world: World, dice: Dice, taken: Sequence[str]) -> str:
+        """The node that one of `selectors` means now. A random choice avoids `taken`. Raises BadInput."""
+        raise BadInput(f"{service} has no {placed.place}()")
+
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        """A line for each server that is up."""
+        return ()
+
+    def keys(self, world: World, service: str) -> Iterable[str]:
+        """The keys that some node holds, without the parts of files."""
+        return ()
+
+    def value(self, world: World, service: str, key: str, node: str | None) -> kv.Value:
+        """The value of the key on this node or, for None, on all nodes together."""
+        return None
+
+    def completions(self, world: World, service: str, what: str) -> Iterable[str]:
+        """The names that the console offers for a placeholder in the form of a command, such as `TOPIC`."""
+        return ()
+
+    def holdings(self, world: World, service: str, before: Holdings | None) -> Holdings | None:
+        """Which node holds how much, compared with an earlier moment; None if there is no server to ask."""
+        return None
+
+    def welcome(self, world: World, service: str, node: str) -> Welcome | None:
+        """How the service takes in a machine that is about to be added."""
+        return None
+
+    def consumers(self, world: World, service: ServiceSpec) -> tuple[Consumer, ...]:
+        """The clients that consume from the service."""
+        return ()
+
+    def ledger(self, world: World, service: str, clients: tuple[str, ...]) -> Ledger | None:
+        """Create what a session remembers of the service, for questions about the past."""
+        return None
+
+    def section(self, world: World, service: str, ledger: Any) -> Section | None:
+        """What a report says of this service, beyond what it says of every service."""
+        return None
+
+
+class Messaging:
+    """Describes the messages, for the event log, for statistics and for faults that concern one type of message."""
+
+    types: tuple[type[Record], ...] = ()
+    """The messages that its machines send. With none, a fault may name any type."""
+    of_leaders: tuple[type[Record], ...] = ()
+    """Messages with a `term` that only a leader sends. From them, the report lists the leader of each term."""
+    log: Callable[[], ServiceLog] = ServiceLog
+    """Creates what the event log remembers of one service: who leads, and which notes are important."""
+
+    def payload(self, message: Record) -> Record | None:
+        """The message without its envelopes; None if they are empty. Its type names the message."""
+        return message
+
+    def term_of(self, message: Record) -> int | None:
+        """The term, round or epoch in which the sender leads; None if the message does not prove that it leads."""
+        return None

@@ -1,0 +1,96 @@
+"""What a system is made of: its settings, its machines, and the code of users that it may run."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import AbstractContextManager, nullcontext
+from typing import TYPE_CHECKING, Any
+
+from algorithms.machine import Append, Record, Save, Trim
+from nodes.node import Factory
+from nodes.world import World
+from playground.io.errors import BadInput
+from playground.io.ranges import Ranges
+from playground.io.tables import Table
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from nodes.host import Host
+    from playground.session.spec import PresetSpec, ServiceSpec, Spec
+
+
+class NoSettings(Record, frozen=True):
+    """Settings of a system that has none."""
+
+
+class Machines:
+    """Creates the servers and the clients. Every system implements `server` and `client`."""
+
+    settings: type[Record] = NoSettings
+    """The servers' settings: a record whose fields have defaults."""
+    client_settings: type[Record] = NoSettings
+    ranges: Ranges = {}
+    """The ranges of numeric settings that differ from the usual ones."""
+    client_ranges: Ranges = {}
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: Any) -> Factory:
+        """What makes the server at each boot. `nodes` are the first members; any other node has been added."""
+        raise NotImplementedError("A system needs a server.")
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: Any) -> Factory:
+        """What makes the client at each boot, from the client settings."""
+        raise NotImplementedError("A system needs a client.")
+
+    def contacts(self, nodes: tuple[str, ...], settings: Any) -> tuple[str, ...]:
+        """Those of the first members that clients are told of. With none, clients know all nodes."""
+        return ()
+
+    def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+        """Complete what `server` or `client` returned, if machines need the whole cluster or a seed of their own."""
+        return factory
+
+    def validate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> None:
+        """Raise `table.wrong(...)` if the settings of servers or of clients contradict each other or these nodes."""
+
+    def preset(self, preset: PresetSpec) -> Sequence[Save | Append | Trim]:
+        """The writes that put this log on a disk before the first boot. Raises BadInput if there can be no such log."""
+        raise BadInput("a preset is a log with terms, which this kind of service does not have")
+
+    def preload(self, members: tuple[str, ...], settings: Any) -> Iterable[tuple[str, Save]]:
+        """The data that the settings put on the first members' disks before the first boot, each with its node."""
+        return ()
+
+    def after_wipe(self, world: World, service: str, node: str) -> Factory | None:
+        """How an operator starts a server whose disk was just wiped; None for as before.
+
+        A server cannot tell an empty disk from its first boot, and might found a second cluster.
+        """
+        return None
+
+
+class UserCode:
+    """What the playground must know of a system that runs its users' programs."""
+
+    has_sockets = False
+    """Whether it implements `sockets`."""
+
+    def locate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
+        """The settings of servers or of clients, with the paths of the files that they name. Raises BadInput."""
+        return settings
+
+    def files(self, service: ServiceSpec) -> Iterable[Path]:
+        """The files whose content decides the service's runs."""
+        return ()
+
+    def programs(self, service: ServiceSpec) -> Iterable[str]:
+        """The command lines that the settings start. A scenario announces them, and a lesson asks first."""
+        return ()
+
+    def recorded(self, world: World, service: ServiceSpec) -> ServiceSpec | None:
+        """The service as a recording has it, if a replay needs more than its settings."""
+        return None
+
+    def sockets(self, host: Host, service: str, here: Callable[[], str]) -> AbstractContextManager[None]:
+        """Inside the block, the tasks of a test get simulated sockets. `here` returns the calling task's node."""
+        return nullcontext()

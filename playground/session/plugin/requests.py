@@ -1,0 +1,96 @@
+"""What a system's clients can be asked to do, by commands and by a workload."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+from algorithms import kv
+from algorithms.machine import Record
+from nodes.world import World
+from playground.checks.histories.history import KvReading, Reading
+from playground.io.tables import Table
+from playground.session.language.requests import verb_of
+from playground.session.language.values import Ask
+from playground.session.workload import KvOperations, KvWorkload, Operations, WorkloadSpec
+
+if TYPE_CHECKING:
+    from playground.session.session import Session
+    from playground.session.spec import ServiceSpec
+
+
+class AtServer(Record, frozen=True):
+    """A command that an operator gives on a server's own node, so that it needs neither client nor network."""
+
+    node: str
+    command: Record
+
+
+class Unanswered(Record, frozen=True):
+    """A command that reaches the client machine as a message from its own node, and has no outcome."""
+
+    message: Record
+
+
+class Requests:
+    """Turns commands into requests to the client machine: first `refusal`, then `resolve`, then `request`."""
+
+    verbs: tuple[str, ...] = ()
+    """The verbs of the command language that its clients understand, such as `put`."""
+    commands: Mapping[str, type[Record]] = {}
+    """Simple commands that follow the name of the service (`token: pass n2 5`) and need no grammar. Each becomes this
+    record, whose fields are the arguments in order."""
+    reading: Reading = KvReading()
+    """How its operations are written in histories."""
+
+    def refusal(self, ask: Ask, service: str) -> str:
+        """A sentence if no service of this kind can ever do what is asked; otherwise empty."""
+        verb, known = verb_of(ask.wish), (*self.verbs, *self.commands)
+        return "" if verb in known else f'{service} has no command "{verb}"; it has {", ".join(known)}'
+
+    def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
+        """The same request with whatever was left out. Raises BadInput if it makes no sense now."""
+        return ask
+
+    def request(self, ask: Ask, session: Session) -> Record:
+        """What the client machine gets for a resolved request; or an `AtServer`."""
+        return ask.wish
+
+    def as_request(self, command: Record) -> Ask:
+        """The inverse of `request`. With it, shrinking writes the operations of a workload as commands."""
+        return Ask(command)
+
+    def answer(self, outcome: Record) -> kv.Value:
+        """What the condition `answer()` compares, for an outcome that is not `Ok`, `Failed` or `Unknown`."""
+        return str(outcome)
+
+
+class Workloads:
+    """What clients do by themselves. Without a subclass, they use a store of keys and values."""
+
+    default: WorkloadSpec = KvWorkload()
+    """The system's workload record, with the values of an empty table [workload]. Its fields are that table's keys."""
+
+    def __init__(self, default: WorkloadSpec | None = None) -> None:
+        self.default = default or self.default
+
+    def operations(self, workload: Any) -> Operations:
+        """Create what turns the workload's draws into requests, for one life of one client."""
+        return KvOperations()
+
+    def validate(self, table: Table, workload: Any, settings: Any, nodes: tuple[str, ...]) -> None:
+        """Raise `table.wrong(...)` if the clients cannot run this workload against servers with these settings."""
+        if not any(getattr(workload, each) for each in workload.MIX):
+            raise table.wrong(workload.MIX[0], f"a workload needs a share above 0 for one of {', '.join(workload.MIX)}")
+
+
+class NoWorkloads(Workloads):
+    """Refuses every workload, with this reason."""
+
+    default = WorkloadSpec()
+
+    def __init__(self, reason: str = "the clients of this service do nothing by themselves") -> None:
+        self._reason = reason
+
+    def validate(self, table: Table, workload: Any, settings: Any, nodes: tuple[str, ...]) -> None:
+        raise table.wrong("service", self._reason)
