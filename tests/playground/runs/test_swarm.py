@@ -193,10 +193,6 @@ def test_raft_keeps_its_defence_against_removed_servers_while_its_members_change
     assert {"members" in each.kinds for each in drawn if "raft.leader_stickiness=false" in each.settings} == {False}
 
 
-def test_a_ring_is_at_rest_if_a_power_loss_took_the_only_table_by_which_ranges_move() -> None:
-    assert run(load("ring-random-chaos").with_profile("swarm"), 20846).verdict == "pass"
-
-
 @pytest.mark.parametrize(("fast_backup", "verdict"), [("false", "pass"), ("true", "fail")])
 def test_raft_gets_time_for_each_entry_only_if_it_repairs_logs_entry_by_entry(fast_backup: str, verdict: str) -> None:
     text = f"""title = "t"
@@ -206,15 +202,3 @@ def test_raft_gets_time_for_each_entry_only_if_it_repairs_logs_entry_by_entry(fa
         expect.settle = "10ms"
     """
     assert run(read_scenario(text, "t", "t")).verdict == verdict
-
-
-def test_a_record_is_not_committed_while_the_only_replica_in_sync_waits_for_its_full_disk() -> None:
-    assert run(load("broker-random-chaos").with_profile("swarm"), 50689).verdict == "pass"
-
-
-def test_a_raft_server_that_follows_a_deposed_leader_may_drop_what_was_committed_in_a_later_term() -> None:
-    assert run(load("raft-random-chaos").with_profile("swarm"), 60132).verdict == "pass"
-
-
-def test_a_fenced_follower_of_a_deposed_leader_may_drop_what_only_the_new_leader_has_committed() -> None:
-    assert run(load("broker-random-chaos").with_profile("swarm"), 50021).verdict == "pass"

@@ -19,7 +19,7 @@ from algorithms.replicated import requests
 from algorithms.replicated.messages import ClientCommand
 from playground.checks.verdict import CheckResult
 from playground.runs.run import run
-from playground.runs.scenario import load, read_scenario
+from playground.runs.scenario import read_scenario
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 from playground.systems.paxos.checks import NAMES
@@ -278,9 +278,3 @@ def test_it_may_begin_with_a_world_under_way() -> None:
     assert watcher.violations == ()
     machines = (session.world.machine(name, "paxos") for name in session.world.names)
     assert any(isinstance(each, PaxosMachine) and each.state.commit_index > 1 for each in machines)
-
-
-@pytest.mark.parametrize("seed", [22400, 60556], ids=["after the choice", "before it, without a sync"])
-def test_an_acceptor_outside_the_quorum_may_replace_a_chosen_value_that_it_had_from_an_older_ballot(seed: int) -> None:
-    """n2 has the value from one ballot, accepts another in the next, and a third chooses the first without n2."""
-    assert run(load("paxos-random-chaos").with_profile("swarm"), seed).verdict == "pass"

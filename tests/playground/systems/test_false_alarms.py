@@ -1,0 +1,59 @@
+"""Correct runs that look like violations. Each scenario in `false_alarms` needs one exemption of a check.
+
+The exemption is taken out again to prove that the scenario reaches it.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from algorithms.machine import Rule
+from playground.runs.run import run
+from playground.runs.scenario import load
+from playground.session.planted_bugs.mutation import Mutation, planted
+
+FOLDER = Path(__file__).with_name("false_alarms")
+OLDER_BALLOT = "paxos.checks.rules:PaxosRules._first_chosen", "accepted_in >= ballot", "True"
+WITHOUT_EXEMPTION = {
+    "raft-follower-of-a-deposed-leader": (
+        ("raft.invariants:RaftInvariants._overwrites", " if each <= term", ""),
+        "committed-is-kept",
+        "n2 held the committed entry 2",
+    ),
+    "paxos-replaced-after-the-choice": (OLDER_BALLOT, "chosen-is-kept", "comes back with put x 2"),
+    "paxos-replaced-before-the-choice": (OLDER_BALLOT, "chosen-is-kept", "comes back with put x 2"),
+    "broker-only-replica-waits-for-its-disk": (
+        ("broker.checks.replication:Replication._compare", "known is None and", "False and"),
+        "equal-replicas",
+        "holds v2",
+    ),
+    "broker-follower-of-a-deposed-leader": (
+        ("broker.checks.retained:RetainedLogs._owed", "if replica is None or", "if True or"),
+        "committed-stays",
+        "n7: v1",
+    ),
+    "ring-only-table-lost-with-the-power": (
+        ("ring.checks.replicas:replicas_placed", "evidence.tables.is_moving", "ring.coming"),
+        "replicas-placed",
+        "ranges were moving",
+    ),
+}
+"""By scenario: the change that takes the exemption out, the check that then objects, and some of its words."""
+
+
+def objections(name, seed):
+    checks = run(load(str(FOLDER / f"{name}.toml")), seed).checks
+    return {check.name: check.detail for check in checks if check.verdict != "pass"}
+
+
+@pytest.mark.parametrize("seed", [1, *(pytest.param(each, marks=pytest.mark.long) for each in range(2, 11))])
+@pytest.mark.parametrize("name", sorted(each.stem for each in FOLDER.glob("*.toml")))
+def test_a_correct_run_passes_because_of_its_exemption(name, seed):
+    (target, old, new), check, words = WITHOUT_EXEMPTION[name]
+    assert objections(name, seed) == {}
+    with planted(Mutation("no-exemption", "", "", "", Rule("", ""), f"playground.systems.{target}", old, new, ())):
+        found = objections(name, seed)
+    assert list(found) == [check]
+    assert words in found[check]
