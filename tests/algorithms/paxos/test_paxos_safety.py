@@ -9,8 +9,8 @@ from random import Random
 from typing import Any
 
 import pytest
-from helpers.paxos.laws import Broken
 from helpers.paxos.schedule import NAMES, World, world
+from helpers.schedules import Broken
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -150,7 +150,7 @@ def test_promising_any_ballot_is_caught(monkeypatch: pytest.MonkeyPatch) -> None
 
 def test_an_acceptance_that_does_not_wait_for_the_disk_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(acceptor, "Send", lambda target, message, at_once=True: Send(target, message, True))
-    assert breaks(three)
+    assert breaks(three) == "Durability"
 
 
 def test_believing_what_was_accepted_in_another_ballot_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -175,7 +175,7 @@ def test_a_log_that_is_read_backwards_is_caught(monkeypatch: pytest.MonkeyPatch)
                 state.acceptor.accepted[each.slot] = each
 
     monkeypatch.setattr(machine, "boot", backwards)
-    assert breaks(three)
+    assert breaks(three) == "Agreement"
 
 
 def test_a_promise_that_leaves_something_out_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -186,7 +186,7 @@ def test_a_promise_that_leaves_something_out_is_caught(monkeypatch: pytest.Monke
         return take(state, source, cut)
 
     monkeypatch.setattr(leader, "take_promise", first_part_only)
-    assert breaks(three)
+    assert breaks(three) == "Agreement"
 
 
 def test_a_configuration_that_counts_at_once_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -196,7 +196,7 @@ def test_a_configuration_that_counts_at_once_is_caught(monkeypatch: pytest.Monke
         add(self, max(1, slot - 6 + 1), configuration)
 
     monkeypatch.setattr(Configurations, "add", at_once)
-    assert breaks(lambda: world(NAMES[:3], **PLAIN))
+    assert breaks(lambda: world(NAMES[:3], **PLAIN)) == "Agreement"
 
 
 def test_a_leader_that_runs_ahead_of_alpha_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -207,7 +207,7 @@ def test_a_leader_that_runs_ahead_of_alpha_is_caught(monkeypatch: pytest.MonkeyP
         self.settings = self.settings.__class__(**{**PLAIN, "alpha": 60})
 
     monkeypatch.setattr(State, "__init__", far_sighted)
-    assert breaks(three)
+    assert breaks(three) == "Agreement"
 
 
 def test_a_learner_that_forgets_where_the_snapshot_ends_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -217,7 +217,7 @@ def test_a_learner_that_forgets_where_the_snapshot_ends_is_caught(monkeypatch: p
         boot(state, Saved(tuple(each for each in saved.cells if each.name != "snapshot"), saved.journals))
 
     monkeypatch.setattr(machine, "boot", without)
-    assert breaks(small)
+    assert breaks(small) == "Agreement"
 
 
 def test_reading_without_asking_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -8,7 +8,8 @@ from random import Random
 from typing import Any
 
 import pytest
-from helpers.raft.schedule import NAMES, Broken, World, maker
+from helpers.raft.schedule import NAMES, World, maker
+from helpers.schedules import Broken
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -72,12 +73,12 @@ def breaks(make: Callable[[str], RaftMachine], tries: int = 100) -> str:
 def test_a_vote_that_is_forgotten_in_a_crash_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     boot = recovery.boot
     monkeypatch.setattr(machine, "boot", lambda state, saved: boot(state, Saved(saved.cells[1:], saved.journals)))
-    assert breaks(maker(NAMES[:3], **PLAIN))
+    assert breaks(maker(NAMES[:3], **PLAIN)) == "Election Safety"
 
 
 def test_a_vote_for_anybody_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(election, "_why_not_its_log", lambda state, message: None)
-    assert breaks(maker(NAMES[:3], **PLAIN))
+    assert breaks(maker(NAMES[:3], **PLAIN)) == "Leader Completeness"
 
 
 def test_two_votes_in_a_term_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -99,12 +100,12 @@ def test_truncating_what_does_not_conflict_is_caught(monkeypatch: pytest.MonkeyP
             state.effects.append(Append("log", last + 1, ()))
 
     monkeypatch.setitem(RaftMachine.on_message, AppendEntries, careless)
-    assert breaks(maker(NAMES[:3], **PLAIN))
+    assert breaks(maker(NAMES[:3], **PLAIN)) == "Leader Completeness"
 
 
 def test_a_minority_that_commits_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(commitment, "agreed", lambda configuration, values: sorted(values.values())[-2])
-    assert breaks(maker(NAMES[:5], **PLAIN))
+    assert breaks(maker(NAMES[:5], **PLAIN)) == "Leader Completeness"
 
 
 def test_a_joint_configuration_that_counts_as_the_new_one_alone_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -115,9 +116,9 @@ def test_a_joint_configuration_that_counts_as_the_new_one_alone_is_caught(monkey
 
     monkeypatch.setattr(commitment, "agreed", new_alone)
     monkeypatch.setattr(log, "agreed", new_alone)
-    assert breaks(maker(NAMES[:3], **PLAIN))
+    assert breaks(maker(NAMES[:3], **PLAIN)) == "Leader Completeness"
 
 
 def test_an_acknowledgement_that_does_not_wait_for_the_disk_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(replication, "Send", lambda target, message, at_once=True: Send(target, message, True))
-    assert breaks(maker(NAMES[:3], **PLAIN))
+    assert breaks(maker(NAMES[:3], **PLAIN)) == "Leader Completeness"

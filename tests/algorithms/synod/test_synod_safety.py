@@ -9,7 +9,8 @@ from random import Random
 from typing import Any
 
 import pytest
-from helpers.synod.schedule import Broken, Make, World
+from helpers.schedules import Broken
+from helpers.synod.schedule import Make, World
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -64,12 +65,12 @@ def test_long_schedules_do_choose_something() -> None:
 
 
 def breaks(make: Make, names: tuple[str, ...] = FIVE[:3], tries: int = 200) -> str:
-    """How some schedule chooses two values; empty if none of them does."""
+    """The law that some schedule breaks; empty if none of them does."""
     for seed in range(tries):
         try:
             World(names, make).run(schedule_of(seed))
         except Broken as broken:
-            return str(broken)
+            return str(broken).partition(":")[0]
     return ""
 
 
@@ -77,7 +78,7 @@ def test_an_acceptor_that_forgets_in_a_crash_is_caught(monkeypatch: pytest.Monke
     start = SynodMachine._start
     forgetful = lambda self, saved: start(self, Saved(tuple(c for c in saved.cells if c.name != "acceptor")))  # noqa: E731
     monkeypatch.setattr(SynodMachine, "_start", forgetful)
-    assert breaks(maker())
+    assert breaks(maker()) == "Agreement"
 
 
 def test_a_promise_that_is_not_kept_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -86,12 +87,12 @@ def test_a_promise_that_is_not_kept_is_caught(monkeypatch: pytest.MonkeyPatch) -
         return Accepted(message.ballot, message.value)
 
     monkeypatch.setattr(Acceptor, "accept", accept)
-    assert breaks(maker())
+    assert breaks(maker()) == "Agreement"
 
 
 def test_a_proposer_that_takes_its_own_value_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Proposer, "choice", lambda self: self.wanted)
-    assert breaks(maker())
+    assert breaks(maker()) == "Agreement"
 
 
 def test_a_proposer_that_takes_the_lowest_accepted_value_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -100,7 +101,7 @@ def test_a_proposer_that_takes_the_lowest_accepted_value_is_caught(monkeypatch: 
         return min(heard, key=lambda each: each.accepted).value if heard else self.wanted
 
     monkeypatch.setattr(Proposer, "choice", choice)
-    assert breaks(maker(), tries=600)
+    assert breaks(maker(), tries=600) == "Agreement"
 
 
 def test_equal_ballots_of_two_proposers_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -111,11 +112,11 @@ def test_equal_ballots_of_two_proposers_are_caught(monkeypatch: pytest.MonkeyPat
         return Prepare(self.ballot)
 
     monkeypatch.setattr(Proposer, "prepare", nameless)
-    assert breaks(maker())
+    assert breaks(maker()) == "Agreement"
 
 
 def test_quorums_that_need_not_meet_are_caught() -> None:
-    assert breaks(maker(FIVE, phase_1_quorum=3, phase_2_quorum=2, allow_broken_quorums=True), FIVE)
+    assert breaks(maker(FIVE, phase_1_quorum=3, phase_2_quorum=2, allow_broken_quorums=True), FIVE) == "Agreement"
 
 
 def test_a_promise_told_before_it_is_on_disk_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -126,4 +127,4 @@ def test_a_promise_told_before_it_is_on_disk_is_caught(monkeypatch: pytest.Monke
         return sorted(effects, key=lambda each: isinstance(each, Save))
 
     monkeypatch.setattr(SynodMachine, "handle", hasty)
-    assert breaks(maker())
+    assert breaks(maker()) == "Agreement"

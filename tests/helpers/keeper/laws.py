@@ -10,10 +10,7 @@ from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.messages import ChildrenAre, Created, DataIs, Reply, StatIs, WatchEvent
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Record
-
-
-class Broken(AssertionError):
-    """A law of the keeper does not hold."""
+from helpers.schedules import Broken
 
 
 class Laws:
@@ -50,17 +47,20 @@ class Laws:
     # ------------------------------------------------------------ clients
 
     def heard(self, client: Client, message: Record) -> None:
-        """A client never goes back in time, and is notified of a change before it reads it."""
+        """A client gets its replies in order, never goes back in time, and is notified of a change before it reads it."""
         if isinstance(message, WatchEvent):
             for kind in ("data", "child"):
                 self.watched.pop((client.name, client.life, kind, message.path), None)
         if not isinstance(message, Reply):
             return
+        oldest = client.requests.sent[0]
+        if message.xid != oldest.xid:
+            raise Broken(f"{client.name} got the reply to request {message.xid} before the reply to {oldest.xid}")
         before = self.seen.get((client.name, client.life), ZERO)
         if message.zxid < before:
             raise Broken(f"{client.name} got a reply at {message.zxid} after {before}")
         self.seen[client.name, client.life] = message.zxid
-        self._reply(client, client.requests.sent[0].operation, message)
+        self._reply(client, oldest.operation, message)
 
     def _reply(self, client: Client, operation: Record, reply: Reply) -> None:
         if isinstance(operation, Create | SetData | Delete | Multi):

@@ -25,27 +25,12 @@ from algorithms.keeper.commands import (
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.settings import KeeperSettings
 from algorithms.machine import Ok, Outcome, Record
-from helpers.keeper.laws import Broken, Laws, WatchedClient
+from helpers.keeper.laws import Laws, WatchedClient
+from helpers.keeper.random_faults import random_fault
+from helpers.schedules import Broken
 from nodes.faults import (
     Calm,
-    Cut,
-    Drift,
-    Duplicate,
-    FailDisk,
     Fault,
-    Heal,
-    Kill,
-    Lose,
-    Partition,
-    Pause,
-    PowerLoss,
-    Reorder,
-    Restart,
-    Resume,
-    Skew,
-    Slow,
-    SlowDisk,
-    SlowNode,
 )
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -208,31 +193,7 @@ class Keepers:
                 self.world.inject(self.a_fault())
 
     def a_fault(self) -> Fault:
-        dice = self.dice
-        node, other = dice.sample((*self.names, *self.clients), 2)
-        down = [each for each in (*self.names, *self.clients) if not self.world.node(each).up]
-        paused = [each for each in (*self.names, *self.clients) if self.world.node(each).paused]
-        some = tuple(name for name in self.names if dice.random() < 0.5)
-        choices: list[Fault] = [
-            Kill(node),
-            PowerLoss(node),
-            *[Restart(each) for each in down for _ in range(3)],
-            Pause(node),
-            *[Resume(each) for each in paused for _ in range(3)],
-            SlowDisk(node, dice.choice((None, 20_000, 200_000))),
-            SlowNode(node, dice.choice((None, 500, 3_000))),
-            Drift(node, dice.randrange(-200_000, 200_000)),
-            Skew(node, dice.randrange(-5 * SECOND, 5 * SECOND), monotonic=True),
-            FailDisk(node),
-            Cut(node, other),
-            Slow(node, other, dice.choice((0, 30_000, 300_000))),
-            Lose(node, other, dice.random() / 2),
-            Duplicate(node, other, dice.random()),
-            Reorder(node, other, dice.random(), 50_000),
-            Partition((some, tuple(name for name in self.names if name not in some))),
-            *(Heal() for _ in range(4)),
-        ]
-        return dice.choice(choices)
+        return random_fault(self.world, self.dice, self.names, self.clients)
 
     def calm_down(self, seconds: float = 8) -> None:
         """End all faults and check that the cluster recovers.

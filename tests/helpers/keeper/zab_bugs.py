@@ -134,14 +134,15 @@ def the_shortest_history_wins(patch: pytest.MonkeyPatch) -> None:
 
 Bug = Callable[[pytest.MonkeyPatch], None]
 
-BUGS: tuple[Bug, ...] = (
-    diff_instead_of_trunc,
-    new_leader_is_acknowledged_before_the_log_is_on_disk,
-    the_epoch_is_saved_before_the_log,
-    a_proposal_is_acknowledged_before_it_is_on_disk,
-    the_leader_counts_its_disk_before_it_has_answered,
-    commits_come_out_of_order,
-    a_minority_commits,
-    the_promise_is_not_saved,
-    the_shortest_history_wins,
-)
+BUGS: dict[Bug, tuple[str, ...]] = {
+    diff_instead_of_trunc: ("Total order",),
+    new_leader_is_acknowledged_before_the_log_is_on_disk: ("Durability",),
+    the_epoch_is_saved_before_the_log: ("Durability",),
+    a_proposal_is_acknowledged_before_it_is_on_disk: ("Durability",),
+    the_leader_counts_its_disk_before_it_has_answered: ("Durability",),
+    commits_come_out_of_order: ("Primary order", "Total order"),
+    a_minority_commits: ("Durability",),
+    the_promise_is_not_saved: ("Epochs",),
+    the_shortest_history_wins: ("Primary integrity",),
+}
+"""Each with the laws that it breaks."""

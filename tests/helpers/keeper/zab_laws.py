@@ -7,14 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from algorithms.keeper.zab.messages import Epochs
+from algorithms.keeper.zab.messages import Epochs, Snapshot, Transaction
 from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Record
-
-
-class Broken(AssertionError):
-    """One of Zab's properties does not hold."""
-
+from helpers.schedules import Broken
+from nodes.disk import Image
 
 Delivered = tuple[tuple[Zxid, Record], ...]
 
@@ -84,3 +81,12 @@ class Laws:
         if epochs.accepted < last.accepted or epochs.current < last.current or epochs.current > epochs.accepted:
             raise Broken(f"Epochs: {name} goes from {last} to {epochs}")
         self.epochs[name] = epochs
+
+
+def holds(disk: Image, service: str, zxid: Zxid) -> bool:
+    """Whether a transaction is in the log or under the snapshot."""
+    snapshot = disk.cells.get((service, "zab snapshot"))
+    journal = disk.journals.get((service, "zab log"))
+    if isinstance(snapshot, Snapshot) and snapshot.zxid >= zxid:
+        return True
+    return any(isinstance(each, Transaction) and each.zxid == zxid for each in (journal.records if journal else ()))

@@ -6,31 +6,17 @@ from collections.abc import Callable
 from functools import partial
 from random import Random
 
+from msgspec.structs import replace
+
 from algorithms.keeper.settings import KeeperSettings
-from algorithms.keeper.zab.messages import Snapshot, Transaction
 from algorithms.keeper.zxid import Zxid
+from helpers.keeper.random_faults import random_fault
 from helpers.keeper.zab_carrier import Carrier, Write
-from helpers.keeper.zab_laws import Broken, Laws
+from helpers.keeper.zab_laws import Laws, holds
+from helpers.schedules import Broken
 from nodes.faults import (
     Calm,
-    Cut,
-    Drift,
-    Duplicate,
-    FailDisk,
     Fault,
-    Heal,
-    Kill,
-    Lose,
-    Partition,
-    Pause,
-    PowerLoss,
-    Reorder,
-    Restart,
-    Resume,
-    Skew,
-    Slow,
-    SlowDisk,
-    SlowNode,
 )
 from nodes.world import World
 
@@ -59,7 +45,7 @@ class Chaos:
         self.names = tuple(f"n{number}" for number in range(1, servers + observers + 1))
         self.voters = self.names[:servers]
         known = settings or KeeperSettings(snap_count=self.dice.choice((5, 20, 1_000)), keep_transactions=3)
-        self.settings = KeeperSettings(**{**_fields(known), "observers": self.names[servers:]})
+        self.settings = replace(known, observers=self.names[servers:])
         self.laws = Laws(servers // 2 + 1, self.holders)
         for name in self.names:
             laws = self.laws if self.lawful else None
@@ -76,7 +62,7 @@ class Chaos:
 
     def holders(self, zxid: Zxid) -> list[str]:
         """The voters that would still have a transaction after a power loss."""
-        return [name for name in self.voters if _holds(self.world, name, zxid)]
+        return [name for name in self.voters if holds(self.world.node(name).disk.durable, SERVICE, zxid)]
 
     # ------------------------------------------------------------ faults and writes
 
@@ -94,35 +80,7 @@ class Chaos:
         self.world.ask(name, SERVICE, Write(self.written))
 
     def a_fault(self) -> Fault:
-        dice = self.dice
-        node, other = dice.sample(self.names, 2) if len(self.names) > 1 else (self.names[0], self.names[0])
-        choices: list[Fault] = [
-            Kill(node),
-            PowerLoss(node),
-            *[Restart(each) for each in self.names if not self.world.node(each).up for _ in range(2)],
-            Pause(node),
-            *[Resume(each) for each in self.names if self.world.node(each).paused for _ in range(3)],
-            SlowDisk(node, dice.choice((None, 20_000, 200_000))),
-            SlowNode(node, dice.choice((None, 500, 5_000))),
-            Skew(node, dice.randrange(-5 * SECOND, 5 * SECOND), monotonic=True),
-            Drift(node, dice.randrange(-200_000, 200_000)),
-            FailDisk(node),
-        ]
-        if node != other:
-            choices += [
-                Cut(node, other),
-                Slow(node, other, dice.choice((0, 30_000, 300_000))),
-                Lose(node, other, dice.random() / 2),
-                Duplicate(node, other, dice.random()),
-                Reorder(node, other, dice.random(), 50_000),
-                *(Heal(), Heal(), Heal()),
-                self._a_partition(),
-            ]
-        return dice.choice(choices)
-
-    def _a_partition(self) -> Fault:
-        some = tuple(name for name in self.names if self.dice.random() < 0.5)
-        return Partition((some, tuple(name for name in self.names if name not in some)))
+        return random_fault(self.world, self.dice, self.names)
 
     def calm_down(self, seconds: float = 6) -> None:
         """End all faults. Soon there must be one leader, with all servers in sync and everything delivered."""
@@ -141,17 +99,3 @@ class Chaos:
         carrier = self.carrier(name)
         assert carrier is not None, f"{name} is down"
         return carrier
-
-
-def _fields(settings: KeeperSettings) -> dict[str, object]:
-    return {name: getattr(settings, name) for name in settings.__struct_fields__}
-
-
-def _holds(world: World, name: str, zxid: Zxid) -> bool:
-    image = world.node(name).disk.durable
-    snapshot = image.cells.get((SERVICE, "zab snapshot"))
-    journal = image.journals.get((SERVICE, "zab log"))
-    if isinstance(snapshot, Snapshot) and snapshot.zxid >= zxid:
-        return True
-    records = journal.records if journal else []
-    return any(isinstance(each, Transaction) and each.zxid == zxid for each in records)

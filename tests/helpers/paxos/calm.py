@@ -4,7 +4,8 @@ elect a leader and make progress."""
 from __future__ import annotations
 
 from algorithms.machine import Received, TimerFired
-from helpers.paxos.schedule import Server, World
+from helpers.paxos.schedule import World
+from helpers.schedules import Server
 
 HEARTBEAT = 50_000
 ROUNDS = 300
@@ -39,7 +40,7 @@ def settle(world: World) -> None:
     """Deliver all messages, and those that result."""
     for _ in range(6):
         for server in world.servers:
-            world.sync(server, len(server.waiting))
+            world.sync(server)
         packets, world.packets = world.packets, []
         for source, target, message in packets:
             world.turn(world.by_name[target], Received(source, message))

@@ -20,10 +20,7 @@ from algorithms.paxos.messages import (
 )
 from algorithms.paxos.settings import PaxosSettings
 from algorithms.replicated.messages import ClientCommand, NoOp
-
-
-class Broken(AssertionError):
-    """A law is broken."""
+from helpers.schedules import Broken
 
 
 class Laws:

@@ -1,43 +1,23 @@
-"""A small world for safety tests: servers, packets and disks, and a schedule that decides what happens to them.
-
-A schedule is a string of bytes, two for each step: the first chooses what happens, the second to which server or
-message. The properties of Figure 3 are checked after every step.
-"""
+"""Raft under a schedule. The properties of Figure 3 are checked after every turn."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from algorithms import kv
 from algorithms.machine import (
     Append,
-    CancelTimer,
     Effect,
     Event,
     Received,
-    Record,
-    Save,
-    Send,
-    SetTimer,
-    Started,
-    TimerFired,
-    Trim,
 )
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import Configuration, Entry
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.messages import ChangeConfiguration, ClientCommand, ClientRequest, TransferLeadership
-from helpers.raft.transcript_network import Disk
+from helpers.schedules import Broken, ScheduledWorld, Server
 
 NAMES = ("n1", "n2", "n3", "n4", "n5")
-TICK = 20_000
-
-Packet = tuple[str, str, Record]
-"""Source, target, message."""
-
-
-class Broken(AssertionError):
-    """One of Figure 3's properties does not hold."""
 
 
 class Laws:
@@ -48,7 +28,7 @@ class Laws:
         self.committed: dict[int, Entry] = {}
         self.entries: dict[tuple[int, int], tuple[Entry, int]] = {}
 
-    def check(self, machine: RaftMachine, effects: list[Effect], was_leader: bool) -> None:
+    def check(self, machine: RaftMachine, effects: Sequence[Effect], was_leader: bool) -> None:
         """Check them after a turn of `machine`."""
         state = machine.state
         if state.role == "leader":
@@ -89,40 +69,17 @@ class Laws:
                 raise Broken(f"State Machine Safety: two entries {index} are committed")
 
 
-class Server:
-    """One server with its disk. `waiting` has the writes that are not durable yet, and the messages that wait for
-    them."""
+class World(ScheduledWorld):
+    """Five servers. `make` makes a server's machine at each boot."""
 
-    def __init__(self, name: str) -> None:
-        self.name = name
-        self.disk = Disk()
-        self.waiting: list[Save | Append | Trim | Send] = []
-        self.timers: list[str] = []
-        self.machine: RaftMachine | None = None
-
-
-class World:
-    """Runs one schedule. `make` makes a server's machine at each boot."""
+    rare_timers = ("election",)
 
     def __init__(self, make: Callable[[str], RaftMachine]) -> None:
-        self.make = make
         self.laws = Laws()
-        self.servers = [Server(name) for name in NAMES]
-        self.by_name = {server.name: server for server in self.servers}
-        self.packets: list[Packet] = []
-        self.apart: tuple[int, ...] = ()
-        self.now = 0
-        self.requests = 0
-        for server in self.servers:
-            self.boot(server)
+        super().__init__(NAMES, make)
 
-    def run(self, schedule: bytes) -> None:
-        for action, choice in zip(schedule[::2], schedule[1::2], strict=False):
-            self.step(action, choice)
-
-    def step(self, action: int, choice: int) -> None:
+    def step(self, action: int, server: Server, choice: int) -> None:
         """Mostly deliver messages and sync disks; everything else is rarer."""
-        server = self.servers[choice % len(self.servers)]
         if action < 160:
             self.deliver(choice, keep=action % 16 == 0)
         elif action < 200:
@@ -134,89 +91,19 @@ class World:
         elif action < 243:
             self.lose(choice)
         elif action < 248:
-            self.crash(server, power_loss=choice % 2 == 0)
+            self.crash(server, server.unsynced if choice % 2 else ())
         elif action < 251:
             self.split(choice)
         else:
             self.administer(self.a_leader(choice), choice)
 
-    def turn(self, server: Server, event: Event) -> None:
+    def turn(self, server: Server, event: Event) -> Sequence[Effect]:
         if server.machine is None:
-            return
+            return ()
         was_leader = server.machine.state.role == "leader"
-        effects = server.machine.handle(event, self.now)
-        for effect in effects:
-            self.perform(server, effect)
+        effects = super().turn(server, event)
         self.laws.check(server.machine, effects, was_leader)
-
-    def perform(self, server: Server, effect: Effect) -> None:
-        match effect:
-            case Send(target, message, at_once):
-                if server.waiting and not at_once:
-                    server.waiting.append(effect)
-                else:
-                    self.send(server, target, message)
-            case Save() | Append() | Trim():
-                server.waiting.append(effect)
-            case SetTimer(name):
-                server.timers = [*[each for each in server.timers if each != name], name]
-            case CancelTimer(name):
-                server.timers = [each for each in server.timers if each != name]
-            case _:
-                pass
-
-    # ------------------------------------------------------------ what can happen
-
-    def deliver(self, choice: int, keep: bool) -> None:
-        """Deliver a message, more likely an old one. `keep` leaves a copy that arrives again."""
-        near = [place for place, packet in enumerate(self.packets) if not self.is_cut(packet)]
-        if near:
-            place = near[choice * choice * len(near) // 65_536]
-            source, target, message = self.packets[place] if keep else self.packets.pop(place)
-            self.turn(self.by_name[target], Received(source, message))
-
-    def is_cut(self, packet: Packet) -> bool:
-        """Whether a partition separates source and target."""
-        return (NAMES.index(packet[0]) in self.apart) != (NAMES.index(packet[1]) in self.apart)
-
-    def split(self, choice: int) -> None:
-        """Separate some servers from the others; one time in four, heal."""
-        self.apart = tuple(place for place in range(len(NAMES)) if choice % 4 and (choice >> 2 >> place) & 1)
-
-    def lose(self, choice: int) -> None:
-        """Lose the oldest messages, and more of them if there are many. Messages to oneself are never lost."""
-        far = [packet for packet in self.packets if packet[0] != packet[1]]
-        for packet in far[: 1 + choice * len(far) // 1024]:
-            self.packets.remove(packet)
-
-    def sync(self, server: Server) -> None:
-        waiting, server.waiting = server.waiting, []
-        for effect in waiting:
-            if isinstance(effect, Send):
-                self.send(server, effect.target, effect.message)
-            else:
-                server.disk.write(effect)
-
-    def send(self, server: Server, target: str, message: Record) -> None:
-        """Send to servers only; answers to clients are not checked here."""
-        if target in NAMES:
-            self.packets.append((server.name, target, message))
-
-    def fire(self, server: Server, choice: int) -> None:
-        """Fire a timer, early or late, and an election timer rarely. A server that is down restarts instead."""
-        self.now += TICK
-        if server.machine is None:
-            self.boot(server)
-        elif server.timers:
-            timer = server.timers[choice % len(server.timers)]
-            if timer != "election" or choice % 4 == 0:
-                server.timers.remove(timer)
-                self.turn(server, TimerFired(timer))
-
-    def a_leader(self, choice: int) -> Server:
-        """A server that thinks it leads; any server if there is none."""
-        leaders = [each for each in self.servers if each.machine and each.machine.state.role == "leader"]
-        return (leaders or self.servers)[choice % (len(leaders) or len(self.servers))]
+        return effects
 
     def request(self, server: Server) -> None:
         self.requests += 1
@@ -228,19 +115,6 @@ class World:
         voters = tuple(name for place, name in enumerate(NAMES) if (choice >> place) & 1) or NAMES
         change, transfer = ChangeConfiguration(self.requests, voters), TransferLeadership(self.requests, voters[0])
         self.turn(server, Received("c1", change if choice % 3 else transfer))
-
-    def crash(self, server: Server, power_loss: bool) -> None:
-        """Crash a server. A killed process loses unsent messages; a power loss also loses what was not synced."""
-        server.machine, server.timers = None, []
-        self.packets = [packet for packet in self.packets if packet[:2] != (server.name, server.name)]
-        for effect in server.waiting:
-            if not power_loss and not isinstance(effect, Send):
-                server.disk.write(effect)
-        server.waiting = []
-
-    def boot(self, server: Server) -> None:
-        server.machine = self.make(server.name)
-        self.turn(server, Started(server.disk.saved()))
 
 
 def maker(voters: tuple[str, ...] = NAMES, **settings: object) -> Callable[[str], RaftMachine]:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from helpers.keeper.laws import Broken
 from helpers.keeper.world import Keepers
+from helpers.schedules import Broken
 
 from algorithms.keeper import delivery, leader, requests
 from algorithms.keeper.messages import ClientRequest, WatchEvent
@@ -16,17 +16,21 @@ from algorithms.keeper.zxid import Zxid
 from nodes.world import MachineFailed
 
 
-def is_caught(seeds: int = 6) -> bool:
-    """Whether one of the first seeds breaks a law."""
+def complaint(seeds: int = 6) -> str:
+    """What the first law says that one of the first seeds breaks; empty if all hold. Any other exception is raised."""
     for seed in range(seeds):
         found = Keepers(seed, 3, 3)
         try:
             found.prepare()
             found.work(8, pause=10_000)
             found.calm_down()
-        except (Broken, MachineFailed):
-            return True
-    return False
+        except Broken as broken:
+            return str(broken)
+        except MachineFailed as failure:
+            if not isinstance(failure.__cause__, Broken):
+                raise
+            return str(failure.__cause__)
+    return ""
 
 
 def test_conditions_decided_against_the_tree_alone_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -38,7 +42,7 @@ def test_conditions_decided_against_the_tree_alone_are_caught(monkeypatch: pytes
         return Expected(True, znode.version, znode.aversion, znode.created, count, znode.ephemeral_owner, znode.acl)
 
     monkeypatch.setattr(RequestProcessor, "expected", expected)
-    assert is_caught()
+    assert "was used twice" in complaint()
 
 
 def test_ephemerals_that_were_still_being_created_when_their_session_ended_are_caught(
@@ -49,7 +53,7 @@ def test_ephemerals_that_were_still_being_created_when_their_session_ended_are_c
         return CloseSessionTxn(self._tree.paths_of(session_id), expired)
 
     monkeypatch.setattr(RequestProcessor, "close_session", close_session)
-    assert is_caught()
+    assert "has ephemerals of" in complaint()
 
 
 def test_ephemerals_created_after_the_end_of_their_session_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -61,7 +65,7 @@ def test_ephemerals_created_after_the_end_of_their_session_are_caught(monkeypatc
         return body
 
     monkeypatch.setattr(RequestProcessor, "close_session", close_session)
-    assert is_caught()
+    assert "has ephemerals of" in complaint()
 
 
 def test_watches_that_fire_after_the_replies_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -79,31 +83,31 @@ def test_watches_that_fire_after_the_replies_are_caught(monkeypatch: pytest.Monk
                     state.send(connection, WatchEvent(event, path, zxid, mode))
 
     monkeypatch.setattr(delivery, "deliver", deliver)
-    assert is_caught()
+    assert "without an event for the change" in complaint()
 
 
 def test_watches_that_forget_what_was_missed_while_the_client_moved_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(requests, "_missed", lambda *_: None)
-    assert is_caught()
+    assert "without an event for the change" in complaint()
 
 
 def test_reads_that_overtake_writes_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     real = requests._request
 
     def request(state: State, connection: Connection, message: ClientRequest) -> None:
-        if isinstance(message.operation, requests.WRITES | requests.Sync | requests.CloseSession):
+        if type(message.operation) in requests.FORWARDED:
             real(state, connection, message)
         else:
             requests._answer_here(state, connection, message)
 
     monkeypatch.setattr(requests, "_request", request)
-    assert is_caught()
+    assert "before the reply to" in complaint()
 
 
 def test_sessions_that_never_expire_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(leader, "expire_sessions", lambda _: None)
-    assert is_caught()
+    assert "sessions without a client" in complaint()
 
 
 def test_without_a_planted_bug_nothing_is_caught() -> None:
-    assert not is_caught(2)
+    assert complaint(2) == ""

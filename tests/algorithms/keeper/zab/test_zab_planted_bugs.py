@@ -7,9 +7,10 @@ from random import Random
 import pytest
 from helpers.keeper import zab_bugs
 from helpers.keeper.zab_bugs import BUGS, Bug
-from helpers.keeper.zab_laws import Broken, Laws
-from helpers.keeper.zab_schedule import Schedule, Server
+from helpers.keeper.zab_laws import Laws
+from helpers.keeper.zab_schedule import Schedule
 from helpers.keeper.zab_world import Chaos
+from helpers.schedules import Broken, Server
 
 from algorithms.keeper.zab.discovery import begin_following, begin_leading
 from algorithms.keeper.zab.election import look
@@ -20,38 +21,46 @@ from nodes.world import MachineFailed
 SEEDS = 40
 
 
+def law_of(broken: Broken) -> str:
+    return str(broken).partition(":")[0]
+
+
 def found_in_worlds() -> str:
-    """What a law says within some seeds; nothing if all hold."""
+    """The first law that is broken within some seeds; nothing if all hold."""
     for seed in range(SEEDS):
         chaos = Chaos(seed, *((3, 0), (5, 0), (4, 0), (3, 1))[seed % 4])
         try:
             chaos.run(12)
         except MachineFailed as failure:
-            return str(failure)
+            if not isinstance(failure.__cause__, Broken):
+                raise
+            return law_of(failure.__cause__)
     return ""
 
 
 def found_in_schedules() -> str:
-    """What a law says, or an assertion of the server itself."""
+    """As `found_in_worlds`. A server may stop itself by an assertion before a law is broken, which does not count."""
     for seed in range(SEEDS):
         schedule = Schedule(*((3, 0), (5, 0), (4, 0), (3, 1))[seed % 4])
         try:
             schedule.run(Random(seed).randbytes(6_000))
-        except AssertionError as broken:
-            return str(broken)
+        except Broken as broken:
+            return law_of(broken)
+        except AssertionError:
+            continue
     return ""
 
 
 @pytest.mark.parametrize("bug", BUGS, ids=[bug.__name__ for bug in BUGS])
 def test_a_planted_bug_is_found(bug: Bug, monkeypatch: pytest.MonkeyPatch) -> None:
     bug(monkeypatch)
-    assert "Broken" in found_in_worlds()
+    assert found_in_worlds() in BUGS[bug]
 
 
 @pytest.mark.parametrize("bug", BUGS, ids=[bug.__name__ for bug in BUGS])
 def test_a_planted_bug_is_found_in_schedules_too(bug: Bug, monkeypatch: pytest.MonkeyPatch) -> None:
     bug(monkeypatch)
-    assert found_in_schedules()
+    assert found_in_schedules() in BUGS[bug]
 
 
 # ---------------------------------------------------------------- one that chance does not find
@@ -83,10 +92,10 @@ class Duel:
         self.let(server, lambda state: (look(state), begin_following(state, leader)))
 
     def let(self, server: Server, act: object) -> None:
-        assert server.carrier is not None
+        assert server.machine is not None
         effects: list[Effect] = []
-        server.carrier.zab.begin_turn(0, effects)
-        act(server.carrier.zab.state)  # type: ignore[operator]
+        server.machine.zab.begin_turn(0, effects)
+        act(server.machine.zab.state)  # type: ignore[operator]
         for effect in effects:
             self.schedule.perform(server, effect)
         self.schedule.sync(server)
@@ -111,8 +120,8 @@ class Duel:
         return self.schedule.laws
 
     def state(self, server: Server) -> State:
-        assert server.carrier is not None
-        return server.carrier.zab.state
+        assert server.machine is not None
+        return server.machine.zab.state
 
 
 def test_of_two_leaders_that_propose_the_same_epoch_one_is_established() -> None:
