@@ -47,7 +47,7 @@ class Laws:
     # ------------------------------------------------------------ clients
 
     def heard(self, client: Client, message: Record) -> None:
-        """A client gets its replies in order, never goes back in time, and is notified of a change before it reads it."""
+        """A client gets its replies in order, never goes back in time, and hears of a change before it reads it."""
         if isinstance(message, WatchEvent):
             for kind in ("data", "child"):
                 self.watched.pop((client.name, client.life, kind, message.path), None)
