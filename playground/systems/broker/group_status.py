@@ -86,6 +86,11 @@ class GroupReporter:
         unread = sum(max(0, max(each.high_watermark, end) - each.position) for each, end in read)
         return unread, any(each.position < end for each, end in read)
 
+    def _uncommitted(self, group: Group) -> int:
+        """How many records follow the group's committed offsets."""
+        ends = self._ends[-1][1] if self._ends else {}
+        return sum(max(0, ends.get(each.partition, 0) - each.offset) for each in group.offsets.values())
+
     # ------------------------------------------------------------ status
 
     def status(self, seen: Picture) -> Status | None:
@@ -109,8 +114,11 @@ class GroupReporter:
         return None
 
     def backlog(self, seen: Picture) -> Status | None:
-        """A group that reads more slowly than others write; None if there is none."""
+        """A group that reads more slowly than others write, or not at all; None if there is none."""
         for group, _ in self._groups(seen):
+            if not group.members and (unread := self._uncommitted(group)) > FEW:
+                sentence = f"The group {group.name} has no consumer, and {counted(unread, 'record')} are unread."
+                return Status(Health.DEGRADED, "no consumer", sentence)
             if group.name in self._known and self._known[group.name].is_behind:
                 unread = self._unread(group)[0]
                 return Status(

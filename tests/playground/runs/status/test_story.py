@@ -20,6 +20,7 @@ from playground.runs.status.values import Health
 from playground.session.default_cluster import showcase
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
+from playground.systems.broker.overview import groups
 
 MS, SECOND = 1_000, 1_000_000
 
@@ -204,3 +205,12 @@ def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     assert after(session, monitor, "load 1", 4 * SECOND)["broker"] == ["The group billing has caught up."]
     assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]
     assert monitor.lane("broker")[-3][0] < 600 * MS
+
+
+def test_a_group_without_consumers_is_degraded_while_records_pile_up():
+    session, monitor = watched(showcase())
+    consumers = [each.client for each in groups(session.world, "broker")["billing"].members.values()]
+    after(session, monitor, "load 1", 2 * SECOND)
+    after(session, monitor, f"kill {' '.join(consumers)}", 8 * SECOND)
+    status = monitor.status("broker")
+    assert (status.health, status.headline) == (Health.DEGRADED, "no consumer")
