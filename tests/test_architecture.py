@@ -113,7 +113,7 @@ def modules(folder: Path) -> set[str]:
 
 @pytest.mark.parametrize("package", ["playground", "tui"])
 def test_the_contracts_name_every_system_and_everything_that_must_not_know_one(package: str) -> None:
-    bound, forbidden = contract(f"{package}.systems.registry")
+    bound, forbidden = contract(f"{package}.systems.replicated")
     rooms = {f"{package}.systems.{system}" for system in BUILT_IN}
     shared = modules(ROOT / package) | modules(ROOT / package / "systems") - rooms
     assert shared - bound - {f"{package}.systems"} == set()

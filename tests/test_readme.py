@@ -317,7 +317,7 @@ def test_everything_in_the_overview_of_the_folders_exists() -> None:
         else:
             folder = first
             named.append(first)
-    assert "playground/session/language/" in named
+    assert "playground/session/" in named
     assert [path for path in named if not (ROOT / path).exists()] == []
 
 

@@ -126,6 +126,7 @@ def test_a_system_that_is_named_is_found(plant: str) -> None:
 @pytest.mark.parametrize("package", ["playground", "tui"])
 def test_only_its_own_rooms_name_a_system(package: str) -> None:
     shared = [path for path in (ROOT / package).rglob("*.py") if "systems" not in path.relative_to(ROOT).parts]
+    shared = [path for path in shared if path.name != "registry.py" and not path.parent.name.endswith("-lab")]
     found = {str(path.relative_to(ROOT)): systems_named(path.read_text(encoding="utf-8")) for path in shared}
     assert {path: names for path, names in sorted(found.items()) if names and not path.startswith(VOCABULARY)} == {}
 

@@ -109,7 +109,7 @@ def ours():
 
 import algorithms.carrying
 for new in " ".join(MOVED.values()).split():
-    import_module(new.partition(":")[0])
+    import_module(new.partition(":")[0] or "playground")
 before = ours()
 for old in MOVED:
     module, _, name = old.partition(":")

@@ -133,9 +133,9 @@ def test_a_scenario(must_end_well: Callable[[list[str]], None], dice: Random) ->
 @FEW
 @given(dice)
 def test_a_lesson(must_end_well: Callable[[list[str]], None], dice: Random) -> None:
-    texts = shipped("lessons/*.md")
+    texts = shipped("teaching/lessons/*.md")
     must_end_well(["learn", written(mutated(dice, dice.choice(texts), texts), "lesson.md"), "--text"])
-    small = shipped("lessons/en/skeleton.md")[0]
+    small = shipped("teaching/lessons/en/skeleton.md")[0]
     must_end_well(["learn", written(mutated(dice, small, texts), "lesson.md"), "--check", "--seeds", "1"])
 
 

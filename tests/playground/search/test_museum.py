@@ -126,7 +126,8 @@ def test_the_diff_names_file_line_and_function() -> None:
 def test_only_commands_plant_bugs() -> None:
     product = [path for top in ("algorithms", "nodes", "playground", "tui") for path in (PACKAGES / top).rglob("*.py")]
     planting = [path.relative_to(PACKAGES) for path in product if "planted(" in path.read_text(encoding="utf-8")]
-    assert {"/".join(path.parts[:2]) for path in planting} <= {"playground/runs/chaos", "playground/cli"}
+    allowed = ("playground/session/planted_bugs/", "playground/search/hunt.py", "playground/cli/")
+    assert [path for path in planting if not path.as_posix().startswith(allowed)] == []
 
 
 # ---------------------------------------------------------------- hunting

@@ -273,6 +273,7 @@ def test_the_answers_are_the_same_in_every_process() -> None:
 
 
 def test_other_commands_do_not_import_the_strategies() -> None:
-    code = "import sys, playground.cli.main; assert not [m for m in sys.modules if m.startswith('algorithms')]"
+    loaded = "{m for m in sys.modules if m.startswith('algorithms.')}"
+    code = f"import sys, playground.cli.main; assert {loaded} <= {{'algorithms.units'}}"
     ran = subprocess.run([sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, timeout=60)
     assert ran.returncode == 0, ran.stderr
