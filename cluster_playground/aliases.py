@@ -38,10 +38,14 @@ class Aliases:
     def find_spec(self, name: str, path: Sequence[str] | None, target: object = None) -> ModuleSpec | None:
         """The import system calls this for each module that is not loaded yet."""
         parent, _, child = name.rpartition(".")
+        # The table can concern a module in three ways: it has an entry, its package has moved and took it along, or it
+        # is a package above an old path. All other imports are left to Python.
         is_listed = name in self._homes
         moved_along = self._homes_of(parent)
         if not parent or not (is_listed or moved_along or name in self._parents):
             return None
+        # If the path still has a file, that file is loaded. Its loader is wrapped if names have left the module, or if
+        # it was a package whose old submodules must still be found.
         if (found := PathFinder.find_spec(name, path)) is not None:
             was_package = name in self._parents and found.submodule_search_locations is None
             if not is_listed and not was_package:
@@ -49,6 +53,7 @@ class Aliases:
             loader: Any = _Extending(found.loader, partial(self._moved_name, name), was_package)
             found.loader = loader
             return found
+        # There is no file. A module without an entry is looked for in the new homes of its package, and then gets one.
         if not is_listed and (homes := [each for home in moved_along if _exists(each := f"{home}.{child}")]):
             self._homes[name] = homes[:1]
         elif not is_listed and name not in self._parents:
@@ -70,6 +75,7 @@ class Aliases:
 
     def _moved_name(self, module: str, name: str) -> Any:
         """The `__getattr__` of a module in the table: it is asked for the names that the module lacks."""
+        # An entry for the name itself comes first. Its target may have moved again; `getattr` then comes back here.
         if new := self._renamed.get(module, {}).get(name):
             home, _, new_name = new.partition(":")
             return attrgetter(new_name or name)(import_module(home or module))
@@ -112,6 +118,7 @@ class _Forwarding:
         if self._is_same:
             sys.modules[module.__name__] = homes[0]  # The import statement returns what it finds here.
             return
+        # Names are fetched on demand, through `__getattr__`. `__all__` is for `from OLD import *`.
         public = (name for home in homes for name in getattr(home, "__all__", vars(home)) if name[0] != "_")
         vars(module).update(__getattr__=self._look_up, __all__=list(dict.fromkeys(public)))
 

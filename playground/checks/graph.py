@@ -25,6 +25,9 @@ def link(graph: Graph, source: int, target: int, kind: int = 1) -> None:
 
 def components(graph: Graph, kinds: int = EVERY_KIND) -> list[int]:
     """The number of each vertex's strongly connected component (Tarjan 1972). No edge leads to a higher number."""
+    # A depth-first walk puts each new vertex on the stack `waiting`, where it stays until its component is complete.
+    # Its depth there, from 1, serves as Tarjan's index. `low` is the least depth that a vertex is known to reach, or
+    # 0 before its visit. `walk` replaces the recursion: the current path, with the edges that each vertex has left.
     component, low = [-1] * len(graph), [0] * len(graph)
     waiting: list[int] = []
     count = 0
@@ -37,18 +40,19 @@ def components(graph: Graph, kinds: int = EVERY_KIND) -> list[int]:
         while walk:
             vertex, depth, edges = walk[-1]
             for target, kind in edges:
-                if kind & kinds and component[target] < 0:
-                    if not low[target]:
+                if kind & kinds and component[target] < 0:  # No path leads back from a complete component.
+                    if not low[target]:  # Descend. The iterator remembers where this loop goes on.
                         waiting.append(target)
                         low[target] = len(waiting)
                         walk.append((target, len(waiting), iter(graph[target].items())))
                         break
-                    low[vertex] = min(low[vertex], low[target])
-            else:
+                    low[vertex] = min(low[vertex], low[target])  # The target still waits, so it reaches this vertex.
+            else:  # The vertex has no edges left.
                 walk.pop()
-                if low[vertex] < depth:
+                if low[vertex] < depth:  # It reaches an earlier vertex, and so does its parent.
                     low[walk[-1][0]] = min(low[walk[-1][0]], low[vertex])
                     continue
+                # It reaches nothing earlier, so it is the root of a component: itself and all above it on the stack.
                 while len(waiting) >= depth:
                     component[waiting.pop()] = count
                 count += 1
@@ -99,6 +103,8 @@ def realtime_order(operations: Sequence[Operation]) -> Iterator[tuple[int, int]]
     """The transitive reduction of "ended before the other began": at most one edge a process into each operation."""
     marks = [(each.began, False, place) for place, each in enumerate(operations) if each.began != each.ended]
     marks += [(each.ended or 0, True, place) for place, each in enumerate(operations) if each.outcome == "ok"]
+    # `latest` has the ended operations that no other ended one follows, and a new one needs edges only from these.
+    # When it ends, it takes the place of those that came `before` it.
     latest: dict[int, None] = {}
     before: dict[int, list[int]] = {}
     for _, ends, place in sorted(marks):

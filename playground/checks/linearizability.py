@@ -121,6 +121,8 @@ class _Rounds:
         legal = search.run(int(min(size, max(self.steps, 0))))
         self.steps -= search.visited - before
         self.waiting[key] = search
+        # A search that got no further in a whole round is probably trying every order before one hard spot. Two smaller
+        # problems can settle that: a stricter history that is legal, or a small part that is illegal.
         is_stuck = legal is None and 0 < before < search.visited and search.furthest == furthest
         if is_stuck and self._is_legal_with_fewer(operations, size // 4):
             legal = True

@@ -74,25 +74,28 @@ class Search:
             if self.visited % LOOK_AT_THE_CLOCK == 0 and self.expired():
                 return None
             number, done, taken, used, state = stack.pop()
-            if number < 0:
+            if number < 0:  # The obvious way from here has failed, so the others are needed after all.
                 self._branch(~number, done, taken, used, state)
                 stack.pop()  # The most promising way is the obvious one, which has been tried.
                 continue
+            # Pass all events that leave no choice. Getting past the last one means that a legal order exists.
             stopped = self._go_on(number, done, taken, used, state)
             if stopped is None:
                 self.legal = True
                 return True
             self.visited += 1
+            # Give up on this branch if an earlier one covers it, or if it cannot succeed.
             if not self._is_new(stopped):
                 continue
             number, done, taken, used, state = stopped
             if self.visited > self._easy and self._is_doomed(stopped):
                 continue
+            # Choose what takes effect next. The marker below the obvious way is only popped if that way fails.
             if way := self._obvious_way(number, done, taken, used, state):
                 stack += (~number, done, taken, used, state), way
             else:
                 self._branch(number, done, taken, used, state)
-        if not stack:
+        if not stack:  # Every branch has failed.
             self.legal = False
         return self.legal
 
@@ -114,11 +117,12 @@ class Search:
             step = event.step
             if event.returns:
                 bit = step.bit
+                # There is a choice if the step must still take effect, or if it may and that could be observed.
                 if not done & bit or (step.free and not taken & bit and problem.matters(number, done, state)):
                     return number, done, taken, used, problem.seen_from(number, state)
-                done ^= bit
+                done ^= bit  # The step is over, and a later one can have its bit.
                 taken &= ~bit
-            elif step.agrees(state):
+            elif step.agrees(state):  # An invocation that observes the present state is linearized at once.
                 done |= step.bit
         return None
 
@@ -133,6 +137,7 @@ class Search:
         if (done, taken, used) in earlier:
             return False
         event = self.problem.events[number]
+        # An earlier configuration is at least as good if it has as many steps that may return, and has spent no more.
         for its_done, its_taken, its_used in islice(reversed(earlier), LOOK_BACK):
             if not done & ~its_done and not its_taken & ~taken and _leaves_as_much(its_used, used, event):
                 return False
@@ -183,6 +188,7 @@ class Search:
         ways: list[Configuration] = []
         eyes = _Eyes(self.problem, event, done, taken)
         effects: set[tuple[int, bool]] = set()
+        # Each open write may come next. They are sorted by their ends, so the first of each effect stands for all.
         for step in event.open:
             effect = step.effect, not done & step.bit
             if not step.changes or taken & step.bit or effect in effects:
@@ -194,6 +200,7 @@ class Search:
         if event.unknown:
             known = {effect for effect, _ in effects}
             ways += self._unknown_ways(event, eyes, (number, done, taken, used, state), known)
+        # Best is to pass the return as it is, or else to write the value that the returning get has read.
         if done & returning.bit:
             ways.insert(0, (number + 1, done ^ returning.bit, taken, used, state))
         elif returning.kind == GET:
@@ -227,6 +234,7 @@ class Search:
             after = step.after(state, problem.needs)
             if after is not IMPOSSIBLE and eyes.see(after):
                 yield number, self._behind(event, step, done, after), taken, used | step.bit, after
+        # A refused cas only needs some other value, so any unused write that nobody observes will do: take the lowest.
         left = event.spoilers & ~used & ((1 << event.unknown) - 1)
         if eyes.refusing and left:
             yield number, self._behind(event, SPOILER, done, DEAD), taken, used | (left & -left), DEAD

@@ -82,19 +82,25 @@ def refuse_system_calls() -> bool:
     if sys.platform != "linux" or platform.machine() not in ARCHITECTURES or sys.maxsize < 2**32:
         return False
     column, architecture = ARCHITECTURES[platform.machine()]
-    load, if_equal, if_at_least, finish = 0x20, 0x15, 0x35, 0x06
-    refuse, allow = (finish, 0, 0, 0x00050000 | EPERM), (finish, 0, 0, 0x7FFF0000)
+    # The kernel runs the program before each system call, on a `struct seccomp_data`. An instruction is (opcode, how
+    # many to skip if true, how many to skip if false, operand), and works on a single register.
+    load, if_equal, if_at_least, finish = 0x20, 0x15, 0x35, 0x06  # LD|W|ABS, JMP|JEQ|K, JMP|JGE|K and RET|K
+    refuse = (finish, 0, 0, 0x00050000 | EPERM)  # SECCOMP_RET_ERRNO: the call fails, and the process lives on.
+    allow = (finish, 0, 0, 0x7FFF0000)  # SECCOMP_RET_ALLOW
     program = [
-        (load, 0, 0, 4),
+        (load, 0, 0, 4),  # The field `arch`. Another architecture numbers its calls differently, so it is refused.
         (if_equal, 1, 0, architecture),
         refuse,
-        (load, 0, 0, 0),
-        (if_at_least, 0, 1, NEWEST),
+        (load, 0, 0, 0),  # The field `nr`, the number of the call. It stays in the register from here on.
+        (if_at_least, 0, 1, NEWEST),  # This also covers the x32 calls, whose numbers have bit 30 set.
         refuse,
     ]
+    # Each comparison falls through to its own `refuse`, or skips it. A call that skips them all reaches `allow`.
     for numbers in CALLS.values():
         program += [(if_equal, 0, 1, numbers[column]), refuse]
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *each) for each in (*program, allow)))
     prctl, no_new_privileges, seccomp, with_filter = ctypes.CDLL(None).prctl, 38, 22, 2
+    # Without root, a process may only install a filter once it has given up gaining privileges. The filter is passed as
+    # a `struct sock_fprog`: the number of instructions, and their address.
     prctl(no_new_privileges, *map(ctypes.c_ulong, (1, 0, 0, 0)))
     return not prctl(seccomp, ctypes.c_ulong(with_filter), struct.pack("HP", len(program) + 1, ctypes.addressof(code)))

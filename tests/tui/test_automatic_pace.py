@@ -171,7 +171,7 @@ def test_plus_and_minus_take_over_from_the_present_speed(dashboard):
         frames(run, FRAME)
     run.pace = run.pace.slower()
     assert {each.words for each in frames(run, 1)} == {"Speed 1/300"}
-    run.pace_automatically()
+    run.pace = AUTOMATIC
     assert frames(run, FRAME)[0].words == "slowed down for Raft's election"
     run.paused = True
     assert run.pace_words() == "paused"

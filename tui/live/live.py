@@ -258,10 +258,6 @@ class LiveRun:
             self.pace = replace(self.pace, speed=speed)  # So + and - continue from what the user sees.
         return self.horizon + round(seconds * speed * 1e6)
 
-    def pace_automatically(self) -> None:
-        """Return to the automatic pace, after the user has chosen a speed."""
-        self.pace = replace(self.pace, automatic=True)
-
     def pace_words(self) -> str:
         """How fast time passes and why, for the header: "slowed down for Raft's election", "Speed 1/4", "paused"."""
         if self.standing:

@@ -92,6 +92,7 @@ def planted(mutation: Mutation) -> Iterator[Probe]:
     function = function_of(mutation)
     usual, probe = function.__code__, Probe()
     code = _compiled(function, source_of(mutation).text, edited(mutation))
+    # The new code runs `"the probe".reached = True`. Replacing that constant by the object needs no global name.
     function.__code__ = code.replace(co_consts=tuple(probe if each == PROBE else each for each in code.co_consts))
     _PLANTED.append(mutation.name)
     try:
@@ -146,12 +147,17 @@ def _compiled(function: FunctionType, original: str, source: str) -> CodeType:
     provides the names that `function` has from its surroundings, such as `__class__` for `super()`.
     """
     own = function.__code__
+    # Both versions are parsed as `def around(FREE VARIABLES): def function(...): ...`. Python only accepts a new code
+    # object for a function if it has as many free variables as the old one.
     head = f"def around({', '.join(own.co_freevars)}):\n"
     trees: list[Any] = [ast.parse(head + textwrap.indent(textwrap.dedent(each), " ")) for each in (original, source)]
+    # Three levels down (the module, `around`, the function) are the statements that are compared.
     _put_probe(*(each.body[0].body[0].body for each in trees))
     trees[1].body[0].body[0].name = "changed"  # A method may call a function of the same name.
+    # The function begins in line 2 of the parsed text. Moving it to its real line keeps tracebacks right.
     tree = ast.increment_lineno(trees[1], own.co_firstlineno - 2)
     code = compile(tree, own.co_filename, "exec", annotations.compiler_flag, dont_inherit=True)
+    # The code of a nested function is a constant of the code around it, so it can be taken out without running any.
     return _inside(_inside(code, "around"), "changed").replace(co_name=own.co_name, co_qualname=own.co_qualname)
 
 
@@ -159,6 +165,8 @@ def _put_probe(old: list[Any], new: list[Any]) -> None:
     """Mark the first statement that differs, inside the conditions and loops that are the same."""
     pairs = list(zip(old, new, strict=False))
     place = next((place for place, (a, b) in enumerate(pairs) if ast.dump(a) != ast.dump(b)), len(pairs))
+    # If both have an `if`, `for` or `while` with the same first line there, the change is further in. A probe in front
+    # of it would count the bug as reached even if the changed branch never ran.
     for a, b in pairs[place : place + 1]:
         if (
             isinstance(a, ast.If | ast.For | ast.While)
