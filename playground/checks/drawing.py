@@ -5,10 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 from algorithms.machine import Record
-from playground.checks.histories.history import Operation, Value
+from playground.checks.histories.history import Operation, Value, VerbatimOperation
 from playground.checks.histories.reader import NO_KEY, plain
 from playground.checks.model import NEVER, element, end_of, value_text
 from playground.checks.witness import Witness
+from playground.io.escaping import brief
 
 COLUMNS = 60
 """Width of the bars."""
@@ -51,6 +52,9 @@ def counted(number: int, noun: str) -> str:
 def words(operation: Operation) -> str:
     """The operation in a few words, followed by an arrow and its result."""
     argument = operation.argument
+    if type(operation) is VerbatimOperation:
+        done = brief(operation.f) + ("" if argument is None else f" {short(element(plain(argument)))}")
+        return done + (f" -> {short(operation.result)}" if operation.outcome == "ok" else _outcome(operation))
     match operation.f:
         case "cas" if isinstance(argument, tuple):
             done = f"cas {short(argument[0])} to {short(argument[1])}"

@@ -18,7 +18,7 @@ from playground.checks.drawing import Proof, these
 from playground.checks.histories.history import Operation
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.linearizability import STEPS, STEPS_PER_OPERATION
-from playground.checks.model import IMPOSSIBLE, end_of
+from playground.checks.model import IMPOSSIBLE, NEVER, end_of
 from playground.checks.search import LOOK_AT_THE_CLOCK, LOOK_BACK
 from playground.checks.witness import PATIENCE, as_of
 
@@ -33,6 +33,8 @@ class Specification(ABC):
     initial: Hashable
     unknown: Hashable = IMPOSSIBLE
     """A state that stands for every state. Without one, a proof keeps the beginning and the end of the history."""
+    is_opaque = False
+    """Whether only `after` is known about the object. Then a proof ends at the return that no order gets past."""
 
     @abstractmethod
     def call(self, operation: Operation) -> Hashable:
@@ -103,7 +105,7 @@ class _Search:
         under_way: list[_Step] = []
         begun = 0
         for position, returns, each in sorted(marks, key=lambda mark: mark[0]):
-            if returns:
+            if returns:  # The open steps are sorted by their ends, so the first is the one that returns.
                 self.returns.append((under_way, begun))
                 under_way = under_way[1:]
                 continue
@@ -111,9 +113,10 @@ class _Search:
             step = _Step(call, end_of(each), position < self.cut, self.specification.only_reads(call))
             if each.outcome == "ok":
                 taken = sum(other.bit for other in under_way)
-                step.bit = ~taken & (taken + 1)
+                step.bit = ~taken & (taken + 1)  # The lowest bit that no open step has.
                 under_way = sorted((*under_way, step), key=lambda other: other.ends)
             elif not step.reads:
+                # Such a step stays open for ever, so it keeps its bit. `begun` is all ones, so the next is one more.
                 self.unknown[call] = self.unknown.get(call, 0) | (begun + 1)
                 self._unknown_calls.append(call)
                 begun = 2 * begun + 1
@@ -128,6 +131,7 @@ class _Search:
             number, done, used, state = stack.pop()
             if number == len(self.returns):
                 return True
+            # A visit that had used only a subset of these unknown steps could do all that this one can.
             earlier = self.seen.setdefault((number, done, state), [])
             if all(other & ~used for other in earlier[-LOOK_BACK:]):
                 earlier.append(used)
@@ -137,14 +141,18 @@ class _Search:
     def _ways(self, number: int, done: int, used: int, state: Hashable) -> Iterator[Configuration]:
         """The continuations of a configuration, the most promising one first."""
         (under_way, begun), after = self.returns[number], self.specification.after
+        # A read is placed as soon as the state agrees with it. Waiting gains nothing.
         for step in under_way:
             if step.reads and not done & step.bit and after(state, step.call) == state:
                 done |= step.bit
+        # The search gets past a return once the returning step has taken effect, which frees its bit.
         returning = under_way[0]
         if done & returning.bit or returning.optional:
             yield number + 1, done & ~returning.bit, used, state
         if done & returning.bit:
             return
+        # Otherwise one more step must take effect first: an open one, or one with an unknown end. Of equal calls, only
+        # the first is tried.
         tried = set()
         for step in under_way:
             if not done & step.bit and (step.call, step.optional) not in tried:
@@ -181,6 +189,8 @@ class _Reduction:
     def __init__(self, search: _Search, operations: list[Operation], terms: Terms) -> None:
         self.search, self.kept, self.terms = search, operations, terms
         self.patience, self.left = PATIENCE + 2 * search.visited, STEPS
+        self.last_return = NEVER
+        """A dead end after this position proves nothing, since operations that could resolve it have been cut off."""
 
     @property
     def specification(self) -> Specification:
@@ -191,6 +201,9 @@ class _Reduction:
         if has_cuts:
             self._cut_the_end()
             self._cut_the_beginning()
+        elif self.specification.is_opaque:
+            self.last_return, has_cuts = self.search.dead_end()[0], True
+            self._keep([each for each in self.kept if start_of(each) <= self.last_return], 0)
         any(self._keep(self.kept, self.search.cut, each) for each in self.specification.weaker())
         self._remove()
         whole = self.kept
@@ -214,7 +227,7 @@ class _Reduction:
         if self.left <= 0 or self.terms.expired():
             return False
         search = _Search(weaker or self.specification, operations, cut)
-        illegal = search.run(self.patience, self.terms) is False
+        illegal = search.run(self.patience, self.terms) is False and search.dead_end()[0] <= self.last_return
         self.left -= search.visited
         if illegal:
             self.search, self.kept = search, operations

@@ -23,12 +23,15 @@ Models:
   collections   set, set-full, broadcast, queue, total-queue, fifo-queue
   locks         mutex, fencing-lock, fencing-lease
   others        counter, pn-counter, unique-ids, echo, kafka
-The names of Maelstrom's workloads, such as lin-kv, will do too."""
+The names of Maelstrom's workloads, such as lin-kv, will do too.
+Your own model is a Python file with init() and step(state, op)."""
 
 
 @click.command(epilog=MODELS)
 @click.argument("files", nargs=-1, required=True, metavar="FILE...")
-@click.option("--model", "-m", metavar="NAME", help="See below. Guessed from the operations by default.")
+@click.option(
+    "--model", "-m", metavar="NAME", help="A name from below, or FILE.py. Guessed from the operations by default."
+)
 @click.option("--initial", metavar="VALUE", help="What registers and counters start with, in JSON or EDN.")
 @click.option("--key", "keys", multiple=True, metavar="KEY", help="Check only this key; may be repeated.")
 @click.option("--service", metavar="NAME", help="Check only the operations on this service.")

@@ -54,6 +54,10 @@ class Operation(Record, frozen=True):
     it."""
 
 
+class VerbatimOperation(Operation, frozen=True):
+    """An operation for a user's own model. Its `f` means nothing to us, and `result` is the value of its `ok`."""
+
+
 Argument = Value | tuple[Value, Value]
 
 

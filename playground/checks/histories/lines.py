@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from playground.checks.histories.formats import NEMESIS
-from playground.checks.histories.history import Compound, NotDone, Operation
+from playground.checks.histories.history import Compound, NotDone, Operation, VerbatimOperation
 
 
 def write_lines(operations: Iterable[Operation]) -> Iterator[str]:
@@ -51,7 +51,8 @@ def write_histories(histories: dict[str, tuple[Operation, ...]], not_done: Itera
 def _line(operation: Operation, ends: bool) -> str:
     refused = ends and operation.outcome == "refused"
     value: Any = operation.argument
-    if ends and (operation.f == "get" or operation.result is not None):
+    is_verbatim = type(operation) is VerbatimOperation and operation.outcome == "ok"
+    if ends and (operation.f == "get" or is_verbatim or operation.result is not None):
         value = operation.result
     at = operation.ended_at if ends else operation.invoked_at
     line: dict[str, Any] = {

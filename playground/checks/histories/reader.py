@@ -54,23 +54,31 @@ class History(msgspec.Struct):
     stated: StoreFacts = StoreFacts()
 
 
-def read_history(source: BinaryIO, name: str, only: str | None = None, order: str | None = None) -> History:
+def read_history(
+    source: BinaryIO, name: str, only: str | None = None, order: str | None = None, verbatim: bool = False
+) -> History:
     """The history in a file of any format; with `only`, just that service. Raises BadInput, mostly as BadLine.
 
-    `order` is `time` or `index` to sort the events by that field, or `file` to disregard both.
+    `order` is `time` or `index` to sort the events by that field, or `file` to disregard both. With `verbatim`, the
+    result of a write is kept even if it only repeats the invocation.
     """
     remarks = Remarks()
     format, events = detect(text_lines(source, name, remarks.notes), remarks)
     if order in ("time", "index"):
         events = in_order_of(order, events, remarks)
-    return paired(format, events, only, remarks, trusts_order=order is not None)
+    return paired(format, events, only, remarks, order is not None, verbatim)
 
 
 def paired(
-    format: str, events: Events, only: str | None = None, remarks: Remarks | None = None, trusts_order: bool = False
+    format: str,
+    events: Events,
+    only: str | None = None,
+    remarks: Remarks | None = None,
+    trusts_order: bool = False,
+    verbatim: bool = False,
 ) -> History:
     """The history of numbered events. Raises BadLine."""
-    reader, remarks, skipped = _Reader(), remarks or Remarks(), 0
+    reader, remarks, skipped = _Reader(verbatim), remarks or Remarks(), 0
     for number, line in events:
         if line.process == NEMESIS:
             skipped += 1
@@ -88,7 +96,8 @@ def paired(
 
 
 class _Reader:
-    def __init__(self) -> None:
+    def __init__(self, verbatim: bool) -> None:
+        self._writes = frozenset[str]() if verbatim else WRITES
         self.operations: dict[str, list[Operation]] = {}
         self.notes: dict[str, None] = {}
         self.chronologies: defaultdict[str, Chronology] = defaultdict(Chronology)
@@ -153,7 +162,7 @@ class _Reader:
         if place < len(operations):
             earlier = f"{brief(operations[place].f)} of line {operations[place].began}"
             raise self._bad(f"process {shown(process)} invokes {brief(f)} while its {earlier} is open")
-        if line.value is msgspec.UNSET and f in WRITES:
+        if line.value is msgspec.UNSET and f in self._writes:
             raise self._bad(f'an invocation of {f} needs a "value"')
         key, names = as_key(line.key), self._names
         operation = Operation(
@@ -245,7 +254,7 @@ class _Reader:
         if line.type != "ok":
             told = as_value(line.value) if f in OF_LOGS and _has_steps_of_logs(line.value) else None
             return None if told == call.argument else told
-        if f in WRITES:  # Its result is only kept if it says something else than the invocation.
+        if f in self._writes:  # Its result is only kept if it says something else than the invocation.
             is_echo = line.value is msgspec.UNSET or as_argument(f, line.value) == call.argument
             return None if is_echo else as_value(line.value)
         if line.value is not msgspec.UNSET:

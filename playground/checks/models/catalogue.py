@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
-from typing import Any
+from typing import Any, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -29,6 +29,7 @@ from playground.checks.models.counters import check_counter
 from playground.checks.models.guessing import guess, listed_steps, mark_final_reads, own_name
 from playground.checks.models.locks import FencedLock, Mutex, check_fenced_lock
 from playground.checks.models.long_fork import check_long_fork
+from playground.checks.models.own import OwnModel, own_model
 from playground.checks.models.queues import check_fifo_queue, check_queue
 from playground.checks.models.registers import check_multi_register, check_registers, check_rw_register
 from playground.checks.models.sessions import check_sessions
@@ -107,20 +108,22 @@ ALIASES = {
 """Other names of the models, most of them Maelstrom's workloads."""
 
 
-def check(events: Iterable[Mapping[str, Any]], model: str | None = None, **terms: Any) -> HistoryResult:
+def check(events: Iterable[Mapping[str, Any]], model: object = None, **terms: Any) -> HistoryResult:
     """Check a history that is given as Jepsen's events: mappings with `process`, `type`, `f` and `value`.
 
-    `terms` are fields of `Terms`, such as `consistency` or `initial`. Without a model, the operations decide. Raises
-    BadInput if the events are not a history of the model; their numbers, from 1, count as lines.
+    `model` is the name of a built-in model, or your own: a pair `(init, step)`, an object with these two functions, or
+    the path of a Python file. Without one, the operations decide. `terms` are fields of `Terms`, such as `consistency`.
+    Raises BadInput if the events are not a history of the model; their numbers, from 1, count as lines.
     """
     as_json = (msgspec.json.decode(msgspec.json.encode(dict(each))) for each in events)
-    remarks = Remarks()
-    history = paired(
-        "", ((number, event(number, each, remarks)) for number, each in enumerate(as_json, 1)), None, remarks
-    )
+    remarks, own = Remarks(), own_model(model)
+    numbered = ((number, event(number, each, remarks)) for number, each in enumerate(as_json, 1))
+    history = paired("", numbered, None, remarks, verbatim=own is not None)
     if len(history.services) > 1:
         raise BadInput(f"The events are of several services ({', '.join(history.services)}); check one at a time.")
-    result = check_operations(next(iter(history.services.values()), []), model, Terms(**terms))
+    result = check_operations(
+        next(iter(history.services.values()), []), own or cast("str | None", model), Terms(**terms)
+    )
     result.notes[:0] = history.notes
     return result
 
@@ -129,17 +132,19 @@ def model_named(name: str) -> str:
     """The model that has this name or alias. Raises BadInput."""
     if name not in MODELS and name not in ALIASES:
         hint = nearest(name, [*MODELS, *ALIASES]) or "."
-        raise BadInput(f'There is no model "{name}"{hint} There are {", ".join(MODELS)}.')
+        raise BadInput(f'There is no model "{name}"{hint} There are {", ".join(MODELS)}, or your own in a .py file.')
     return ALIASES.get(name, name)
 
 
 def check_operations(
-    operations: list[Operation], name: str | None, terms: Terms, keys: tuple[str, ...] = ()
+    operations: list[Operation], name: str | OwnModel | None, terms: Terms, keys: tuple[str, ...] = ()
 ) -> HistoryResult:
     """Check operations by a model, or by the one that they look like; with `keys`, only those on these keys.
 
     The list is changed in place, because a copy of a long history would double the memory. Raises BadInput.
     """
+    if isinstance(name, OwnModel):
+        return _check_by_own(operations, name, terms, keys)
     notes = []
     if has_keys_in_values(operations):
         take_keys_from_values(operations)
@@ -150,26 +155,40 @@ def check_operations(
     name = guess(operations) if name is None else model_named(name)
     may_have_finals = name in ("broadcast", "pn-counter") or (is_guessed and name == "counter")
     finals = mark_final_reads(operations) if terms.lacks_marks and may_have_finals else 0
-    _check_terms(name, terms)
+    _check_terms(name, MODELS[name], terms)
     notes += _rename(operations, name)
     notes += settle_results(operations, terms.ignore_write_results)
     operations = _on_keys(operations, keys) if keys else operations
-    result = _apply(name, operations, terms)
+    result = _apply(MODELS[name], operations, terms)
     if finals and name == "counter" and result.holds is False:
-        name, result = "pn-counter", _apply("pn-counter", operations, terms)
+        name, result = "pn-counter", _apply(MODELS["pn-counter"], operations, terms)
         if result.holds:
             result.guess = Guess("only the final reads count, as in Maelstrom", False, "--model states the model")
     if finals and name != "counter":
         notes.append(f"The last read of each client is taken to be final: {finals:,} in all.")
     if result.guess:
         result.notes.append(f"A guess decides the verdict; {result.guess.advice}.")
+    result.notes = notes + result.notes
+    return _completed(result, name, MODELS[name], operations)
+
+
+def _check_by_own(operations: list[Operation], own: OwnModel, terms: Terms, keys: tuple[str, ...]) -> HistoryResult:
+    """Nothing is renamed or guessed here, because only the model knows what the operations mean."""
+    model = Model(own.check, (), LINEARIZABLE, by_key=own.by_key)
+    _check_terms(own.name, model, terms)
+    if keys and not own.by_key:
+        raise BadInput(f"--key needs a model whose keys are independent, and {own.name} does not say by_key = True.")
+    operations = _on_keys(operations, keys) if keys else operations
+    return _completed(_apply(model, operations, terms), own.name, model, operations)
+
+
+def _completed(result: HistoryResult, name: str, model: Model, operations: list[Operation]) -> HistoryResult:
+    """The model's result, with its headline and the operations that it is about."""
     found = {each.key for each in operations}
     count = result.keys if found == {NO_KEY} else len(found)
     size = counted(len(operations), "operation") + (f" on {counted(count, 'key')}" if count else "")
-    headline = _headline(result, name, size)
-    return replace(
-        result, model=name, headline=headline, keys=count or len(found), history=operations, notes=notes + result.notes
-    )
+    headline = _headline(result, name, model.verdicts, size)
+    return replace(result, model=name, headline=headline, keys=count or len(found), history=operations)
 
 
 def _of_workload(name: str | None, terms: Terms) -> Terms:
@@ -179,9 +198,8 @@ def _of_workload(name: str | None, terms: Terms) -> Terms:
     return replace(terms, initial=None) if name == "lin-kv" and terms.initial is msgspec.UNSET else terms
 
 
-def _apply(name: str, operations: list[Operation], terms: Terms) -> HistoryResult:
+def _apply(model: Model, operations: list[Operation], terms: Terms) -> HistoryResult:
     """The model's result. A history in which it had nothing to check does not pass."""
-    model = MODELS[name]
     try:
         result = _key_by_key(model, operations, terms) if model.by_key else model.judge(operations, terms)
     except OutOfTime:
@@ -191,7 +209,7 @@ def _apply(name: str, operations: list[Operation], terms: Terms) -> HistoryResul
     done = [each for each in operations if each.outcome in ("ok", "refused")]
     if not done:
         return replace(result, holds=None, guess=None, vacuous="no operation succeeded")
-    if name != "kafka" and OBSERVERS & set(model.operations) and not any(map(_observes, done)):
+    if model is not MODELS["kafka"] and OBSERVERS & set(model.operations) and not any(map(_observes, done)):
         return replace(result, holds=None, guess=None, vacuous="nothing was read")
     return result
 
@@ -202,12 +220,11 @@ def _observes(operation: Operation) -> bool:
     return operation.f in OBSERVERS
 
 
-def _headline(result: HistoryResult, name: str, size: str) -> str:
+def _headline(result: HistoryResult, name: str, verdicts: tuple[str, str], size: str) -> str:
     if result.vacuous:
         return f"Unknown, because {result.vacuous}: {size}, model {name}."
     if result.holds is None:
         return f"Unknown: {size} could not be decided, model {name}."
-    verdicts = MODELS[name].verdicts
     verdict = result.verdict or verdicts[not result.holds]
     if result.guess:
         otherwise = "unknown" if result.guess.otherwise is None else verdicts[not result.guess.otherwise].lower()
@@ -215,10 +232,10 @@ def _headline(result: HistoryResult, name: str, size: str) -> str:
     return f"{verdict}: {size}, model {name}."
 
 
-def _check_terms(name: str, terms: Terms) -> None:
+def _check_terms(name: str, model: Model, terms: Terms) -> None:
     for option in ("initial", "ignore_nil_reads", "consistency", "assume", "total_amount", "allow_negative_balances"):
-        if getattr(terms, option) != getattr(Terms(), option) and option not in MODELS[name].options:
-            others = ", ".join(other for other, model in MODELS.items() if option in model.options)
+        if getattr(terms, option) != getattr(Terms(), option) and option not in model.options:
+            others = ", ".join(other for other, each in MODELS.items() if option in each.options)
             raise BadInput(f"--{option.replace('_', '-')} does not apply to the model {name}, only to {others}.")
     for each in terms.assume:
         known = (kafka.REBALANCES,) if name == "kafka" else tuple(ASSUMPTIONS)

@@ -26,6 +26,7 @@ from playground.checks.holds import WORST_FIRST, Holds, as_verdict, worst
 from playground.checks.models.catalogue import ALIASES, check_operations, model_named
 from playground.checks.models.guessing import guess
 from playground.checks.models.kafka import REBALANCES
+from playground.checks.models.own import OwnModel, own_model
 from playground.checks.search import never
 from playground.checks.transactions.levels import level_named, weaker
 from playground.io.errors import BadInput
@@ -61,7 +62,7 @@ class Options(msgspec.Struct, frozen=True):
     def __post_init__(self) -> None:
         if self.timeout is not None and not self.timeout > 0:
             raise BadInput(f"A timeout must be more than 0 seconds, not {self.timeout:g}.")
-        if self.model is not None:
+        if self.model is not None and own_model(self.model) is None:
             model_named(self.model)
 
 
@@ -109,9 +110,10 @@ def check_file(path: str, options: Options) -> FileVerdict:
     """
     given, path = path, path if path == "-" else history_in(path)
     name = "standard input" if path == "-" else visible(path)
+    own = own_model(options.model)  # Only the option can name a file to run; a workload that a history states cannot.
     try:
         with nullcontext(standard_input()) if path == "-" else opened(path) as source:
-            history = read_history(source, name, options.service, options.order)
+            history = read_history(source, name, options.service, options.order, verbatim=own is not None)
         if not history.services and (not history.format or options.service is not None):
             of = f' of the service "{visible(options.service)}"' if options.service is not None else ""
             raise BadInput(f"{name} has no operations{of}.")
@@ -119,14 +121,14 @@ def check_file(path: str, options: Options) -> FileVerdict:
             history.stated = stated_beside(path)
         if path != given:
             history.notes.insert(0, f"The history is {name}.")
-        return FileVerdict(name, history.format, _results(history, options))
+        return FileVerdict(name, history.format, _results(history, options, own))
     except BadLine as error:
         raise BadInput(f"{name}, {error}") from None
     except RecursionError:
         raise BadInput(f"{name} has a value that is nested too deeply.") from None
 
 
-def _results(history: History, options: Options) -> dict[str, HistoryResult]:
+def _results(history: History, options: Options, own: OwnModel | None) -> dict[str, HistoryResult]:
     terms = Terms(
         initial=msgspec.UNSET if options.initial is None else _typed_value(options.initial),
         is_from_jepsen=history.format != JSON_LINES and history.stated.workload != "lin-kv",
@@ -153,7 +155,7 @@ def _results(history: History, options: Options) -> dict[str, HistoryResult]:
         services = {name: services[name] for name in having} or services
     for service, operations in services.items():
         try:
-            result = _check_as_stated(operations, options.model, terms, keys, history.stated)
+            result = _check_as_stated(operations, own or options.model, terms, keys, history.stated)
         except BadLine as error:
             if len(history.services) > 1:
                 error.args = (
@@ -168,10 +170,10 @@ def _results(history: History, options: Options) -> dict[str, HistoryResult]:
 
 
 def _check_as_stated(
-    operations: list[Operation], model: str | None, terms: Terms, keys: tuple[str, ...], stated: StoreFacts
+    operations: list[Operation], model: str | OwnModel | None, terms: Terms, keys: tuple[str, ...], stated: StoreFacts
 ) -> HistoryResult:
     """Check by what the run states about its test, as far as no option says otherwise."""
-    if stated == StoreFacts(stated.source):
+    if isinstance(model, OwnModel) or stated == StoreFacts(stated.source):
         return check_operations(operations, model, terms, keys)
     taken = [f"the workload {stated.workload}"] if model is None and stated.workload else []
     if model is None or model == ALIASES.get(stated.workload or ""):
