@@ -10,7 +10,6 @@ import math
 import textwrap
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
-from html import escape
 from string import Template
 
 from playground.checks.drawing import Proof, counted, label, span
@@ -18,6 +17,7 @@ from playground.checks.histories.history import Operation
 from playground.checks.history_result import HistoryResult
 from playground.checks.model import NEVER, end_of
 from playground.io.escaping import brief, visible
+from playground.io.svg import Svg, element, picture
 
 MOST = 150
 """The most operations in a picture, apart from those that are marked."""
@@ -44,27 +44,20 @@ RULES = Template("""
 .history .op.culprit rect{fill:$wrong;stroke:$bad;stroke-width:2}.history .bad{fill:$bad;font-weight:bold}
 .history .edge{fill:none;stroke:$bad;stroke-width:1.5}""")
 LIGHT, DARK = (RULES.substitute({name: pair[side] for name, pair in COLOURS.items()}) for side in (0, 1))
-STYLE = f"<style>{LIGHT}@media(prefers-color-scheme:dark){{{DARK}}}</style>"
+STYLE = element("style", f"{LIGHT}@media(prefers-color-scheme:dark){{{DARK}}}".replace("\n", ""))
 
-PAGE = """<!doctype html>
-<html lang="en" data-made-by="playground"><meta charset="utf-8">
-<meta name="viewport" content="width=device-width,initial-scale=1"><title>{title}</title>
-<style>:root{{color-scheme:light dark}}body{{font:16px/1.5 system-ui,sans-serif;max-width:72rem;margin:2rem auto;
-padding:0 1rem;overflow-wrap:anywhere}}h1{{font-size:1.4rem;margin:0}}h2{{font-size:1.05rem;margin-top:2rem}}
-section{{margin-bottom:4rem}}figure{{margin:1rem 0;overflow-x:auto;border:1px solid #8884;border-radius:6px}}
-svg{{display:block}}.short svg{{max-width:max(100%,60rem);height:auto}}small{{opacity:.75}}</style>
-{body}
-<script>for(const bar of document.querySelectorAll(".context .culprit"))
-bar.closest("figure").scrollLeft=bar.getBBox().x-bar.closest("figure").clientWidth/2</script></html>
-"""
+PAGE = "checks/page.html"
+SCROLL = """for (const bar of document.querySelectorAll(".context .culprit"))
+  bar.closest("figure").scrollLeft = bar.getBBox().x - bar.closest("figure").clientWidth / 2;"""
+"""A script that brings the operation that cannot be placed into view."""
 
-Part = tuple[str, float, float]
+Part = tuple[list[Svg], float, float]
 """Elements of SVG, with their width and height."""
 
 
 def operations_svg(
     operations: Sequence[Operation], marked: Iterable[Operation] = (), culprit: Operation | None = None
-) -> str:
+) -> Svg:
     """An `<svg>` of operations in the order of their invocations, with a row for each process.
 
     Those that are `marked` stand out, and `culprit` is labelled as the one that cannot be placed. Of a long history,
@@ -94,25 +87,10 @@ def results_svg(results: Iterable[tuple[str, HistoryResult]]) -> str:
 
 def results_html(results: Sequence[tuple[str, HistoryResult]]) -> str:
     """A page that needs no other file: each result, its proofs, and the operations around the first."""
-    body: list[str] = []
-    for name, result in results:
-        body += f"<section><small>{_safe(name)}</small><h1>{_safe(result.headline)}</h1>", _list(result.notes)
-        for proof in result.proofs:
-            size, picture = "short" if len(proof.operations) <= 4 else "long", _svg(_drawn(proof), proof.sentence)
-            body += f'<h2>{_safe(proof.sentence)}</h2><figure class="{size}">{picture}</figure>', _list(proof.reasons)
-        if result.proofs:
-            proof = result.proofs[0]
-            keys = {each.key for each in proof.operations}
-            picture = operations_svg(
-                [each for each in result.history if each.key in keys], proof.operations, proof.culprit
-            )
-        else:
-            picture = operations_svg(result.history)
-        body.append(
-            f'<h2>The history{" around it" if result.proofs else ""}</h2><figure class="context">{picture}</figure>'
-        )
-        body.append("<small>Time runs to the right. A dashed operation has an unknown outcome.</small></section>")
-    return PAGE.format(title=_safe(results[0][1].headline), body="\n".join(body))
+    from playground.io.pages import render  # A picture alone does not need Jinja, which is slow to import.
+
+    title, drawings = results[0][1].headline, {"proof_svg": _proof_svg, "context_svg": _context_svg}
+    return render(PAGE, title=title, scripts=[SCROLL], results=results, **drawings)
 
 
 def rulings_svg(rulings: Iterable[tuple[str, HistoryResult]]) -> str:
@@ -125,35 +103,37 @@ def rulings_html(rulings: Sequence[tuple[str, HistoryResult]]) -> str:
     return results_html(rulings)
 
 
-def _safe(text: str) -> str:
-    return escape(visible(text))
+def _proof_svg(proof: Proof) -> Svg:
+    return _svg(_drawn(proof), proof.sentence)
 
 
-def _list(sentences: Iterable[str]) -> str:
-    return f"<ul>{''.join(f'<li>{_safe(each)}</li>' for each in sentences)}</ul>"
+def _context_svg(result: HistoryResult) -> Svg:
+    """The operations around the first proof, on its keys; or else the beginning of the history."""
+    if not result.proofs:
+        return operations_svg(result.history)
+    proof = result.proofs[0]
+    keys = {each.key for each in proof.operations}
+    return operations_svg([each for each in result.history if each.key in keys], proof.operations, proof.culprit)
 
 
-def _text(x: float, y: float, text: str, style: str = "", anchor: str = "start") -> str:
-    return f'<text x="{x:.0f}" y="{y:.0f}" class="{style}" text-anchor="{anchor}">{_safe(text)}</text>'
+def _text(x: float, y: float, text: str, style: str | None = None, anchor: str | None = None) -> Svg:
+    return element("text", text, x=x, y=y, class_=style, text_anchor=anchor)
 
 
-def _svg(parts: list[Part], title: str) -> str:
+def _svg(parts: list[Part], title: str) -> Svg:
     """The parts below each other."""
     groups, y = [], float(MARGIN)
     for elements, _, height in parts:
-        groups.append(f'<g transform="translate({MARGIN} {y:.0f})">{elements}</g>')
+        groups.append(element("g", *elements, transform=f"translate({MARGIN} {y:.0f})"))
         y += height and height + GAP
-    width = max(width for _, width, _ in parts) + 2 * MARGIN
-    size = f'width="{width:.0f}" height="{y:.0f}"'
-    return (
-        f'<svg class="history" xmlns="http://www.w3.org/2000/svg" {size} viewBox="0 0 {width:.0f} {y:.0f}" role="img" '
-        f'aria-label="{_safe(title)}">{STYLE}<rect class="paper" {size}/>{"".join(groups)}</svg>'
-    )
+    width = round(max(width for _, width, _ in parts) + 2 * MARGIN)
+    paper = element("rect", class_="paper", width=width, height=y)
+    return picture(title, (width, y), STYLE, paper, *groups, class_="history", width=width, height=y)
 
 
-def _paragraphs(sentences: Iterable[str], style: str = "") -> Part:
+def _paragraphs(sentences: Iterable[str], style: str | None = None) -> Part:
     lines = [line for each in sentences for line in textwrap.wrap(each, 110)]
-    elements = "".join(_text(0, 12 + 17 * row, line, style) for row, line in enumerate(lines))
+    elements = [_text(0, 12 + 17 * row, line, style) for row, line in enumerate(lines)]
     return elements, CHARACTER * max(map(len, lines), default=0), 17 * len(lines)
 
 
@@ -170,23 +150,22 @@ def _lanes(operations: Sequence[Operation], marked: set[int], culprit: Operation
     left = CHARACTER * max(map(len, names.values()), default=0) + GAP
     bars = _extents(operations, labels, left)
     width = max((max(end, start + 120) for start, end in bars.values()), default=left) + GAP
-    elements = [
-        f'<path class="lane" d="M{left:.0f} {y + BAR / 2}H{width:.0f}"/>{_text(0, y + 15, names[process], "dim")}'
-        for process, y in rows.items()
-    ]
+    elements = [element("path", class_="lane", d=f"M{left:.0f} {y + BAR / 2}H{width:.0f}") for y in rows.values()]
+    elements += [_text(0, y + 15, names[process], "dim") for process, y in rows.items()]
     for each in operations:
         (start, end), y = bars[each.began], rows[each.process]
         is_culprit = culprit is not None and each.began == culprit.began
         role = "culprit" if is_culprit else "aside" if marked and each.began not in marked else ""
         when = f", at {each.invoked_at / 1e6:.6f} s" if each.invoked_at is not None else ""
-        trail = f'<path class="trail" d="M{end:.0f} {y + BAR / 2}H{width:.0f}"/>' if end_of(each) == NEVER else ""
-        elements.append(
-            f'<g class="op {each.outcome} {role}"><title>lines {span(each)}{when}</title>{trail}'
-            f'<rect x="{start:.0f}" y="{y}" width="{end - start:.0f}" height="{BAR}" rx="4"/>'
-            f"{_text(start + 6, y + 15, labels[each.began])}"
-            f"{_text(start, y + BAR + 12, 'cannot be placed', 'bad') if is_culprit else ''}</g>"
-        )
-    return "".join(elements), width, ROW * len(rows)
+        bar = [element("title", f"lines {span(each)}{when}")]
+        if end_of(each) == NEVER:
+            bar.append(element("path", class_="trail", d=f"M{end:.0f} {y + BAR / 2}H{width:.0f}"))
+        bar.append(element("rect", x=round(start), y=y, width=round(end - start), height=BAR, rx=4))
+        bar.append(_text(start + 6, y + 15, labels[each.began]))
+        if is_culprit:
+            bar.append(_text(start, y + BAR + 12, "cannot be placed", "bad"))
+        elements.append(element("g", *bar, class_=f"op {each.outcome} {role}"))
+    return elements, width, ROW * len(rows)
 
 
 def _extents(operations: Sequence[Operation], labels: dict[int, str], x: float) -> dict[int, tuple[float, float]]:
@@ -222,11 +201,12 @@ def _cycle(proof: Proof) -> Part:
             at(last),
             at(angle + turn / 2, 38, 13),
         )
-        elements.append(
-            f'<path class="edge" d="M{x1:.0f} {y1:.0f}A{radius} {radius} 0 0 1 {x2:.0f} {y2:.0f}"/>'
-            f'<path class="bad" d="M0 -3l5 10h-10z" transform="translate({x2:.0f} {y2:.0f}) '
-            f'rotate({math.degrees(last):.0f})"/>{_text(x3, y3 + 4, kind, "bad", "middle")}'
-            f'<g class="op"><rect x="{x - 30:.0f}" y="{y - BAR / 2:.0f}" width="60" height="{BAR}" rx="11"/>'
-            f"{_text(x, y + 4, f'T{each.began}', anchor='middle')}</g>"
-        )
-    return "".join(elements), 2 * radius + 160, 2 * radius + 44
+        tip = f"translate({x2:.0f} {y2:.0f}) rotate({math.degrees(last):.0f})"
+        box = element("rect", x=round(x - 30), y=round(y - BAR / 2), width=60, height=BAR, rx=11)
+        elements += [
+            element("path", class_="edge", d=f"M{x1:.0f} {y1:.0f}A{radius} {radius} 0 0 1 {x2:.0f} {y2:.0f}"),
+            element("path", class_="bad", d="M0 -3l5 10h-10z", transform=tip),
+            _text(x3, y3 + 4, kind, "bad", "middle"),
+            element("g", box, _text(x, y + 4, f"T{each.began}", anchor="middle"), class_="op"),
+        ]
+    return elements, 2 * radius + 160, 2 * radius + 44

@@ -26,7 +26,7 @@ BEGINNINGS = {
     "--history": (b'{"process":',),
     "--gradescope": (b'{"score":',),
     "--events-to": (b'{"at":',),
-    "--svg": (b'<svg class="history"',),
+    "--svg": (b'<svg xmlns="http://www.w3.org/2000/svg" aria-label="The verdict', b'<svg class="history"'),
     "--html": (b'<!doctype html>\n<html lang="en" data-made-by="playground"',),
 }
 """The first bytes of the files that each option writes."""

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
-from html import escape
 
 from algorithms.machine import counted
+from playground.io.svg import Svg, element, picture
 from playground.search.hunt import HuntResult
 
 SECONDS = (3, 10, 30)
@@ -109,14 +109,14 @@ def heat_map(found: Sequence[HuntResult]) -> str:
         parts += [_text(0, line, system), _text(110, line, name)]
         for each in hunts:
             x, heat = NAMES + COLUMN * profiles.index(each.method), _heat(each)
-            parts.append(
-                f'<rect x="{x}" y="{line * ROW}" width="{COLUMN - 2}" height="{ROW - 1}" fill="{SHADES[heat]}"/>'
-            )
+            parts.append(element("rect", x=x, y=line * ROW, width=COLUMN - 2, height=ROW - 1, fill=SHADES[heat]))
             parts.append(_text(x, line, _words(each), "#fff" if heat < 2 else "#000"))
-    size = f'width="{NAMES + COLUMN * len(profiles)}" height="{ROW * (len(bugs) + 1)}"'
-    head = f'<svg xmlns="http://www.w3.org/2000/svg" aria-label="Kill matrix" {size} font-family="sans-serif"'
-    return "\n".join([f'{head} font-size="12">', f'<rect {size} fill="#fff"/>', *parts, "</svg>\n"])
+    width, height = box = NAMES + COLUMN * len(profiles), ROW * (len(bugs) + 1)
+    paper = element("rect", width=width, height=height, fill="#fff")
+    return picture(
+        "Kill matrix", box, paper, *parts, width=width, height=height, font_family="sans-serif", font_size=12
+    )
 
 
-def _text(x: int, row: int, text: str, color: str = "#000") -> str:
-    return f'<text x="{x + 4}" y="{row * ROW + 13}" fill="{color}">{escape(text)}</text>'
+def _text(x: int, row: int, text: str, color: str = "#000") -> Svg:
+    return element("text", text, x=x + 4, y=row * ROW + 13, fill=color)

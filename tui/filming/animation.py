@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
-from html import escape
 from itertools import groupby
 from pathlib import Path
 
 from rich.color import Color
 from textual.geometry import Size
 
+from playground.io.svg import Svg, element, picture
 from playground.session.default_cluster import showcase
 from tui.dashboard.board import Board, paint_board
 from tui.dashboard.picture import Viewpoint
@@ -41,6 +41,10 @@ START = 500_000
 """By then the cluster works (us)."""
 
 LOOK = Look()
+_STYLE = (
+    "text{font:16px 'DejaVu Sans Mono',Menlo,Consolas,monospace;white-space:pre}.b{font-weight:700}"
+    "path{shape-rendering:crispEdges}"
+)
 
 
 def pictures() -> Iterator[Paper]:
@@ -52,10 +56,10 @@ def pictures() -> Iterator[Paper]:
     tour, view, frames, waited = Tour(service, keys), Viewpoint(run.watched, service=service, keys=keys), 0, 0
     while tour.action != "jump_back":
         view.node, view.pace = tour.subject(run) or view.node, run.pace_words()
-        picture = board.take(run, view, FRAME)
+        taken = board.take(run, view, FRAME)
         if frames % KEPT == 0:
             page = Paper(COLUMNS, ROWS, ink(LOOK.palette.text, mix(LOOK.palette.ground, LOOK.palette.gold, 0.18)))
-            page.paste(paint_board(picture, Size(COLUMNS, ROWS - 1), LOOK), 0, 0)
+            page.paste(paint_board(taken, Size(COLUMNS, ROWS - 1), LOOK), 0, 0)
             page.text(1, ROWS - 1, f"Tour {tour.progress}: {tour.text(run, view.node)}", page.styles[-1][0])
             yield page
         frames, waited = frames + 1, waited + 1 if tour.action else 0
@@ -86,12 +90,12 @@ def _name(color: Color | None) -> str:
     return color.name if color is not None else LOOK.palette.panel
 
 
-def _drawn(row: Row) -> str:
+def _drawn(row: Row) -> tuple[Svg, ...]:
     """One row in SVG: backgrounds, then shapes with a path for each colour, then text."""
-    grounds, texts, x = "", "", 0
+    grounds, texts, x = [], [], 0
     for ground, cells in groupby(_name(style.bgcolor) for style in row[1]):
         count = len(list(cells))
-        grounds += f'<path fill="{ground}" d="M{x * WIDTH} 0h{count * WIDTH}v{HEIGHT}H{x * WIDTH}"/>'
+        grounds.append(element("path", fill=ground, d=f"M{x * WIDTH} 0h{count * WIDTH}v{HEIGHT}H{x * WIDTH}"))
         x += count
     shapes: dict[str, str] = {}
     x = 0
@@ -103,16 +107,15 @@ def _drawn(row: Row) -> str:
             places = [(x, len(text))] if shape in LEVEL else [(x + each, 1) for each in range(len(text))]
             shapes[color] = shapes.get(color, "") + "".join(f"M{at * WIDTH} 0{outline(shape, n)}" for at, n in places)
         elif words := text.strip():
-            left, weight = (x + text.index(words)) * WIDTH, ' class="b"' * bool(style.bold)
-            texts += f'<text x="{left}" y="15" fill="{color}" textLength="{len(words) * WIDTH}"{weight}>'
-            texts += f"{escape(words)}</text>"
+            left, weight = (x + text.index(words)) * WIDTH, "b" if style.bold else None
+            texts.append(element("text", words, x=left, y=15, fill=color, textLength=len(words) * WIDTH, class_=weight))
         x += len(text)
-    return grounds + "".join(f'<path fill="{color}" d="{path}"/>' for color, path in shapes.items()) + texts
+    return *grounds, *(element("path", fill=color, d=path) for color, path in shapes.items()), *texts
 
 
 def animation(pages: list[Paper]) -> str:
     """An SVG that shows the pages in turn, for ever. A viewer without animations shows the first."""
-    rows: dict[str, int] = {}
+    rows: dict[tuple[Svg, ...], int] = {}
     uses = []
     for y, x in ((y, x) for y in range(ROWS) for x in range(0, COLUMNS, SLICE)):
         cut = slice(x, x + SLICE)
@@ -120,19 +123,12 @@ def animation(pages: list[Paper]) -> str:
         changes = [(at, row) for at, row in enumerate(shown) if not at or row != shown[at - 1]]
         values = ";".join(f"#r{row}" for _, row in changes)
         times = ";".join(f"{at / len(pages):.4f}" for at, _ in changes)
-        uses.append(
-            f'<use x="{x * WIDTH}" y="{y * HEIGHT}" xlink:href="#r{shown[0]}"><animate attributeName="xlink:href" '
-            f'values="{values}" keyTimes="{times}" calcMode="discrete" dur="{len(pages) * SHOWN:g}s" '
-            'repeatCount="indefinite"/></use>'
-        )
-    return "\n".join((
-        '<svg xmlns="http://www.w3.org/2000/svg" xmlns:xlink="http://www.w3.org/1999/xlink" '
-        f'viewBox="0 0 {COLUMNS * WIDTH} {ROWS * HEIGHT}" style="background:{LOOK.palette.panel}">',
-        "<style>text{font:16px 'DejaVu Sans Mono',Menlo,Consolas,monospace;white-space:pre}.b{font-weight:700}"
-        "path{shape-rendering:crispEdges}</style><defs>",
-        *(f'<g id="r{number}">{row}</g>' for row, number in rows.items()),
-        "</defs>", *uses, "</svg>\n",
-    ))  # fmt: skip
+        timing = {"keyTimes": times, "calcMode": "discrete", "dur": f"{len(pages) * SHOWN:g}s"}
+        switch = element("animate", attributeName="xlink:href", values=values, repeatCount="indefinite", **timing)
+        uses.append(element("use", switch, x=x * WIDTH, y=y * HEIGHT, **{"xlink:href": f"#r{shown[0]}"}))
+    drawn = element("defs", *(element("g", *row, id=f"r{number}") for row, number in rows.items()))
+    frame = {"xmlns:xlink": "http://www.w3.org/1999/xlink", "style": f"background:{LOOK.palette.panel}"}
+    return picture("The tour", (COLUMNS * WIDTH, ROWS * HEIGHT), element("style", _STYLE), drawn, *uses, **frame)
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ from copy import deepcopy
 from functools import lru_cache
 from traceback import walk_tb
 from types import BuiltinFunctionType, FunctionType, ModuleType
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 import msgspec
 
@@ -202,7 +202,7 @@ class _OwnSpecification(Specification):
         """A hashable form that two values share only if no model can tell them apart, even by the order of keys."""
         kind = type(value)
         if kind is str or kind is int or value is None or isinstance(value, type | FunctionType | BuiltinFunctionType):
-            return value
+            return cast(Hashable, value)
         if kind is object:
             return self._sentinels.setdefault(id(value), value)
         if kind in (bool, float, bytes):

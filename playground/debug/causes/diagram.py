@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
-from html import escape
 from itertools import count
 from typing import Any
 
@@ -14,6 +13,7 @@ import msgspec
 
 from playground.debug.causes.graph import DOWN, PAUSED, Flight, Graph, Point, clocks
 from playground.io.escaping import visible
+from playground.io.svg import Svg, element, picture
 
 SHIVIZ = r"(?<host>\S*) (?<clock>{.*})\n(?<event>.*)"
 """The expression with which ShiViz reads a log. It expects it in a file's first line."""
@@ -127,29 +127,28 @@ class Diagram:
 # ---------------------------------------------------------------- SVG
 
 
-def as_svg(diagram: Diagram) -> str:
+def as_svg(diagram: Diagram) -> Svg:
     """A picture that needs no other file. Every line and dot has its sentence as a tooltip."""
     kinds = list(dict.fromkeys(each.kind for each in diagram.flights))
     bottom = _y(len(diagram.rows) - 0.5)
     height = bottom + 70 + 18 * (len(kinds) // 6)
-    parts = [f'<rect width="{WIDTH}" height="{height}" fill="#fff"/>']
+    parts = [element("rect", width=WIDTH, height=height, fill="#fff")]
     for at, label in diagram.ticks(10):
         x = _x(diagram, at)
-        parts += [f'<path d="M{x} {TOP - 30}V{bottom}" stroke="#eee"/>', _text(x - 16, bottom + 14, label)]
+        parts += [element("path", d=f"M{x} {TOP - 30}V{bottom}", stroke="#eee"), _text(x - 16, bottom + 14, label)]
     parts += _lanes(diagram)
     parts += [_arrow(diagram, each, kinds.index(each.kind)) for each in diagram.flights[-MOST_LINES:]]
     parts += _marks(diagram, bottom)
-    parts.append(f'<rect width="{LEFT - 6}" height="{bottom}" fill="#fff"/>')
+    parts.append(element("rect", width=LEFT - 6, height=bottom, fill="#fff"))
     parts += [_text(10, _y(row) + 4, node, "#000") for row, node in enumerate(diagram.rows)]
     for place, kind in enumerate(kinds):
         x, y = LEFT + place % 6 * 185, bottom + 42 + 18 * (place // 6)
-        parts += [f'<path d="M{x} {y - 4}h22" stroke-width="2" {_stroke(place)}/>', _text(x + 28, y, kind)]
+        parts += [_line(f"M{x} {y - 4}h22", place, width=2), _text(x + 28, y, kind)]
     if len(diagram.flights) > MOST_LINES:
         parts.append(_text(LEFT, height - 6, f"Only the last {MOST_LINES:,} messages are drawn.", TROUBLE))
     if diagram.notice:
         parts.append(_text(10, 14, diagram.notice, TROUBLE))
-    head = f'<svg xmlns="http://www.w3.org/2000/svg" aria-label="Space-time diagram" viewBox="0 0 {WIDTH} {height}"'
-    return "\n".join([f'{head} role="img" font-family="sans-serif" font-size="12">', *parts, "</svg>\n"])
+    return picture("Space-time diagram", (WIDTH, height), *parts, font_family="sans-serif", font_size=12)
 
 
 def _x(diagram: Diagram, at: int) -> float:
@@ -160,48 +159,49 @@ def _y(row: float) -> int:
     return round(TOP + row * ROW)
 
 
-def _text(x: float, y: int, text: str, color: str = "#555") -> str:
-    return f'<text x="{x:.1f}" y="{y}" fill="{color}">{escape(visible(text))}</text>'
+def _text(x: float, y: int, text: str, color: str = "#555") -> Svg:
+    return element("text", text, x=x, y=y, fill=color)
 
 
-def _tooltip(thing: Point | Flight) -> str:
-    return f"<title>{thing.at / 1e6:.6f} s {escape(visible(str(thing)))}</title>"
+def _tooltip(thing: Point | Flight) -> Svg:
+    return element("title", f"{thing.at / 1e6:.6f} s {thing}")
 
 
-def _stroke(kind: int) -> str:
-    dashes = ("none", "6 3", "2 3")[kind // len(COLORS) % 3]
-    return f'stroke="{COLORS[kind % len(COLORS)]}" stroke-dasharray="{dashes}"'
+def _line(path: str, kind: int, width: int | None = None) -> Svg:
+    """A line in the colour and the dashes of a kind of message."""
+    dashes = (None, "6 3", "2 3")[kind // len(COLORS) % 3]
+    return element("path", d=path, stroke=COLORS[kind % len(COLORS)], stroke_dasharray=dashes, stroke_width=width)
 
 
-def _lanes(diagram: Diagram) -> Iterator[str]:
+def _lanes(diagram: Diagram) -> Iterator[Svg]:
     for row, node in enumerate(diagram.rows):
         for since, until, state in diagram.bands(node):
             left, right = _x(diagram, since), _x(diagram, until)
             color = TROUBLE if state in (DOWN, PAUSED) else "#e69f00" if state.startswith("lead") else "#ccd3dc"
-            dashes = ' stroke-dasharray="3 5"' * (color == TROUBLE)
-            yield f'<path d="M{left} {_y(row)}H{right}" stroke="{color}" stroke-width="5"{dashes}/>'
+            dashes = "3 5" if color == TROUBLE else None
+            yield element("path", d=f"M{left} {_y(row)}H{right}", stroke=color, stroke_width=5, stroke_dasharray=dashes)
             if right - left > 7 * len(state):
                 yield _text(left + 4, _y(row) - 8, state)
 
 
-def _arrow(diagram: Diagram, flight: Flight, kind: int) -> str:
+def _arrow(diagram: Diagram, flight: Flight, kind: int) -> Svg:
     at, row = diagram.end_of(flight)
     x, y = _x(diagram, at), _y(row)
     start = f"{_x(diagram, flight.at)} {_y(diagram.rows.index(flight.sender.node))}"
-    cross = f'<path d="M{x} {y}m-4 -4l8 8m0 -8l-8 8" stroke="{TROUBLE}" stroke-width="2"/>' if flight.loss else ""
-    return f'<g>{_tooltip(flight)}<path d="M{start}L{x} {y}" {_stroke(kind)}/>{cross}</g>'
+    cross = element("path", d=f"M{x} {y}m-4 -4l8 8m0 -8l-8 8", stroke=TROUBLE, stroke_width=2) if flight.loss else ""
+    return element("g", _tooltip(flight), _line(f"M{start}L{x} {y}", kind), cross)
 
 
-def _marks(diagram: Diagram, bottom: int) -> Iterator[str]:
+def _marks(diagram: Diagram, bottom: int) -> Iterator[Svg]:
     """A dot for each turn with a remark, and a line through all rows for each fault."""
     free = [0.0] * 4
     for each in [each for each in diagram.points if each.turn is None or each.deeds][-MOST_LINES:]:
         x = _x(diagram, each.at)
         if each.turn is not None:
-            yield f'<circle cx="{x}" cy="{_y(diagram.rows.index(each.node))}" r="3.5">{_tooltip(each)}</circle>'
+            yield element("circle", _tooltip(each), cx=x, cy=_y(diagram.rows.index(each.node)), r=3.5)
             continue
         line = free.index(min(free))
-        yield f'<path d="M{x} {8 + 15 * line}V{bottom}" stroke="{TROUBLE}" opacity=".6">{_tooltip(each)}</path>'
+        yield element("path", _tooltip(each), d=f"M{x} {8 + 15 * line}V{bottom}", stroke=TROUBLE, opacity=0.6)
         if free[line] <= x:
             free[line] = x + 7 * len(each.command) + 8
             yield _text(x + 4, 18 + 15 * line, each.command, TROUBLE)

@@ -5,8 +5,6 @@ from __future__ import annotations
 import zlib
 from base64 import b64encode
 from collections.abc import Mapping, Sequence
-from html import escape
-from importlib.resources import files
 from itertools import zip_longest
 from typing import Any
 
@@ -18,26 +16,16 @@ from playground.debug.stored.saving import Notes, of_the_systems
 from playground.debug.stored.telling import about
 from playground.debug.travel.sharing import as_line
 from playground.io.errors import BadInput
-from playground.io.escaping import brief, visible, visible_lines
+from playground.io.escaping import brief, visible, visible_json, visible_lines
+from playground.io.pages import render, source
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.session.origin import Origin
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording, StoredRun
 
-PAGE = """<!doctype html>
-<html lang="en" data-made-by="playground"><meta charset="utf-8">
-<meta name="viewport" content="width=device-width,initial-scale=1">
-<meta http-equiv="Content-Security-Policy"
- content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
-<title>{title}</title>
-<style>:root{{color-scheme:light dark}}body{{max-width:78rem;margin:auto;padding:.5rem}}
-.saved,.origin{{font:14px/1.4 system-ui,sans-serif;overflow-wrap:anywhere}}.origin{{font-size:12px;opacity:.7}}
-.saved{{border:2px solid #d55e00;border-radius:10px;padding:12px;margin-bottom:8px}}
-.saved pre{{max-height:18rem;overflow:auto}}</style>
-{assets}
-<body data-player-page>{player}</body></html>
-"""
+PAGE = "debug/export/page.html"
+STYLE, SCRIPT = "debug/export/player.css", "debug/export/player.js"
 LONGEST_LINE = 20_000
 """Characters of the longest line for `playground open` that a page offers."""
 
@@ -55,7 +43,7 @@ def page(
     for name, run in runs.items():
         try:
             with with_bug(run.plant if isinstance(run, Recording) else None):
-                recording, checks, origin = _judged(run)
+                recording, checks, origin = _checked(run)
                 played_film = film(recording, checks)
         except BadInput:
             if name not in diverged:
@@ -70,22 +58,15 @@ def page(
         }
         branches.append(branch | played_film)
         origins.append(_origin(name, StoredRun(recording, origin)))
-    parts = [_saved_run(name, each) for name, each in diverged.items()]
-    parts += [_player(title, branches)] if branches else []
-    return PAGE.format(title=escape(visible(title)), assets=assets(), player="\n".join((*parts, *origins)))
+    player = _player(title, branches) if branches else ""
+    return render(PAGE, title=title, scripts=[source(SCRIPT)], diverged=diverged, player=player, origins=origins)
 
 
-def _saved_run(name: str, account: Sequence[str]) -> str:
-    heading, lines = escape(visible(f"{name}: {account[0]}")), "\n".join(account[1:])
-    rest = "The player has today's run from the same seed and commands, if that can take them all."
-    return f'<section class="saved" role="alert"><b>{heading}</b><pre>{escape(lines)}</pre>{rest}</section>'
-
-
-def _origin(name: str, stored: StoredRun) -> str:
-    """A line for people, which has the checkpoints as data for programs."""
+def _origin(name: str, stored: StoredRun) -> tuple[str, str]:
+    """A line for people, and the checkpoints as JSON for programs."""
     data = msgspec.json.encode({"plant": stored.recording.plant, **msgspec.to_builtins(stored.origin)}).decode()
     text = f"{name}: played by {about(stored)}; verdict {stored.origin.verdict}; digest {stored.origin.digest}"
-    return f'<p class="origin" data-origin="{escape(data)}">{escape(visible(text))}</p>'
+    return text, visible_json(data)
 
 
 def embed(recording: Recording, title: str = "", since: int = 0) -> str:
@@ -97,9 +78,8 @@ def embed(recording: Recording, title: str = "", since: int = 0) -> str:
 
 
 def assets() -> str:
-    """The `<style>` and the `<script>` of the player, for any place in a page."""
-    style, script = (files(__package__).joinpath(name).read_text("utf-8") for name in ("player.css", "player.js"))
-    return f"<style>{style}</style>\n<script>{script}</script>"
+    """The `<style>` and the `<script>` of the player, for any place in somebody else's page."""
+    return f"<style>{source(STYLE)}</style>\n<script>{source(SCRIPT)}</script>"
 
 
 def _player(title: str, branches: list[dict[str, Any]]) -> str:
@@ -108,7 +88,7 @@ def _player(title: str, branches: list[dict[str, Any]]) -> str:
     return f'<div class="player" tabindex="0" data-film="{b64encode(packed).decode()}">{instead}</div>'
 
 
-def _judged(run: Recording | Scenario) -> tuple[Recording, list[CheckResult], Origin]:
+def _checked(run: Recording | Scenario) -> tuple[Recording, list[CheckResult], Origin]:
     notes = Notes((run.under(run.seed) if isinstance(run, Scenario) else run).spec, whole=False)
     with Run.guarded(run, observers=notes.observers) as running:
         result = running.play().result()

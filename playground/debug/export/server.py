@@ -9,14 +9,17 @@ import socket
 import subprocess
 import sys
 from collections.abc import Callable
-from pathlib import Path
 
 from aiohttp import web
 from textual_serve.server import Server
 
 from playground.io.errors import BadInput
+from playground.io.pages import render
 
 LOOPBACK = "127.0.0.1"
+FOCUS = """new MutationObserver(() => document.querySelector("textarea")?.focus())
+  .observe(document.body, { attributes: true });"""
+"""A script that lets keys work without a click."""
 
 
 class ScreenServer(Server):
@@ -33,8 +36,7 @@ class ScreenServer(Server):
             raise BadInput(f"port {port} cannot be used: {reason}; --port 0 takes a free one") from None
         words = [sys.executable, "-P", "-m", "playground", *arguments]
         command = subprocess.list2cmdline(words) if sys.platform == "win32" else shlex.join(words)
-        port, templates = self._socket.getsockname()[1], Path(__file__).parent
-        super().__init__(command, LOOPBACK, port, "Cluster playground", templates_path=templates)
+        super().__init__(command, LOOPBACK, self._socket.getsockname()[1], "Cluster playground")
         self._announce = announce
         self._tabs: list[asyncio.BaseTransport] = []
 
@@ -50,6 +52,12 @@ class ScreenServer(Server):
         """Hang up on the open tabs, which ends their processes."""
         for tab in self._tabs:
             tab.close()
+
+    async def handle_index(self, request: web.Request) -> web.Response:
+        """The page with the terminal."""
+        server, size = f"{self.public_url.replace('http', 'ws', 1)}/ws", request.query.get("fontsize")
+        page = render("debug/export/app_index.html", title=self.title, scripts=[FOCUS], server=server, font_size=size)
+        return web.Response(text=page, content_type="text/html")
 
     async def handle_websocket(self, request: web.Request) -> web.WebSocketResponse:
         """Refuse the pages of other sites: a browser lets them connect, and the console reads and writes files."""

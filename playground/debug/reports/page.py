@@ -5,11 +5,9 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter, deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import cache
 from typing import Any, NamedTuple
 
 import tomli_w
-from jinja2 import Environment, PackageLoader, StrictUndefined
 from msgspec.structs import replace
 
 from nodes.observation import Observer, Watch
@@ -22,7 +20,7 @@ from playground.debug.causes.why import of_violation
 from playground.debug.event_report import first_violation
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_line, settings_tables
-from playground.io.escaping import visible_lines
+from playground.io.pages import render
 from playground.runs.report import MARKS, summary_lines
 from playground.runs.result import RunResult
 from playground.runs.run import Run, played
@@ -150,14 +148,4 @@ def sweep_page(sweep: Mapping[str, Any], failures: Sequence[object], first: Scen
 
 
 def _render(template: str, **values: object) -> str:
-    return visible_lines(_templates().get_template(template).render(values, marks=MARKS))
-
-
-@cache
-def _templates() -> Environment:
-    loader = PackageLoader("playground.debug.reports")
-    found = Environment(loader=loader, autoescape=True, undefined=StrictUndefined, trim_blocks=True, lstrip_blocks=True)
-    found.filters["seconds"] = lambda microseconds: f"{microseconds / 1e6:.3f} s"
-    found.filters["percent"] = "{:.3%}".format
-    found.filters["number"] = "{:,}".format
-    return found
+    return render(f"debug/reports/templates/{template}", marks=MARKS, **values)

@@ -14,8 +14,9 @@ from html import escape
 from markdown_it import MarkdownIt
 
 from playground.debug.causes.diagram import as_svg
-from playground.debug.export.page import assets, embed
-from playground.teaching.lessons.catalogue import HOME, Phrases
+from playground.debug.export.page import SCRIPT, embed
+from playground.io.pages import render, source
+from playground.teaching.lessons.catalogue import Phrases
 from playground.teaching.lessons.check import guarded
 from playground.teaching.lessons.glossary import terms_in, terms_of
 from playground.teaching.lessons.lesson import Demonstration, Goal, Lesson, Predict, Quiz
@@ -34,19 +35,7 @@ from playground.teaching.lessons.sheet import (
 )
 
 MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")
-PAGE = """<!doctype html>
-<html lang="{language}"><meta charset="utf-8">
-<meta name="viewport" content="width=device-width,initial-scale=1">
-<meta http-equiv="Content-Security-Policy"
- content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
-<title>{title}</title>
-{assets}
-<style>{style}</style>
-<body><main><h1>{title}</h1><p class="muted">{about}</p>
-{sections}
-<nav>{links}</nav></main>
-<script>{script}</script></body></html>
-"""
+PAGE = "teaching/lessons/web.html"
 
 
 def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = ()) -> str:
@@ -54,16 +43,11 @@ def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = ()) -> str:
     counters = _counters(lesson)
     with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
         sections = "\n".join(_Author(player, counters).sections())
-    return PAGE.format(
-        language=escape(lesson.language),
-        title=escape(lesson.cover.title),
-        about=escape(lesson.cover.about),
-        assets=assets(),
-        style=(HOME / "web.css").read_text(encoding="utf-8"),
-        script=(HOME / "web.js").read_text(encoding="utf-8"),
-        sections=sections,
-        links="".join(f'<a href="{escape(address)}">{escape(text)}</a>' for text, address in links),
-    )
+    scripts = (
+        source("teaching/lessons/web.js"),
+        source(SCRIPT),
+    )  # The first waits for the players that the second makes.
+    return render(PAGE, language=lesson.language, cover=lesson.cover, scripts=scripts, sections=sections, links=links)
 
 
 def _counters(lesson: Lesson) -> dict[tuple[int, str], str]:
