@@ -75,7 +75,7 @@ class CheckResult(Record, frozen=True):
         """Whether the checked property held, whatever was expected; None if the check could not decide."""
         return as_holds(self.found or self.verdict)
 
-    held = holds
+    held = holds  # As the JSON of a run calls it.
 
     @property
     def is_expected_failure(self) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -29,7 +29,6 @@ from playground.checks.models.counters import check_counter
 from playground.checks.models.guessing import guess, listed_steps, mark_final_reads, own_name
 from playground.checks.models.locks import FencedLock, Mutex, check_fenced_lock
 from playground.checks.models.long_fork import check_long_fork
-from playground.checks.models.own import OwnModel, own_model
 from playground.checks.models.queues import check_fifo_queue, check_queue
 from playground.checks.models.registers import check_multi_register, check_registers, check_rw_register
 from playground.checks.models.sessions import check_sessions
@@ -41,6 +40,9 @@ from playground.checks.transactions.analysis import READS
 from playground.checks.transactions.list_append import check_lists
 from playground.checks.transactions.rw_register import ASSUMPTIONS
 from playground.io.errors import BadInput, nearest
+
+if TYPE_CHECKING:
+    from playground.checks.models.own import OwnModel
 
 LINEARIZABLE = ("Linearizable", "Not linearizable")
 
@@ -128,6 +130,15 @@ def check(events: Iterable[Mapping[str, Any]], model: object = None, **terms: An
     return result
 
 
+def own_model(given: object) -> OwnModel | None:
+    """The user's own model, or None if `given` is None or a name other than that of a Python file. Raises BadInput."""
+    if given is None or (isinstance(given, str) and not given.lower().endswith(".py")):
+        return None
+    from playground.checks.models.own import load_model  # The built-in models start faster without it.
+
+    return load_model(given)
+
+
 def model_named(name: str) -> str:
     """The model that has this name or alias. Raises BadInput."""
     if name not in MODELS and name not in ALIASES:
@@ -143,7 +154,7 @@ def check_operations(
 
     The list is changed in place, because a copy of a long history would double the memory. Raises BadInput.
     """
-    if isinstance(name, OwnModel):
+    if not isinstance(name, str | None):
         return _check_by_own(operations, name, terms, keys)
     notes = []
     if has_keys_in_values(operations):

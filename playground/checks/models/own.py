@@ -73,15 +73,8 @@ class _UnknownResult(BaseException):
 # ---------------------------------------------------------------- loading
 
 
-def own_model(given: object) -> OwnModel | None:
-    """The model in a Python file, in a pair `(init, step)`, or in any object that has the two functions.
-
-    Returns None for None and for the name of a built-in model. Raises BadInput.
-    """
-    if given is None or (isinstance(given, str) and not given.lower().endswith(".py")):
-        return None
-    if isinstance(given, OwnModel):
-        return given
+def load_model(given: object) -> OwnModel:
+    """The model in a Python file, in a pair `(init, step)`, or in any object with these functions. Raises BadInput."""
     if isinstance(given, str | os.PathLike):
         path = os.fspath(given)
         name, given = visible(path), _imported(path, os.path.abspath(path), read_text(path))

@@ -9,7 +9,7 @@ import math
 import time
 from collections.abc import Callable
 from contextlib import nullcontext, suppress
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from msgspec.structs import replace
@@ -23,16 +23,18 @@ from playground.checks.histories.reader import History, read_history
 from playground.checks.histories.stores import StoreFacts, history_in, stated_beside
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.holds import WORST_FIRST, Holds, as_verdict, worst
-from playground.checks.models.catalogue import ALIASES, check_operations, model_named
+from playground.checks.models.catalogue import ALIASES, check_operations, model_named, own_model
 from playground.checks.models.guessing import guess
 from playground.checks.models.kafka import REBALANCES
-from playground.checks.models.own import OwnModel, own_model
 from playground.checks.search import never
 from playground.checks.transactions.levels import level_named, weaker
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.io.garbage import without_collector
 from playground.io.input_file import opened, standard_input
+
+if TYPE_CHECKING:
+    from playground.checks.models.own import OwnModel
 
 VERDICTS: dict[Holds, tuple[int, str]] = {
     holds: (code, as_verdict(holds)) for holds, code in zip(WORST_FIRST, (1, 3, 0), strict=True)
@@ -173,7 +175,7 @@ def _check_as_stated(
     operations: list[Operation], model: str | OwnModel | None, terms: Terms, keys: tuple[str, ...], stated: StoreFacts
 ) -> HistoryResult:
     """Check by what the run states about its test, as far as no option says otherwise."""
-    if isinstance(model, OwnModel) or stated == StoreFacts(stated.source):
+    if not isinstance(model, str | None) or stated == StoreFacts(stated.source):
         return check_operations(operations, model, terms, keys)
     taken = [f"the workload {stated.workload}"] if model is None and stated.workload else []
     if model is None or model == ALIASES.get(stated.workload or ""):

@@ -106,11 +106,11 @@ def of_the_systems(checks: Sequence[CheckResult]) -> list[CheckResult]:
 
 def verdict_of(checks: Sequence[CheckResult]) -> tuple[Verdict, tuple[SavedCheck, ...]]:
     """The verdict of a run with these checks, and those among them that have something to report."""
-    telling = tuple(_saved(each) for each in checks if not each.held or each.verdict != "pass")
+    telling = tuple(_saved(each) for each in checks if not each.holds or each.verdict != "pass")
     return "pass" if all(each.verdict == "pass" for each in checks) else "fail", telling
 
 
 def _saved(check: CheckResult) -> SavedCheck:
     detail = brief(complaint_of(check).removeprefix(f"{check.name}: "), LONGEST_DETAIL)
     at = check.findings[0].at if check.findings else None
-    return SavedCheck(check.name, check.verdict, check.held, check.expected, detail, at)
+    return SavedCheck(check.name, check.verdict, check.holds, check.expected, detail, at)

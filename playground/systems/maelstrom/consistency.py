@@ -16,6 +16,7 @@ from playground.checks.drawing import Proof
 from playground.checks.findings import Findings
 from playground.checks.histories.history import Operation
 from playground.checks.histories.lines import write_lines
+from playground.checks.holds import WORST_FIRST, as_verdict
 from playground.checks.models import check
 from playground.checks.search import never
 from playground.checks.verdict import MOST, CheckResult, Finding, linearizability_result
@@ -51,13 +52,13 @@ def consistency(
         del each["key"]
     levels = settings.consistency.split("+") if workload.startswith("txn") else [None]
     try:
-        rulings = [check(events, workload, expired=expired, consistency=each) for each in levels]
+        results = [check(events, workload, expired=expired, consistency=each) for each in levels]
     except BadInput as error:  # Requests from the console can break a model's rules, such as that values are unique.
         return CheckResult(CONSISTENCY, "unknown", str(error))
-    ruling = min(rulings, key=lambda each: (False, None, True).index(each.holds))
-    if ruling.holds is False:
-        return CheckResult(CONSISTENCY, "fail", ruling.text(), tuple(map(_finding, ruling.proofs[:MOST])))
-    return CheckResult(CONSISTENCY, "pass" if ruling.holds else "unknown", ruling.headline)
+    result = min(results, key=lambda each: WORST_FIRST.index(each.holds))
+    if result.holds is False:
+        return CheckResult(CONSISTENCY, "fail", result.text(), tuple(map(_finding, result.proofs[:MOST])))
+    return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline)
 
 
 def _finding(proof: Proof) -> Finding:
