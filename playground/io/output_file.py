@@ -14,22 +14,7 @@ from contextlib import suppress
 
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
-
-BEGINNINGS = {
-    "--json": (b'{"scenario":', b'{"nodes":', b'{"museum":', b'{"sweep":'),
-    "--save": (b'{\n "type": "Recording",', b'title = "A shortest way'),
-    "--to": (b'title = "A small run',),
-    "--output": (b'<svg xmlns="http://www.w3.org/2000/svg" aria-label="Space', b"(?<host>", b'{"traceEvents":'),
-    "--shrink": (b'title = "A small run',),
-    "--junit": (b'<?xml version="1.0" encoding="utf-8"?>\n<testsuites name="playground"',),
-    "--heat-map": (b'<svg xmlns="http://www.w3.org/2000/svg" aria-label="Kill',),
-    "--history": (b'{"process":',),
-    "--gradescope": (b'{"score":',),
-    "--events-to": (b'{"at":',),
-    "--svg": (b'<svg xmlns="http://www.w3.org/2000/svg" aria-label="The verdict', b'<svg class="history"'),
-    "--html": (b'<!doctype html>\n<html lang="en" data-made-by="playground"',),
-}
-"""The first bytes of the files that each option writes."""
+from playground.io.own_files import is_written_by
 
 
 class Output:
@@ -52,15 +37,8 @@ class Output:
             raise BadInput(f"{option} needs the path of a file{f', and {name} is a folder' if path else ''}")
         if folder and not os.path.isdir(folder):
             raise BadInput(f"{name} cannot be written: there is no folder {visible(folder)}")
-        if mode and not self.is_device and not force and not self._is_own():
+        if mode and not self.is_device and not force and not is_written_by(option, path):
             raise BadInput(f"{name} exists and was not written by {option}; --force overwrites it")
-
-    def _is_own(self) -> bool:
-        """Whether the existing file is empty, or begins like the files that this option writes."""
-        with suppress(OSError), open(self.path, "rb") as file:
-            beginning = file.read(max(map(len, BEGINNINGS[self.option])))
-            return not beginning or beginning.startswith(BEGINNINGS[self.option])
-        return False
 
     def write(self, content: bytes | Iterable[bytes]) -> None:
         """Write the file, perhaps in pieces. Raises BadInput if that fails."""
