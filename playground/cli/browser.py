@@ -1,16 +1,10 @@
-"""The commands `export` and `web`. As in `main`, modules are imported only when they are needed."""
+"""The commands `export` and `web`."""
 
 from __future__ import annotations
-
-import os
-from importlib.util import find_spec
 
 import click
 
 from playground.cli.commands import RUN, a_seed, plantable
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.terminal import say
 
 
 @click.command(epilog=RUN)
@@ -26,29 +20,9 @@ def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None
     The page is one file and needs no network. It has the map, the timeline, the events and the verdict. Further runs
     become branches, between which the page switches at the same moment.
     """
-    from playground.cli.handlers.opening import opened
-    from playground.debug.export.page import page
-    from playground.debug.travel.sharing import LINE
-    from playground.io.output_file import Output
+    from playground.cli.handlers.browser import export_page
 
-    output = Output("--html", html, force, runs)
-    names = [os.path.basename(each) for each in runs]
-    names = [
-        f"run {number}" if LINE.fullmatch(run) or names.count(name) > 1 else name
-        for number, (run, name) in enumerate(zip(runs, names, strict=True), 1)
-    ]
-    follows = "The page shows the saved run in words, and plays today's run from the same seed and commands."
-    found = {
-        name: opened(run, seed, None, f"{name}: " * (len(runs) > 1), follows)
-        for run, name in zip(runs, names, strict=True)
-    }
-    diverged = {name: each.saved_run() for name, each in found.items() if each.divergence}
-    title = title or getattr(found[names[0]].run, "title", "") or "A recorded run"
-    content = page({name: each.run for name, each in found.items()}, title, diverged).encode()
-    output.write(content)
-    if not output.is_device:
-        say(f"Wrote {visible(html)} ({len(content) // 1_000:,} kB); open it in a browser.")
-    return max(each.code for each in found.values())
+    return export_page(runs, html, seed, title, force)
 
 
 @click.command()
@@ -60,13 +34,6 @@ def web(scenario: str | None, seed: int | None, port: int) -> None:
 
     Each tab gets a cluster of its own, as from `playground play`. Ctrl-C ends the server.
     """
-    from playground.runs.scenario import load
+    from playground.cli.handlers.browser import serve_screen
 
-    if scenario is not None:
-        load(scenario)  # A mistake should show here, and not in the browser.
-    if find_spec("textual_serve") is None:
-        raise BadInput('"playground web" needs the extra [web]: pip install textual-serve')
-    from playground.debug.export.server import ScreenServer
-
-    arguments = ["play", *([] if seed is None else [f"--seed={seed}"]), *(["--", scenario] if scenario else [])]
-    ScreenServer(arguments, port, lambda address: say(f"The screen is at {address} (Ctrl-C ends it).")).serve()
+    serve_screen(scenario, seed, port)

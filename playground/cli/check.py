@@ -1,19 +1,10 @@
-"""The command `playground check`. The models are imported only when it runs."""
+"""The command `playground check`."""
 
 from __future__ import annotations
 
-from collections import Counter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
-
-from playground.io.errors import BadInput
-from playground.io.escaping import visible
-from playground.io.terminal import say, say_json, tell
-
-if TYPE_CHECKING:
-    from playground.cli.handlers.check import FileVerdict
-    from playground.io.output_file import Output
 
 MODELS = """\b
 Models:
@@ -63,60 +54,13 @@ Your own model is a Python file with init() and step(state, op)."""
 @click.option("--svg", metavar="FILE", help="Write the drawing as a picture.")
 @click.option("--html", metavar="FILE", help="Write verdict and drawing as a page.")
 @click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
-def check(files: tuple[str, ...], svg: str | None, html: str | None, force: bool, **typed: Any) -> int:
+def check(**options: Any) -> int:
     """Check histories of any system by a model.
 
     Reads the EDN, JSON and logs of Jepsen, Knossos, Elle, Porcupine and Maelstrom, and the files of `run --history`.
     FILE may be the folder of a run in a store, or - for standard input. Exit code 0 if all are valid, 1 if one is not,
     2 for bad input, 3 if one could not be decided or has nothing to check.
     """
-    from msgspec.structs import replace
+    from playground.cli.handlers.check import check_files
 
-    from playground.checks.holds import Holds, worst
-    from playground.cli.handlers.check import VERDICTS, Options, check_file
-
-    options, several = Options(**typed), len(files) > 1
-    pictures = {}
-    if paths := {name: path for name, path in (("--svg", svg), ("--html", html)) if path is not None}:
-        from playground.io.output_file import outputs
-
-        pictures = outputs(paths, force, files)
-    verdicts: Counter[Holds] = Counter()
-    kept, unread = [], 0
-    for path in files:
-        try:
-            checked = check_file(path, replace(options, quiet=False) if pictures else options)
-        except BadInput as error:
-            if not several:
-                raise
-            tell(f"playground: {visible(str(error))}")
-            unread += 1
-            continue
-        text = checked.text(options)
-        if options.json:
-            say_json(text)
-        else:
-            say(f"{checked.name}: {text}" + "\n" * ("\n" in text) if several else text)
-        verdicts[checked.holds] += 1
-        kept += [checked] if pictures else []
-        if options.fail_fast and checked.holds is False:
-            break
-    if several and not options.json:
-        counts = {
-            "valid": verdicts[True],
-            "not valid": verdicts[False],
-            "unknown": verdicts[None],
-            "unreadable": unread,
-        }
-        say(f"Of {len(files)} histories: {', '.join(f'{count} {word}' for word, count in counts.items() if count)}.")
-    if kept:
-        _draw(kept, pictures)
-    return 2 if unread else VERDICTS[worst(verdicts)][0]
-
-
-def _draw(files: list[FileVerdict], pictures: dict[str, Output]) -> None:
-    from playground.checks.picture import results_html, results_svg
-
-    named = [(f"{file.name} {service}".strip(), each) for file in files for service, each in file.rulings.items()]
-    for option, output in pictures.items():
-        output.write((results_svg if option == "--svg" else results_html)(named).encode())
+    return check_files(**options)

@@ -39,7 +39,7 @@ from playground.io.errors import BUG, DEBUG, BadInput, RunFailed
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.garbage import without_collector
 from playground.io.ranges import MOST_JOBS
-from playground.io.terminal import is_served, outlets, say, say_json, tell
+from playground.io.terminal import outlets, say, say_json, tell
 
 STOPPED = 130
 
@@ -245,19 +245,9 @@ def share(run: str, at: str | None) -> int:
 @plantable
 def open_run(run: str, why: bool, check: str) -> int:
     """Open the screen at the last moment of a run."""
-    from playground.cli.handlers.opening import opened
-    from playground.debug.travel.sharing import recorded
-    from playground.debug.violations import fatal_moment
+    from playground.cli.handlers.screen import open_recording
 
-    found = opened(run)
-    _needs_terminal("playground why" if why or check else "playground replay")
-    from tui.app import play as show
-
-    with found.playing():
-        if found.divergence is not None:
-            return show(recording=recorded(found.run), saved_run=found.saved_run())
-        recording, violation = fatal_moment(found.run, check) if why or check else (recorded(found.run), None)
-        return show(recording=recording, violation=violation)
+    return open_recording(run, why, check)
 
 
 app.add_command(why)
@@ -304,19 +294,9 @@ def docs(folder: str, write: bool) -> int:
 
     Prints the pages under FOLDER that differ. Exit code 1 if there are any, unless --write updates them.
     """
-    from playground.cli.handlers.docs.tables import stale
+    from playground.cli.handlers.docs.tables import update_pages
 
-    found = stale(Path(folder))
-    for path, text in found.items():
-        if write:
-            path.write_text(text, encoding="utf-8")
-        say(f"{path} {'is up to date again' if write else 'is stale'}")
-    return int(bool(found) and not write)
-
-
-def _needs_terminal(instead: str) -> None:
-    if not sys.stdout.isatty() and not is_served():
-        raise BadInput(f'the screen needs a terminal; "{instead}" works without one')
+    return update_pages(Path(folder), write)
 
 
 @without_collector()  # For a quick start. The app turns it on again.
@@ -329,14 +309,9 @@ def open_screen(
     coach: bool = False,
 ) -> int:
     """Show the screen until the person leaves it. Returns the exit code."""
-    from playground.runs.scenario import load
+    from playground.cli.handlers.screen import show_cluster
 
-    story = load(scenario) if scenario else None
-    _needs_terminal(f"playground run {scenario or 'raft-leader-crash'}")
-    from tui.app import play as show
-
-    usual = story.seed if story else 1
-    return show(None, usual if seed is None else seed, speed, story, None, glyphs, from_zero, coach=coach)
+    return show_cluster(scenario, seed, speed, glyphs, from_zero, coach)
 
 
 def main() -> None:

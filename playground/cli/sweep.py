@@ -1,17 +1,14 @@
-"""The commands `playground sweep` and `history`. As in `main`, modules are imported only when they are needed."""
+"""The commands `playground sweep` and `history`."""
 
 from __future__ import annotations
 
-from json import dumps
 from typing import Any
 
 import click
 
 from playground.cli.commands import PROFILE, Commands, a_seed, profile_of, unfair_option
 from playground.cli.node_options import node_options
-from playground.io.errors import BadInput
 from playground.io.ranges import MOST_JOBS
-from playground.io.terminal import say, say_json
 
 a_store = click.option(
     "--store", envvar="PLAYGROUND_STORE", metavar="FILE", help="The SQLite file of results; by default your own."
@@ -47,16 +44,10 @@ def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: 
     Exit code 0 if all seeds pass, 1 if one fails or a `sometimes` never holds, 3 if no seed has ended in time,
     130 after Ctrl-C.
     """
-    from playground.cli.handlers.sweep import Options, sweep_all
-    from playground.cli.handlers.sweep_files import Files
-    from playground.search.sweeps.store import usual_path
+    from playground.cli.handlers.sweep import sweep_as_typed
 
-    path = None if no_store else usual_path() if store is None else store
-    paths = {f"--{name}": options.pop(name) for name in ("json", "junit", "html", "shrink")}
-    if path and path in paths.values():
-        raise BadInput(f"{path} is the store; write the report to another file")
     options["profile"] = profile_of(options["profile"], options.pop("unfair"))
-    return sweep_all(scenarios, Options(**options), path, Files(paths, force, (*scenarios, path or "")))
+    return sweep_as_typed(scenarios, store, no_store, force, options)
 
 
 @click.group(cls=Commands, invoke_without_command=True)
@@ -66,17 +57,12 @@ def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: 
 @click.pass_context
 def history(context: click.Context, last: int, store: str | None, json: bool) -> None:
     """List past sweeps and their results."""
-    from playground.search.sweeps.history import existing, facts, sweeps_text
-
     if context.invoked_subcommand is not None:
         context.default_map = {context.invoked_subcommand: {"store": store, "json": json}}
         return
-    with existing(store) as stored:
-        found = stored.latest(last)
-    if json:
-        say_json(dumps([facts(each) for each in found]))
-    else:
-        say(sweeps_text(found))
+    from playground.cli.handlers.history import list_sweeps
+
+    list_sweeps(last, store, json)
 
 
 @history.command()
@@ -86,16 +72,9 @@ def history(context: click.Context, last: int, store: str | None, json: bool) ->
 @as_json
 def show(number: int | None, failed: bool, store: str | None, json: bool) -> None:
     """List the runs of a sweep, by default the last one."""
-    from playground.cli.handlers.sweep_files import print_json
-    from playground.search.sweeps.history import existing, run_lines
+    from playground.cli.handlers.history import list_runs
 
-    with existing(store) as stored:
-        summary = stored.summary(number or next((each.id for each in stored.latest(1)), 1))
-        if json:
-            print_json(stored, summary, failed)
-        else:
-            for line in run_lines(stored, summary, failed):
-                say(line)
+    list_runs(number, failed, store, json)
 
 
 @history.command()
@@ -107,12 +86,6 @@ def flaky(store: str | None, json: bool) -> int:
     Runs are equal if they have the same scenario, seed and version of the playground, on whichever machine and Python.
     Exit code 1 if any digests differ.
     """
-    from playground.search.sweeps.history import existing, flaky_text
+    from playground.cli.handlers.history import list_flaky
 
-    with existing(store) as stored:
-        flakes, (repeated, across) = list(stored.flakes()), stored.repeated()
-    if json:
-        say_json(dumps({"repeated": repeated, "across_pythons": across, "flaky": [each._asdict() for each in flakes]}))
-    else:
-        say(flaky_text(flakes, repeated, across))
-    return int(bool(flakes))
+    return list_flaky(store, json)

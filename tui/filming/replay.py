@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from nodes.observation import Observer
+from nodes.observation import Observer, Watch
 from playground.session.session import Session
 from playground.session.spec import Spec
 from tui.capture.log import ScreenLog
@@ -30,7 +30,7 @@ class _NoHost(Pump):
 class Replay(LiveRun):
     """The same frames give the same pictures on every computer. A live run's strides depend on how fast that is."""
 
-    def __init__(self, spec: Spec, seed: int | str, observers: Iterable[Observer] = ()) -> None:
+    def __init__(self, spec: Spec, seed: int | str, observers: Iterable[Observer | Watch] = ()) -> None:
         log = ScreenLog(spec.services, spec.clients)
         super().__init__(Session(spec, seed, (*observers, log)), log, AUTOMATIC)
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from itertools import groupby
-from typing import Any, cast
+from typing import Any
 
 from rich.style import Style
 from textual.geometry import Size
@@ -58,8 +58,7 @@ class TileCamera:
     """Move `session` on only through `run_until`. About `most` tiles are painted from `since` on, never many more."""
 
     def __init__(self, recording: Recording, since: int, most: int, observers: Iterable[Observer | Watch]) -> None:
-        # A replay only hands its observers to the session, which takes watches too.
-        self._run = Replay(recording.spec, recording.seed, cast("Iterable[Observer]", observers))
+        self._run = Replay(recording.spec, recording.seed, observers)
         self._run.stop_judging()
         self.session = self._run.session
         self._since, self._span, self._most = since, max(1, recording.until - since), most

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 import time
+from collections import Counter
 from collections.abc import Callable
 from contextlib import nullcontext, suppress
 from typing import TYPE_CHECKING, Any
@@ -32,6 +33,8 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief, visible
 from playground.io.garbage import without_collector
 from playground.io.input_file import opened, standard_input
+from playground.io.output_file import Output, outputs
+from playground.io.terminal import say, say_json, tell
 
 if TYPE_CHECKING:
     from playground.checks.models.own import OwnModel
@@ -96,6 +99,53 @@ class FileVerdict(msgspec.Struct, frozen=True):
         return msgspec.json.encode(
             head | (answers.popitem()[1] if len(answers) == 1 else {"services": answers})
         ).decode()
+
+
+def check_files(files: tuple[str, ...], svg: str | None, html: str | None, force: bool, **typed: Any) -> int:
+    """Print the verdict on each file, and write the pictures. Returns the exit code."""
+    options, several = Options(**typed), len(files) > 1
+    pictures = {}
+    if paths := {name: path for name, path in (("--svg", svg), ("--html", html)) if path is not None}:
+        pictures = outputs(paths, force, files)
+    verdicts: Counter[Holds] = Counter()
+    kept, unread = [], 0
+    for path in files:
+        try:
+            checked = check_file(path, replace(options, quiet=False) if pictures else options)
+        except BadInput as error:
+            if not several:
+                raise
+            tell(f"playground: {visible(str(error))}")
+            unread += 1
+            continue
+        text = checked.text(options)
+        if options.json:
+            say_json(text)
+        else:
+            say(f"{checked.name}: {text}" + "\n" * ("\n" in text) if several else text)
+        verdicts[checked.holds] += 1
+        kept += [checked] if pictures else []
+        if options.fail_fast and checked.holds is False:
+            break
+    if several and not options.json:
+        counts = {
+            "valid": verdicts[True],
+            "not valid": verdicts[False],
+            "unknown": verdicts[None],
+            "unreadable": unread,
+        }
+        say(f"Of {len(files)} histories: {', '.join(f'{count} {word}' for word, count in counts.items() if count)}.")
+    if kept:
+        _draw(kept, pictures)
+    return 2 if unread else VERDICTS[worst(verdicts)][0]
+
+
+def _draw(files: list[FileVerdict], pictures: dict[str, Output]) -> None:
+    from playground.checks.picture import results_html, results_svg
+
+    named = [(f"{file.name} {service}".strip(), each) for file in files for service, each in file.rulings.items()]
+    for option, output in pictures.items():
+        output.write((results_svg if option == "--svg" else results_html)(named).encode())
 
 
 def run_check(path: str, options: Options) -> tuple[int, str]:

@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
 from importlib.util import find_spec
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from playground.cli.handlers.sweep_files import Files, as_case
 from playground.debug.reports.cases import annotate
@@ -74,6 +74,17 @@ def read_seconds(text: str) -> float:
     if not seconds or not re.fullmatch(f"(?:{part})+", text):
         raise BadInput(f'--time takes a time above 0 with its unit, such as 90s, 10m or 2h, not "{brief(text)}"')
     return seconds
+
+
+def sweep_as_typed(
+    scenarios: Sequence[str], store: str | None, no_store: bool, force: bool, options: dict[str, Any]
+) -> int:
+    """`sweep_all` for the options of the command line."""
+    path = None if no_store else usual_path() if store is None else store
+    paths = {f"--{name}": options.pop(name) for name in ("json", "junit", "html", "shrink")}
+    if path and path in paths.values():
+        raise BadInput(f"{path} is the store; write the report to another file")
+    return sweep_all(scenarios, Options(**options), path, Files(paths, force, (*scenarios, path or "")))
 
 
 def sweep_all(names: Sequence[str], options: Options, path: str | None, files: Files) -> int:

@@ -24,6 +24,7 @@ from playground.cli.handlers.docs.api import described
 from playground.cli.handlers.docs.limits import limits
 from playground.io.errors import BadInput, nearest
 from playground.io.ranges import COUNT, TIME, Ranges, range_of
+from playground.io.terminal import say
 from playground.runs.chaos.fault_kinds import OF_ALL, OF_LEADERS
 from playground.session.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
 from playground.session.language.keywords import RESERVED
@@ -180,17 +181,9 @@ def storms() -> str:
 
 
 def served(package: str) -> str:
-    """The requests that a gateway answers, from the module `adapter` in this package below `playground.systems`."""
-    return table(("for", "served"), import_module(f"playground.systems.{package}.adapter").served())
-
-
-# ---------------------------------------------------------------- protocols
-
-
-def protocol(package: str) -> str:
     """What real clients are served, from the module `served` in this package below `playground.systems`."""
-    served = import_module(f"playground.systems.{package}.served")
-    return table(served.COLUMNS, served.rows())
+    module = import_module(f"playground.systems.{package}.served")
+    return table(module.COLUMNS, module.rows())
 
 
 TABLES: Mapping[str, Callable[[], str]] = {
@@ -205,9 +198,19 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "storms": storms,
     "limits": lambda: table(("what", "at most", "beyond it"), limits()),
     "Kafka requests": lambda: served("broker.kafka"),
-    "Redis commands": lambda: protocol("store.redis"),
-    "ZooKeeper requests": lambda: protocol("keeper.zookeeper"),
+    "Redis commands": lambda: served("store.redis"),
+    "ZooKeeper requests": lambda: served("keeper.zookeeper"),
     "stable API": lambda: described(STABLE),
     "provisional API": lambda: described(PROVISIONAL),
 }
 """By the name in the comment above the table."""
+
+
+def update_pages(folder: Path, write: bool) -> int:
+    """Name the stale pages, and `write` them if asked to. Returns 1 if any remain stale."""
+    found = stale(folder)
+    for path, text in found.items():
+        if write:
+            path.write_text(text, encoding="utf-8")
+        say(f"{path} {'is up to date again' if write else 'is stale'}")
+    return int(bool(found) and not write)

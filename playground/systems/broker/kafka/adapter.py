@@ -10,7 +10,7 @@ second copy does no harm. Otherwise, and in the end, its connection is closed.
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cache, partial
 from itertools import chain
@@ -83,13 +83,6 @@ OFFERED = {
 def _listed(kafka_version: str) -> Fields:
     offered = OFFERED[kafka_version].items()
     return {"api_keys": [{"api_key": key, "min_version": low, "max_version": high} for key, (low, high) in offered]}
-
-
-def served() -> Iterator[tuple[str, str]]:
-    """The rows of the guide's table: a purpose, and its requests with their versions."""
-    for purpose, calls in PURPOSES.items():
-        names = (f"{it.__name__} {'-'.join(map(str, dict.fromkeys(it.versions)))}" for it in calls if not it.refusal)
-        yield purpose, ", ".join(names)
 
 
 _request_schema, _response_schema = cache(load_request_schema), cache(load_response_schema)

@@ -1,0 +1,166 @@
+"""Translates Maelstrom's options to `playground run` with `--node` and `--with`."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+from collections.abc import Iterator
+from math import isnan
+from typing import Any, NamedTuple
+
+from algorithms.machine import Note, Received, Send
+from nodes.observation import Observation, Turn
+from playground.cli.handlers.run import Options, run_all
+from playground.cli.harness import DAY
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief, visible
+from playground.io.input_file import read_text
+from playground.io.ranges import CLIENTS
+from playground.io.terminal import tell
+from playground.session.own_code import OPTIONS, NodeOptions
+from playground.session.plugin.registry import OWN_CODE
+
+USUAL_NODES = ("n1", "n2", "n3", "n4", "n5")
+
+
+class Flags(NamedTuple):
+    """The options that decide a run, with Maelstrom's meanings. Times are seconds, and the latency is milliseconds."""
+
+    workload: str
+    node_count: int | None
+    node: tuple[str, ...]
+    nodes: str | None
+    nodes_file: str | None
+    concurrency: str
+    time_limit: int
+    rate: float
+    latency: int
+    latency_dist: str
+    nemesis: str | None
+    nemesis_interval: float
+    topology: str
+    availability: str | None
+    consistency_models: str
+    key_count: int | None
+    max_txn_length: int
+    max_writes_per_key: int
+
+    def changes(self) -> str:
+        """The same in the words of `--with`. Raises BadInput."""
+        if isnan(self.rate + self.nemesis_interval):
+            raise BadInput("--rate and --nemesis-interval take a number, not nan")
+        names = self._names()
+        servers = self.node_count or len(names)
+        clients = self._clients(servers)
+        found = [
+            f"nodes={self.node_count or '+'.join(names)}",
+            f"concurrency={clients}",
+            f"time={self.time_limit}s",
+            f"rate={_decimal(self.rate)}",
+            "latency=100us..500us",  # Maelstrom's latency of 0 is that of its pipes and threads.
+            *self._network(),
+            f"availability={_decimal(self._percentage())}",
+            "recovery=10s",
+            *self._of_the_workload(servers, clients),
+        ]
+        return ",".join(found)
+
+    def _names(self) -> list[str]:
+        listed = read_text(self.nodes_file).split() if self.nodes_file else []
+        names = [*listed, *(self.nodes or "").replace(",", " ").split(), *self.node]
+        for name in names:
+            if not re.fullmatch(r"[A-Za-z_]\w*", name):
+                raise BadInput(f'"{brief(name)}" cannot be the name of a node; use names like n1, or --node-count')
+        return names or list(USUAL_NODES)
+
+    def _clients(self, servers: int) -> int:
+        found = re.fullmatch(r"([0-9]{1,9})(n?)", self.concurrency)
+        if found is None:
+            raise BadInput(f'--concurrency takes a number like 10 or 2n, not "{brief(self.concurrency)}"')
+        clients = int(found[1]) * (servers if found[2] else 1)
+        if not 1 <= clients < CLIENTS.most:
+            raise BadInput(f"--concurrency must come to between 1 and {CLIENTS.most - 1} clients, not {clients}")
+        return clients
+
+    def _network(self) -> Iterator[str]:
+        if self.latency:
+            mean = f"{self.latency}ms"
+            shapes = {"constant": mean, "uniform": f"0ms..{2 * self.latency}ms", "exponential": f"exponential {mean}"}
+            yield f"server_latency={shapes[self.latency_dist]}"
+        faults = (self.nemesis or "").replace(",", " ").split()
+        if wrong := next((each for each in faults if each != "partition"), None):
+            hint = nearest(wrong, ["partition"]) or "; it has only partition, and --with faults=kill has others"
+            raise BadInput(f'--nemesis has no fault "{brief(wrong)}"{hint}')
+        if faults:
+            yield f"faults=partition,nemesis_interval={round(self.nemesis_interval * 1_000)}ms"
+
+    def _percentage(self) -> float:
+        text = "1" if self.availability == "total" else self.availability or "0"
+        if not re.fullmatch(r"0?\.[0-9]+|0|1(\.0*)?", text):
+            raise BadInput(f'--availability takes total or a number from 0 to 1, not "{brief(text)}"')
+        return 100 * float(text)
+
+    def _of_the_workload(self, servers: int, clients: int) -> Iterator[str]:
+        if self.workload == "broadcast":
+            yield f"topology={'tree2' if self.topology == 'tree' else self.topology}"
+        elif self.workload == "lin-kv":
+            yield f"keys={max(1, clients // (2 * servers))},timeout={max(1_000, 10 * self.latency)}ms"
+        elif self.workload == "kafka":
+            yield from self._keys(writes_per_request=0.4)
+        elif self.workload.startswith("txn"):
+            yield f"consistency={'+'.join(self.consistency_models.replace(',', ' ').split())}"
+            yield f"max_txn_length={self.max_txn_length}"
+            yield from self._keys(writes_per_request=(1 + self.max_txn_length) / 4)
+
+    def _keys(self, writes_per_request: float) -> Iterator[str]:
+        """A key is left when it has had its writes on average."""
+        life = min(DAY, self.max_writes_per_key / (self.rate * writes_per_request)) if self.rate else DAY
+        yield f"keys={self.key_count or 10},key_life={max(1, round(life * 1_000))}ms"
+
+
+def _decimal(number: float) -> str:
+    return f"{number:f}".rstrip("0").rstrip(".")
+
+
+class Log(NamedTuple):
+    """Prints what the servers log, send and receive, as it happens."""
+
+    stderr: bool
+    sent: bool
+    received: bool
+
+    def observe(self, seen: Observation) -> None:
+        if type(seen) is not Turn:
+            return
+        lines = []
+        if self.received and type(seen.event) is Received:
+            lines.append(f"receives from {seen.event.source} {getattr(seen.event.message, 'text', '')}")
+        for effect in seen.effects:
+            if self.stderr and type(effect) is Note:
+                lines.append(effect.text)
+            elif self.sent and type(effect) is Send:
+                lines.append(f"sends to {effect.target} {getattr(effect.message, 'text', '')}")
+        for line in lines:
+            tell(f"{seen.at / 1e6:10.6f} s  {seen.node}  {visible(line)}")
+
+
+def run_tests(
+    program: str, arguments: tuple[str, ...], seed: int, test_count: int, lockstep: bool, given: dict[str, Any]
+) -> int:
+    """Run one seed after another until one does not pass. `given` has the other options. Returns the exit code."""
+    if not program:
+        raise BadInput("--bin needs the path of your program")
+    flags = Flags(*(given.pop(each) for each in Flags._fields))
+    log = Log(*(given.pop(each) for each in ("log_stderr", "log_net_send", "log_net_recv")))
+    program = os.path.expanduser(program)
+    command = shlex.join((program, *arguments)) if arguments else program
+    before = OPTIONS.set(NodeOptions(command, lockstep, ",".join((flags.changes(), *given.pop("varied")))))
+    try:
+        for number in range(test_count):
+            options = Options(seed + number, observers=(log.observe,) if any(log) else (), **given)
+            if code := run_all([f"{OWN_CODE}-{flags.workload}"], options):
+                return code
+        return 0
+    finally:
+        OPTIONS.reset(before)

@@ -1,0 +1,18 @@
+"""What `playground lab` does."""
+
+from __future__ import annotations
+
+from playground.io.escaping import as_argument
+from playground.io.terminal import say
+from playground.teaching.labs.lab import built_in, find
+
+
+def show_or_start(name: str | None, folder: str | None) -> None:
+    """List the labs, print the handout of one, or put it into a folder."""
+    if name is None:
+        say("\n".join(f"{each.name:<15} {each.title}" for each in built_in()))
+    elif folder is None:
+        say(find(name).handout.rstrip())
+    else:
+        handout, skeleton = find(name).hand_out(folder)
+        say(f"Read {handout} and write {skeleton}. Then: playground grade {as_argument(name)} {as_argument(folder)}")

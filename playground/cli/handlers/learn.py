@@ -1,0 +1,156 @@
+"""What `playground learn` does."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from collections.abc import Callable
+from typing import Any
+
+import msgspec
+
+from playground.io.errors import BadInput
+from playground.io.escaping import as_argument, visible
+from playground.io.input_file import lines, standard_input
+from playground.io.output_file import Output
+from playground.io.terminal import confirm, say, say_json, tell
+from playground.teaching.lessons.catalogue import HOME, drift, template
+from playground.teaching.lessons.check import Flaw, prove
+from playground.teaching.lessons.consent import ask_about_programs
+from playground.teaching.lessons.lesson import Lesson
+from playground.teaching.lessons.library import Course
+from playground.teaching.lessons.parser import SEEDS
+from playground.teaching.lessons.plain import converse
+from playground.teaching.lessons.progress import ProgressStore, Sitting, as_csv, rows
+from playground.teaching.lessons.text import list_text, table_text, text_of
+
+MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
+"""Options that exclude each other."""
+ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",)}
+
+
+def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
+    """Do what the mode among the `options` asks for. Returns the exit code."""
+    mode, course = _mode(options), Course(options["course"], options["lang"])
+    if mode == "check":
+        return _check(course, lessons, options["seeds"], options["json"])
+    if len(lessons) > 1:
+        raise BadInput("name one lesson; only --check takes several")
+    if mode == "progress":
+        _progress(course, lessons, options["json"], options["csv"])
+    elif mode == "new":
+        _new(options["course"] or "", lessons[0] if lessons else "my-lesson")
+    elif not lessons and mode:
+        raise BadInput(f"--{mode} needs the name of a lesson")
+    elif not lessons:
+        _list(course)
+    elif mode in PRINTERS:
+        PRINTERS[mode](course, lessons[0])
+    else:
+        return _play(course, lessons[0], options)
+    return 0
+
+
+def _mode(options: dict[str, Any]) -> str:
+    for group in (MODES, ("json", "csv")):
+        if len(given := [each for each in group if options[each]]) > 1:
+            raise BadInput(f"--{given[0]} and --{given[1]} exclude each other; use one of them")
+    mode = next((each for each in MODES if options[each]), "")
+    for option, modes in ONLY_WITH.items():
+        if options[option] and mode not in modes:
+            raise BadInput(f"--{option} goes with {' or '.join(f'--{each}' for each in modes)}")
+    return mode
+
+
+def _play(course: Course, name: str, options: dict[str, Any]) -> int:
+    _ask_first(course.original(name))
+    sitting = Sitting(course, name, None if options["watch"] else ProgressStore(), options["restart"])
+    if options["plain"]:
+        converse(sitting, (each.decode(errors="replace") for each in lines(standard_input(), "standard input")), say)
+        return 0
+    if not sys.stdout.isatty():
+        raise BadInput(f'the screen needs a terminal; "playground learn {as_argument(name)} --plain" works without one')
+    from tui.app import play
+
+    return play(
+        speed=options["speed"], glyphs=options["glyphs"], lesson=sitting.reread() if options["watch"] else sitting
+    )
+
+
+def _ask_first(lesson: Lesson) -> None:
+    ask_about_programs(lesson, confirm)
+
+
+def _list(course: Course) -> None:
+    try:
+        standings = ProgressStore().standings()
+    except BadInput as error:
+        standings = {}
+        tell(f"playground: {error}")
+    say(list_text(course, standings))
+
+
+def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) -> None:
+    records = rows(course, ProgressStore(), names)
+    say_json(json.dumps(records)) if as_json else say(as_csv(records) if csv else table_text(records))
+
+
+def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: bool) -> int:
+    lessons = {name: course.original(name) for name in names or (cover.name for cover in course.covers)}
+    for lesson in lessons.values():
+        _ask_first(lesson)
+    misplaced, proofs = [] if names else course.misplaced(), []
+    for name, lesson in lessons.items():
+        proofs.append(proof := prove(lesson, seeds or SEEDS))
+        if catalogue := course.catalogue(name):
+            proof.flaws += [Flaw(1, f"{course.language}: {each}", []) for each in drift(lesson, catalogue)]
+            proof.ok = not proof.flaws
+        if not as_json:
+            say(proof.report(whole=bool(names)))
+    good = sum(each.ok for each in proofs)
+    ok = good == len(proofs) and not misplaced
+    if as_json:
+        say_json(msgspec.json.encode({"ok": ok, "lessons": proofs, "course": misplaced}).decode())
+    elif len(names) != 1:
+        say("\n".join([*(f"✗ {each}" for each in misplaced), f"{good} of {len(proofs)} lessons are true"]))
+    return int(not ok)
+
+
+def _new(folder: str, name: str) -> None:
+    path = os.path.join(folder, f"{name.removesuffix('.md')}.md")
+    if os.path.lexists(path):
+        raise BadInput(f"{visible(path)} exists already; choose another name")
+    Output("--new", path).write((HOME / "en" / "skeleton.md").read_bytes())
+    command = f"playground learn {as_argument(path)}"
+    say(f"wrote {visible(path)}\nsee it while you edit: {command} --watch\nprove it: {command} --check")
+
+
+def _text(course: Course, name: str) -> None:
+    say(text_of(course.load(name)))
+
+
+def _html(course: Course, name: str) -> None:
+    from playground.teaching.lessons.web import web_page
+
+    _ask_first(lesson := course.load(name))
+    sys.stdout.buffer.write(web_page(lesson).encode())  # The page is UTF-8 in every locale.
+
+
+def _catalogue(course: Course, name: str) -> None:
+    say(template(course.original(name), course.catalogue(name)))
+
+
+def _record(course: Course, name: str) -> None:
+    attempt = ProgressStore().attempt(course.key(name))
+    if attempt is None:
+        raise BadInput(f"you have not begun {visible(name)}, so there is no record of it")
+    say_json(msgspec.json.encode(attempt).decode())
+
+
+PRINTERS: dict[str, Callable[[Course, str], None]] = {
+    "text": _text,
+    "html": _html,
+    "catalogue": _catalogue,
+    "record": _record,
+}

@@ -1,0 +1,68 @@
+"""What `playground museum run` and `playground coverage` do."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+import msgspec
+
+from playground.io.errors import BadInput
+from playground.io.output_file import outputs
+from playground.io.processes import spread
+from playground.io.ranges import WHOLE
+from playground.io.terminal import say, say_json
+from playground.runs.scenario import load
+from playground.search.coverage import Coverage, guided, reached
+from playground.search.hunt import HuntResult, Method, ablated, hunt_all, refuse_bad
+from playground.search.kill_matrix import heat_lines, heat_map, row, summary
+from playground.session.planted_bugs.catalogue import chosen
+
+
+def hunt_bugs(
+    bugs: tuple[str, ...], seeds: int, first: int, jobs: int, json: str | None, repeat: int, **options: Any
+) -> int:
+    """Print a row for each bug as soon as its hunt ends. Returns 1 if a bug is not caught."""
+    if first + seeds * repeat - 1 not in WHOLE:
+        raise BadInput(f"{seeds * repeat} seeds from {first} on exceed the largest seed, {WHOLE.most}")
+    names, scenario = chosen(bugs), options["scenario"]
+    profiles = options["profiles"] or ("" if scenario and not (options["vary"] or options["ablate"]) else "swarm",)
+    methods = [
+        Method(range(first, first + seeds), scenario, each, options["vary"], options["ignore"]) for each in profiles
+    ]
+    methods = [*dict.fromkeys((*methods, *(ablated(methods[0]) if options["ablate"] else ())))]
+    refuse_bad(names, methods)
+    paths = {"--json": None if json == "-" else json, "--heat-map": options["picture"]}
+    written = outputs(
+        {name: path for name, path in paths.items() if path is not None}, options["force"], (scenario or "",)
+    )
+    found, show = [], say if json != "-" else lambda line: None
+    for method in methods:
+        for each in hunt_all(names, method, jobs, repeat):
+            found.append(each)
+            if len(found) % repeat == 0:
+                show(row(found[-repeat:], max(map(len, names))))
+        show(f"{method.name}: " * (len(methods) > 1) + summary(found[-len(names) * repeat :]))
+    if len(methods) > 1:
+        show("\n".join(["", *heat_lines(found)]))
+    for option, output in written.items():
+        output.write((_as_json(found, first, seeds) + "\n" if option == "--json" else heat_map(found)).encode())
+    if json == "-":
+        say_json(_as_json(found, first, seeds))
+    return int({each.name for each in found if each.result in ("caught", "equivalent")} != set(names))
+
+
+def _as_json(found: list[HuntResult], first: int, seeds: int) -> str:
+    bugs = [msgspec.structs.asdict(each) for each in found]
+    return msgspec.json.encode({"museum": bugs, "first_seed": first, "seeds": seeds}).decode()
+
+
+def show_coverage(scenario: str, seeds: int, profile: str | None, jobs: int, vary: bool) -> int:
+    """Print what the seeds have reached. Returns 1 if a check fails."""
+
+    total, loaded, wanted = Coverage(), load(scenario), range(1, seeds + 1)
+    plain = partial(reached, loaded.with_profile(profile))
+    for each in guided(loaded, profile or "swarm", wanted, jobs) if vary else spread(plain, wanted, jobs):
+        total.add(each)
+    say("\n".join(total.lines()))
+    return int(bool(total.failures))
