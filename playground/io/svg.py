@@ -30,7 +30,7 @@ def picture(label: str, box: tuple[float, float], *elements: Svg, **attributes: 
 
     Without the attributes `width` and `height` it scales to the room that it gets.
     """
-    # `output_file.BEGINNINGS` recognises our own files by the first two attributes.
+    # `own_files` recognises our pictures by their label or their class.
     head = {"xmlns": "http://www.w3.org/2000/svg", "aria_label": label, "role": "img"}
     view, lines = f"0 0 {number(box[0])} {number(box[1])}", Svg("\n".join(("", *elements, "")))
     return Svg(element("svg", lines, **head, viewBox=view, **attributes) + "\n")

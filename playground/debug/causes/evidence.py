@@ -8,8 +8,7 @@ for other people's machines, and the wrong thing for a rule with a bug, which is
 from __future__ import annotations
 
 import pickle
-from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 from algorithms.machine import Answer, Effect, Machine, Note, Send, WallClock
 from playground.debug.causes.graph import Point
@@ -37,7 +36,7 @@ def evidence(point: Point) -> list[list[Point]]:
         return []
     first = min(history.index(receipts[-REPEATS:][0]) for receipts in senders.values())
     machine = pickle.loads(history[0].state)
-    deque(_repeat(machine, history[1:first]), maxlen=0)
+    _repeat(machine, history[1:first])
     state, found = pickle.dumps(machine), []
     for receipts in senders.values():
         tails = (receipts[-count:] for count in range(1, min(REPEATS, len(receipts)) + 1))
@@ -64,7 +63,7 @@ def _since_a_state(point: Point) -> list[Point]:
 def _is_needed(withheld: list[Point], state: bytes, turns: list[Point]) -> bool:
     """Whether the last turn needs them. What an earlier round needed is left to the explanation of that round."""
     try:
-        changed = list(_repeat(pickle.loads(state), [each for each in turns if each not in withheld]))
+        changed = _repeat(pickle.loads(state), [each for each in turns if each not in withheld])
     except Exception:
         # The later events no longer fit, such as a timer that was never set. That proves nothing about the decision.
         return False
@@ -75,12 +74,14 @@ def _is_needed(withheld: list[Point], state: bytes, turns: list[Point]) -> bool:
     return last in changed and is_direct
 
 
-def _repeat(machine: Machine, turns: list[Point]) -> Iterator[Point]:
-    """Give the machine the events of these turns. Yields those in which it decides otherwise than it did."""
+def _repeat(machine: Machine, turns: list[Point]) -> list[Point]:
+    """Give the machine the events of these turns. Returns those in which it decides otherwise than it did."""
+    changed = []
     for each in turns:
         assert each.turn is not None, "A machine's history consists of turns."
         now, wall_offset = each.clock
         if isinstance(machine, WallClock):
             machine.wall_offset = wall_offset
         if decision(machine.handle(each.turn.event, now)) != decision(each.turn.effects):
-            yield each
+            changed.append(each)
+    return changed

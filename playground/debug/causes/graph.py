@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import pickle
 from bisect import bisect_left, bisect_right
-from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -185,8 +184,13 @@ class Graph:
     def of(cls, recording: Recording, start: Keyframe | None = None) -> Graph:
         """The whole graph, up to the recording's end."""
         graph = cls(recording, start)
-        deque(graph.play(), maxlen=0)
+        graph.complete()
         return graph
+
+    def complete(self) -> None:
+        """Play the rest of the recording."""
+        for _ in self.play():
+            pass
 
     def play(self) -> Iterator[Point]:
         """Play the recording. Yields the newest point whenever the world has done all that belongs to it."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -54,7 +54,7 @@ class RunTrace:
         """Those of a run that nobody has observed, which is played again."""
         recording = running.recording
         found = cls(recording, lambda observers: Session(recording.spec, recording.seed, observers, running.given))
-        deque(found.graph.play(), maxlen=0)
+        found.graph.complete()
         return found
 
 
