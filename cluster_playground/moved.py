@@ -201,6 +201,10 @@ MOVED = {
     "playground.session.language.conditions:Negated": ":Negation",
     "playground.session.language.steps:Deed": ":StepAction",
     "playground.session.language.steps:Deeds": ":StepActions",
+    **{
+        f"playground.session.language.table:{name}": f":BUILT_IN.{name.lower()}"
+        for name in ("NUMBERED", "OF_SYSTEMS", "PLACES", "ROLES")
+    },
     "playground.session.language.values:Placed": ":PlaceSelector",
     "playground.session.language.values:Said": ":PluginRequest",
     "playground.session.own_code:LABS": "playground.runs.titles",

@@ -8,7 +8,6 @@ Answering a question changes nothing.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from functools import cache
 from importlib import import_module
 from typing import TYPE_CHECKING
 
@@ -16,9 +15,9 @@ from algorithms import kv
 from algorithms.machine import Failed, Record
 from playground.io.errors import BadInput
 from playground.session.language.names import no_such
-from playground.session.language.table import OF_SYSTEMS, question_for
+from playground.session.language.table import language, question_for
 from playground.session.language.values import Ask
-from playground.session.plugin.registry import forms, system_of
+from playground.session.plugin.registry import all_forms, cached_per_language, system_of
 from playground.session.requests import comparable, reason_of
 
 if TYPE_CHECKING:
@@ -77,7 +76,7 @@ class Inquiry:
         question = question_for(function, words)
         if question is None:
             return self._of_service(function, *words)
-        if question not in OF_SYSTEMS:
+        if question not in language().of_systems:
             return (ANSWERS.get(function) or _measured(function))(self, *words)
         names_one = len(words) > question.most or (len(words) > question.least and words[-1] in self._kinds)
         inquiry = Inquiry(self.session, self.service(words.pop())) if names_one else self
@@ -125,11 +124,11 @@ class Inquiry:
         return system_of(self._kinds[service])
 
 
-@cache
+@cached_per_language
 def _answer_of_a_room(question: str) -> Answer:
-    """The function that answers a question of `OF_SYSTEMS`."""
-    room = next(room for room, there in forms().items() if any(each.name == question for each in there.questions))
-    found: Answer = import_module(f"playground.systems.{room}.questions").ANSWERS[question]
+    """The function that answers a question about one system."""
+    module = next(own.answers for own in all_forms().values() if any(each.name == question for each in own.questions))
+    found: Answer = import_module(module).ANSWERS[question]
     return found
 
 

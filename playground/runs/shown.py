@@ -11,7 +11,7 @@ from playground.runs.predicates import Bound, look_up, tell
 from playground.session.language import write_term
 from playground.session.language.conditions import Word
 from playground.session.language.steps import HOLDINGS, Show
-from playground.session.plugin.registry import names, system_of
+from playground.session.plugin.registry import load_system, names, system_of
 
 if TYPE_CHECKING:
     from playground.session.plugin.system import Holdings
@@ -54,6 +54,6 @@ class Showing:
                 title = f"{name}: {label}" if label and are_several else label or f"holdings of {name}"
                 shown.append(ReportBlock(at, title, found.columns, found.rows, found.lines))
         if not shown:
-            kinds = " or ".join(each for each in names() if system_of(each).inspection.is_sharded)
+            kinds = " or ".join(each for each in names() if load_system(each).inspection.is_sharded)
             raise BadInput(f"there are no holdings to show: no {kinds} has a server that is up")
         return shown

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from playground.session.plugin.registry import BUILT_IN, SIDE_BY_SIDE, names, system_of
+from playground.session.plugin.registry import BUILT_IN, SIDE_BY_SIDE, load_system, names, system_of
 from playground.session.plugin.showing import Showing
 from playground.session.spec import ClientSpec, ServiceSpec, Spec, service_of
 from playground.session.workload import WorkloadSpec
@@ -21,7 +21,7 @@ SLOW, START, LAST = 3, 200_000, 1_000
 def side_by_side() -> Spec:
     """One service of each participating system. The clients send no requests by themselves."""
     candidates = (name for name in names() if name in SIDE_BY_SIDE or name not in BUILT_IN)
-    services = tuple(service_of(name) for name in candidates if system_of(name).demo.workload is not None)
+    services = tuple(service_of(name) for name in candidates if load_system(name).demo.workload is not None)
     return Spec(clients=("c1", "c2", "c3"), services=services)
 
 

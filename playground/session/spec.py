@@ -25,7 +25,7 @@ from playground.session.language.grammar import is_bare, parse
 from playground.session.language.names import IT, no_such
 from playground.session.language.values import Ask
 from playground.session.plugin.flat import without_strange
-from playground.session.plugin.registry import BUILT_IN, HOSTS, system_of
+from playground.session.plugin.registry import BUILT_IN, system_of
 from playground.session.plugin.system import System
 from playground.session.workload import RANGES as WORKLOAD
 from playground.session.workload import WorkloadSpec, why_not_only, working
@@ -302,8 +302,7 @@ def read_workload(table: Table, spec: Spec, service: str = "") -> WorkloadSpec:
     asked = next(each for each in spec.services if each.name == named)
     workloads = system_of(asked.kind).workloads
     default = workloads.default
-    if asked.kind in (*BUILT_IN, *HOSTS):
-        table = without_strange(table, asked.kind, default)
+    table = without_strange(table, asked.kind, default)
     workload = table.settings(type(default), {**WORKLOAD, **default.RANGES}, default)
     for key in ("clients", *default.CLIENT_FIELDS):
         table.all_of(key, spec.clients, ())

@@ -1,4 +1,4 @@
-"""The systems, each in a room of its own; `playground.session.plugin.registry` finds them by name.
+"""The systems, each in a package of its own; `playground.session.plugin.registry` finds them by name.
 
-A room contains everything specific to its system: settings, machines, requests, questions, judges and wording.
+A package contains everything specific to its system: settings, machines, requests, questions, checkers and wording.
 """

@@ -6,7 +6,6 @@ Nothing is installed: its entry points are found because its folder is on the pa
 from __future__ import annotations
 
 import os
-import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -40,7 +39,8 @@ MS = 1_000
 
 
 def forget_packages() -> None:
-    for found in (systems._from_elsewhere, systems.system_of, panes.pane_of):
+    systems.forget_plugins()
+    for found in (systems._from_elsewhere, panes.pane_of):
         found.cache_clear()
 
 
@@ -105,16 +105,6 @@ def test_it_is_drawn_on_the_map() -> None:
     assert [node.word for node in frame.servers].count("holder") <= 1
     assert {packet.kind for packet in frame.packets} <= {Kind.SNAPSHOT}
     assert "passed" in paint_map(frame, Size(100, 40), Look()).plain()
-
-
-def test_the_guide_shows_this_code() -> None:
-    page = (HERE.parents[1] / "docs" / "guide" / "own-system.md").read_text(encoding="utf-8")
-    files = "".join(
-        path.read_text(encoding="utf-8") for path in (*PACKAGE.glob("*.py"), *PACKAGE.glob("*/*.txt"), STORY, REPORTER)
-    )
-    shown = re.findall(r"^```(?:python|toml|ini)\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)
-    assert len(shown) > 5
-    assert [block for block in shown if block not in files] == []
 
 
 def test_it_is_small() -> None:

@@ -121,11 +121,13 @@ def verbs(**table: Callable[[str], str]) -> Reader:
 
 
 def _explain(verb: str) -> str:
-    from tui.input.completion import FORMS
+    from tui.input.completion import console_forms
 
-    known = list(dict.fromkeys(form.verb for form in FORMS))
+    known = list(dict.fromkeys(form.verb for form in console_forms()))
     if not verb:
         return f"help COMMAND explains one of these: {' '.join(sorted(known))}"
     if verb not in known:
         raise BadInput(f'there is no command "{verb}"{nearest(verb, known)}')
-    return "\n".join(f'{form.form}: {form.help}, as in "{form.example}"' for form in FORMS if form.verb == verb)
+    return "\n".join(
+        f'{form.form}: {form.help}, as in "{form.example}"' for form in console_forms() if form.verb == verb
+    )

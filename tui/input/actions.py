@@ -13,7 +13,7 @@ from playground.io.errors import BadInput
 from playground.session.language import Command, parse, resolve, write
 from playground.session.language.names import next_name
 from playground.session.language.resolve import bind
-from playground.session.language.table import ROLES
+from playground.session.language.table import language
 from playground.session.language.values import Group, InRole, SetLoad
 from playground.session.load import busy_clients, load_of
 from playground.session.plugin.inspection import Consumer
@@ -100,7 +100,9 @@ def in_view(session: Session, line: str, service: str) -> str:
     Any other line comes back unchanged, also one with a mistake, which `Session.do` then explains.
     """
     roles = (
-        each for each in session.system(service).inspection.roles if each in ROLES and each not in session.world.names
+        each
+        for each in session.system(service).inspection.roles
+        if each in language().roles and each not in session.world.names
     )
     meanings: dict[str, Group] = {role: (InRole(role, service),) for role in roles}
     try:

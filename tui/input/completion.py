@@ -8,7 +8,8 @@ from nodes.world import World
 from playground.debug.travel.branches import Branches
 from playground.debug.travel.landmarks import UNITS
 from playground.runs.titles import built_in
-from playground.session.language import COMMANDS, QUESTIONS, Form, complete
+from playground.session.language import COMMANDS, Form, complete
+from playground.session.language.table import language
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
@@ -55,8 +56,14 @@ INSTRUMENTS = (
 )
 """More commands of the screen."""
 
+
+def console_forms() -> tuple[Form, ...]:
+    """Everything that the console understands."""
+    return (*language().commands, *TRAVEL, *INSTRUMENTS)
+
+
 FORMS = (*COMMANDS, *TRAVEL, *INSTRUMENTS)
-"""Everything that the console understands."""
+"""Those without the commands of plug-ins."""
 
 
 def instrument_completions(text: str, spec: Spec, world: World | None = None) -> list[str]:
@@ -69,9 +76,9 @@ def instrument_completions(text: str, spec: Spec, world: World | None = None) ->
             lines.append(f"{head}changes")
         elif head.endswith((" when ", " and ", " or ", " not ")):
             roles = (role for each in spec.services for role in system_of(each.kind).inspection.roles)
-            lines += [f"{head}{name}(" for name in (*roles, *(question.name for question in QUESTIONS))]
+            lines += [f"{head}{name}(" for name in (*roles, *(question.name for question in language().questions))]
     else:
-        verbs = [form.verb for form in FORMS]
+        verbs = [form.verb for form in console_forms()]
         arguments = {"break": ["when", "on violation"], "unbreak": ["all"], "load": built_in(), "help": verbs}
         verb, space, _ = text.partition(" ")
         lines = [f"{verb} {word}" for word in arguments.get(verb, ())] if space else [each.verb for each in INSTRUMENTS]
@@ -105,4 +112,4 @@ def hint(text: str) -> Form | None:
     """The form of the command being typed, if its verb is known."""
     words = text.replace(":", ": ").split()
     verbs = words[1:2] if words and words[0].endswith(":") else words[:1]
-    return next((form for form in FORMS if form.verb in verbs), None)
+    return next((form for form in console_forms() if form.verb in verbs), None)

@@ -20,7 +20,7 @@ from tui.control.controls import Controls
 from tui.dialogs.finder import Entry, Finder, has_all
 from tui.drawing.glyphs import in_ascii
 from tui.drawing.signs import Explained
-from tui.input.completion import FORMS
+from tui.input.completion import console_forms
 from tui.input.keys import Key, matching
 
 
@@ -41,7 +41,7 @@ class Help(Finder):
         """A search leaves out the headings, and lists the signs last."""
         controls, keys = self._controls, matching(words, self._keys)
         width = self.line_width
-        forms = [form for form in FORMS if has_all(words, f"{form.form} {form.help}")]
+        forms = [form for form in console_forms() if has_all(words, f"{form.form} {form.help}")]
         parts = {
             "Signs on the screen": [
                 Entry(_sign_line(*each, width)) for each in self._legend if has_all(words, f"{each[0]} {each[2]}")

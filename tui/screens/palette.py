@@ -12,7 +12,7 @@ from textual.content import Content
 
 from tui.control.controls import Controls
 from tui.dialogs.finder import Entry, Finder, has_all
-from tui.input.completion import FORMS
+from tui.input.completion import console_forms
 from tui.live.pace import LADDER, Pace
 
 SECRET = ("palette", "out")
@@ -59,5 +59,5 @@ def _everything(controls: Controls) -> Iterator[Named]:
         yield Named(pace.words(), f"Set the speed: {pace.short()}.", partial(controls.playback.set_pace, pace))
     for theme in controls.screen.app.available_themes:
         yield Named(f"Theme {theme}", "Change the colours.", partial(setattr, controls.screen.app, "theme", theme))
-    for form in FORMS:
+    for form in console_forms():
         yield Named(f"Command {form.form}", f"{form.help}.", partial(controls.console.action_console, form.example))

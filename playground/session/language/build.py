@@ -21,8 +21,9 @@ from playground.session.language.keywords import RESERVED
 from playground.session.language.names import IT, Names, no_such
 from playground.session.language.parser_tables import owners
 from playground.session.language.steps import HOLDINGS
-from playground.session.language.table import OF_SYSTEMS, QUESTIONS, ROLES, asked_of_services, question_for
+from playground.session.language.table import asked_of_services, language, question_for
 from playground.session.language.words import GrammarError, Words
+from playground.session.plugin.registry import all_forms
 
 _ARGUMENT = re.compile(r"[A-Z]+(?: \| [A-Z]+)?")
 """The placeholders of arguments in a question's form: "NODE", "SERVICE | NODE"."""
@@ -56,7 +57,7 @@ class Builder(Words):
 
     def _verbs(self, room: str) -> Words:
         if room not in self._rooms:
-            self._rooms[room] = import_module(f"playground.systems.{room}.verbs").Verbs(sharing=self)
+            self._rooms[room] = import_module(all_forms()[room].verbs).Verbs(sharing=self)
         return self._rooms[room]
 
     @v_args(inline=True, meta=True)
@@ -256,13 +257,13 @@ class Builder(Words):
     def call(self, function: Token, *given: conditions.Term | None) -> conditions.Term:
         arguments = tuple(each for each in given if each is not None)
         question = question_for(function, [each.text for each in arguments if isinstance(each, conditions.Word)])
-        if question is None and function not in ROLES:
-            questions = tuple(each.name for each in QUESTIONS)
+        if question is None and function not in language().roles:
+            questions = tuple(each.name for each in language().questions)
             self._known(function, "question", asked_of_services(), (*asked_of_services(), *questions), questions)
         least, most = (question.least, question.most) if question else (1, 1)
         form = question.form if question else f"{function}(SERVICE)"
         own = arguments
-        last = arguments[-1] if question in OF_SYSTEMS and len(arguments) > least else None
+        last = arguments[-1] if question in language().of_systems and len(arguments) > least else None
         if isinstance(last, conditions.Word) and (len(own) == most + 1 or self._is_service(last.text)):
             self._must_be(function, last.text, "SERVICE")
             own = arguments[:-1]

@@ -18,9 +18,9 @@ from playground.session.language.grammar import is_bare, lexed, literals, parser
 from playground.session.language.keywords import read
 from playground.session.language.quoting import write_place
 from playground.session.language.steps import HOLDINGS
-from playground.session.language.table import COMMANDS, QUESTIONS, SELECTORS, STEPS, roles
+from playground.session.language.table import COMMANDS, STEPS, language, roles
 from playground.session.language.validity import messages_of
-from playground.session.plugin.registry import forms, system_of
+from playground.session.plugin.registry import all_forms, system_of
 
 if TYPE_CHECKING:
     from playground.session.spec import Spec
@@ -50,9 +50,8 @@ NAMES: tuple[tuple[str, tuple[str, ...]], ...] = (
     ("postpone", ("TIMER",)),
     ("let", ()),
     ("as", ()),
-    *(each for room in forms().values() for each in room.names.items()),
 )
-"""Suggestions by the words that precede them, from all rooms; see `Forms.names`."""
+"""Suggestions by the words that precede them. Systems add theirs by `Forms.names`."""
 
 VERBS = tuple(dict.fromkeys(each.verb for each in (*COMMANDS, *STEPS)))
 
@@ -116,7 +115,7 @@ def _fits(word: str, token: Token) -> bool:
 
 def _flags(tokens: list[Token], accepted: set[str]) -> list[str]:
     """The verb's flags that are not present yet and are compatible with those that are."""
-    kinds = [flags for room in forms().values() for name, flags in room.flags.items() if name in accepted]
+    kinds = [flags for room in all_forms().values() for name, flags in room.flags.items() if name in accepted]
     given = [str(each).split()[0] for each in tokens if each.type.endswith(("_FLAG", "_SWITCH"))]
     barred = {*given, *(other for kind in kinds for flag in given for other in kind.excludes.get(flag, ()))}
     offers = _of_the_last_verb(tokens, {words: flags for kind in kinds for words, flags in kind.behind.items()})
@@ -134,7 +133,7 @@ def _of_the_last_verb(tokens: list[Token], behind: Mapping[str, tuple[str, ...]]
 
 def _amounts(flag: Token) -> tuple[str, ...]:
     """The only suggestions after a flag; empty if it takes no amount, or any amount."""
-    kinds = (room.flags[flag.type] for room in forms().values() if flag.type in room.flags)
+    kinds = (room.flags[flag.type] for room in all_forms().values() if flag.type in room.flags)
     return next((kind.amounts[flag] for kind in kinds if flag in kind.amounts), ())
 
 
@@ -145,7 +144,8 @@ def _names(tokens: list[Token], accepted: set[str], cluster: ClusterNames) -> li
     """The names that can follow `tokens`."""
     if not accepted & {"NAME", "PATH", "ZNODE"}:
         return []
-    fitting = [(len(words.split()), names) for words, names in NAMES if _follow(tokens, words)]
+    known = (*NAMES, *(each for own in all_forms().values() for each in own.names.items()))
+    fitting = [(len(words.split()), names) for words, names in known if _follow(tokens, words)]
     if fitting:
         most = max(length for length, _ in fitting)
         return cluster.named(name for length, names in fitting if length == most for name in names)
@@ -164,9 +164,9 @@ def _by_the_last_word(tokens: list[Token], cluster: ClusterNames) -> list[str] |
         case ["LPAR"]:
             return _arguments(str(tokens[-2]), cluster)
         case ["UNTIL" | "EXPECT" | "AND" | "OR" | "NOT"]:
-            return [*cluster.roles, *(f"{each.name}(" for each in QUESTIONS)]
+            return [*cluster.roles, *(f"{each.name}(" for each in language().questions)]
         case ["SHOW"]:
-            return [HOLDINGS, *(f"{each.name}(" for each in QUESTIONS)]
+            return [HOLDINGS, *(f"{each.name}(" for each in language().questions)]
         case ["COMPARISON"]:
             return [*cluster.nodes, *roles()]
         case _:
@@ -182,7 +182,9 @@ def _nodes(accepted: set[str], cluster: ClusterNames) -> list[str]:
 
 def _arguments(function: str, cluster: ClusterNames) -> list[str]:
     """Suggestions for the first argument in the form of the question or selector."""
-    known = [(each.name, each.form) for each in QUESTIONS] + [(each.verb, each.form) for each in SELECTORS]
+    known = [(each.name, each.form) for each in language().questions] + [
+        (each.verb, each.form) for each in language().selectors
+    ]
     form = next((form for name, form in known if name == function), f"{function}(SERVICE)")
     match form.partition("(")[2].split(",")[0].split("[")[0].strip(" )"):
         case "NODE":

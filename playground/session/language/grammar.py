@@ -1,13 +1,12 @@
 """Parses text into values, and explains a syntax error in one sentence.
 
 The grammar is `language.lark`. An error states the place, line, column and the nearest valid word. The parser is built
-once, when the first line is read.
+when the first line is read.
 """
 
 from __future__ import annotations
 
 import re
-from functools import cache
 from itertools import pairwise
 
 from lark import Lark, Token, Tree
@@ -21,10 +20,10 @@ from playground.session.language.keywords import NAME, RESERVED, Reading, read
 from playground.session.language.names import IT, Names
 from playground.session.language.parser_tables import load_parser
 from playground.session.language.steps import Step
-from playground.session.language.table import COMMANDS, STEPS
+from playground.session.language.table import STEPS, language
 from playground.session.language.values import Command
 from playground.session.language.words import GrammarError
-from playground.session.plugin.registry import forms
+from playground.session.plugin.registry import all_forms, cached_per_language
 
 WORDS = {
     "NAME": "a name",
@@ -42,9 +41,8 @@ WORDS = {
     "MESSAGE": "a message's number like #48",
     "ARROW": '"->" or "--"',
     "COMPARISON": "a comparison like ==",
-    **{name: words for room in forms().values() for name, words in room.terminals.items()},
 }
-"""Descriptions in error messages for terminals without a fixed text."""
+"""Descriptions in error messages for terminals without a fixed text. Systems add theirs by `Forms.terminals`."""
 
 LONGEST_SENTENCE = 65_536
 """The maximum length of a sentence in characters; parsing can take a kilobyte of memory for each."""
@@ -56,13 +54,13 @@ MANY = 5
 """From this number of alternatives on, an error message does not list them."""
 
 
-@cache
+@cached_per_language
 def parser() -> Lark:
     """The parser of commands, steps and conditions."""
     return load_parser()
 
 
-@cache
+@cached_per_language
 def keywords() -> frozenset[str]:
     """The words of the grammar. All but those in `RESERVED` are names as well."""
     return frozenset(word for word in literals().values() if NAME.fullmatch(word))
@@ -73,7 +71,7 @@ def is_bare(text: str) -> bool:
     return bool(NAME.fullmatch(text)) and text not in RESERVED
 
 
-@cache
+@cached_per_language
 def literals() -> dict[str, str]:
     """The fixed text of each terminal that has one, by the terminal's name in the grammar."""
     return {each.name: each.pattern.value for each in parser().terminals if each.pattern.type == "str"}
@@ -246,7 +244,7 @@ def _wrong_flag(token: Token, before: Token | None, expected: set[str], text: st
 def _flags(terminals: set[str]) -> dict[str, tuple[str, ...]]:
     """The flags that these terminals of the grammar stand for, each with examples of its value."""
     found: dict[str, tuple[str, ...]] = {}
-    for room in forms().values():
+    for room in all_forms().values():
         for flags in (each for terminal, each in room.flags.items() if terminal in terminals):
             examples = (example.partition(" ") for behind in flags.behind.values() for example in behind)
             found.update({flag: (value,) if value else () for flag, _, value in examples} | dict(flags.amounts))
@@ -285,7 +283,9 @@ def _misspelt(token: Token | None, words: list[str]) -> bool:
 
 def _no_verb(token: Token) -> str:
     """Explain a name at the start of a command: only a service can stand there, and the colon is missing."""
-    words = sorted({each.verb for each in (*COMMANDS, *STEPS)})
+    words = sorted({each.verb for each in (*language().commands, *STEPS)})
+    if simple := next((each for each in language().commands if each.form.startswith(f"SERVICE: {token} ")), None):
+        return f'"{token}" follows the name of its service, as in "{simple.example}"'
     if token in words:
         return f'"{token}" is a step of scenarios, not a command'
     return f'there is no command "{brief(token)}"{nearest(token, words) or "; see what there is under help"}'
@@ -293,9 +293,10 @@ def _no_verb(token: Token) -> str:
 
 def _listed(expected: set[str]) -> str:
     fixed = [literals()[each] for each in sorted(expected) if each in literals()]
-    verbs = [word for word in fixed if any(word == each.verb for each in COMMANDS)]
+    verbs = [word for word in fixed if any(word == each.verb for each in language().commands)]
     words = [f'"{word}"' for word in fixed if word not in verbs or len(verbs) < MANY]
-    open_ = [WORDS[each] for each in sorted(expected) if each in WORDS]
+    described = WORDS | {name: text for own in all_forms().values() for name, text in own.terminals.items()}
+    open_ = [described[each] for each in sorted(expected) if each in described]
     every = open_ + words + (["a command"] if len(verbs) >= MANY else [])
     every += ["the end of the line"] if "$END" in expected else []
     return " or ".join([", ".join(every[:-1]), every[-1]] if len(every) > 1 else every)
@@ -304,6 +305,6 @@ def _listed(expected: set[str]) -> str:
 def _example(text: str) -> str:
     """A valid example that begins with the same verb, and has the same keyword after it if possible."""
     verb, *rest = text.split(maxsplit=2)
-    examples = [each.example for each in (*COMMANDS, *STEPS) if each.verb == verb]
+    examples = [each.example for each in (*language().commands, *STEPS) if each.verb == verb]
     found = max(examples, key=lambda each: bool(rest) and rest[0] in keywords() and rest[0] in each.split(), default="")
     return f', as in "{found}"' if found else ""

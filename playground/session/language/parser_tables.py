@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import json
 import re
-from functools import cache
 from hashlib import sha256
 from importlib.resources import files
 from pathlib import Path
@@ -18,40 +17,75 @@ from typing import Any
 
 import lark
 from lark import Lark
+from lark.exceptions import GrammarError, LexError
 from lark.grammar import Rule
 from lark.lexer import TerminalDef
 
-from playground.session.plugin.registry import forms
+from playground.io.errors import BadInput
+from playground.session.language.table import Language
+from playground.session.plugin.forms import Forms
+from playground.session.plugin.registry import all_forms, cached_per_language, forget_plugins, forms
 
 GRAMMAR, TABLES = "language.lark", "language.json"
 
 
-@cache
+@cached_per_language
 def grammar() -> str:
     """The whole grammar, in Lark's notation."""
-    common = files(__package__).joinpath(GRAMMAR).read_text(encoding="utf-8")
-    rooms = forms().values()
+    rooms = all_forms().values()
     requests = "\n     | ".join(form.grammar for room in rooms for form in room.commands if form.grammar)
     rules = "\n".join(room.rules for room in rooms if room.rules)
-    return f"{common.replace('%REQUESTS%', requests)}\n{rules}"
+    return f"{_common().replace('%REQUESTS%', requests)}\n{rules}"
 
 
-@cache
+@cached_per_language
 def owners() -> dict[str, str]:
     """The room that builds each rule which the common grammar does not have, by the rule's name or alias."""
-    found = {}
-    for name, room in forms().items():
-        text = "\n".join((room.rules, *(form.grammar for form in room.commands)))
-        for rule in re.findall(r"->\s*(\w+)|^[?!]?([a-z_]+):", text, re.MULTILINE):
-            found[rule[0] or rule[1]] = name
-    return found
+    return {rule: name for name, own in all_forms().items() for rule in _rules_of(own)}
+
+
+def _rules_of(own: Forms) -> list[str]:
+    return _rules("\n".join((own.rules, *(form.grammar for form in own.commands))))
+
+
+def _rules(source: str) -> list[str]:
+    return [alias or name for alias, name in re.findall(r"->\s*(\w+)|^[?!]?([a-z_]+):", source, re.MULTILINE)]
+
+
+def _common() -> str:
+    return files(__package__).joinpath(GRAMMAR).read_text(encoding="utf-8")
 
 
 def load_parser() -> Lark:
-    """The parser, made from the grammar if its tables are not there."""
-    source = grammar()
-    found = _shipped()
-    return _restored(found) if found.get("of") == fingerprint(source) else make_parser(source)
+    """The parser, made from the grammar if its tables are not there. Raises BadInput if a plug-in does not fit in."""
+    source, found = grammar(), _shipped()
+    plugins = [name for name in all_forms() if name not in forms()]
+    try:
+        if sentence := next(filter(None, map(_misfit, plugins)), ""):
+            raise GrammarError(sentence)
+        return _restored(found) if found.get("of") == fingerprint(source) else make_parser(source)
+    except (GrammarError, LexError) as error:
+        if not plugins:
+            raise
+        forget_plugins()  # The other clusters of this process still have a language.
+        reason = " ".join(str(error).split())
+        raise BadInput(f"the commands of {' and '.join(plugins)} do not fit into the language: {reason}") from None
+
+
+def _misfit(plugin: str) -> str:
+    """What Lark would not notice: a name that another part of the language has, or a form that nothing implements."""
+    own = all_forms()[plugin]
+    others = [each for name, each in all_forms().items() if name != plugin]
+    rest = Language(others)
+    rules = {*_rules(_common()), *(rule for each in others for rule in _rules_of(each))}
+    functions = {*(each.name for each in rest.questions), *rest.places, *rest.roles}
+    if taken := next((each for each in _rules_of(own) if each in rules), ""):
+        return f'there already is a rule or alias "{taken}"; choose another name'
+    if taken := next((name for name in (*(each.name for each in own.questions), *own.places) if name in functions), ""):
+        return f'there already is a question or selector "{taken}"; choose another name'
+    if _rules_of(own) and not own.verbs:
+        return "its forms have a grammar, but name no module as `verbs`"
+    return "its forms have questions, but name no module as `answers`" if own.questions and not own.answers else ""
 
 
 def _shipped() -> dict[str, Any]:

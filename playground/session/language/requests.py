@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Callable
-from functools import cache
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -17,7 +16,7 @@ import msgspec
 from algorithms import kv
 from algorithms.machine import Record
 from playground.session.language.values import Named, PluginRequest
-from playground.session.plugin.registry import command_packages
+from playground.session.plugin.registry import all_forms, cached_per_language, command_packages
 
 if TYPE_CHECKING:
     from playground.session.language.resolve import Resolution
@@ -76,7 +75,7 @@ def _written(value: kv.Value) -> str:
     return json.dumps(value, ensure_ascii=not str(value).isprintable())
 
 
-@cache
+@cached_per_language
 def request_of(kind: type[Record]) -> Request | None:
     """The row for this type of request; None if no command makes such a request."""
     if kind is PluginRequest:
@@ -89,12 +88,12 @@ def request_of(kind: type[Record]) -> Request | None:
 
 
 def _verbs(room: str) -> Any:
-    return import_module(f"playground.systems.{room}.verbs")
+    return import_module(all_forms()[room].verbs)
 
 
 def _is_loaded(room: str) -> bool:
     """Whether the room's verbs are loaded. Loaded rooms are searched first, to avoid loading others."""
-    return f"playground.systems.{room}.verbs" in sys.modules
+    return all_forms()[room].verbs in sys.modules
 
 
 def verb_of(request: Record) -> str:

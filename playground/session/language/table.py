@@ -1,6 +1,6 @@
 """Every command, selector, step and question with its form, one line of help and an example.
 
-Those of the systems are in `forms.py` of each room; faults and steps are here. Help texts, the reference and tests all
+Each system declares its own in a `Forms`; faults and steps are here. Help texts, the reference and tests all
 use this table. Each verb of the grammar has a form, and each example can be parsed.
 """
 
@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from playground.session.plugin.forms import Form, Question
-from playground.session.plugin.registry import forms, from_elsewhere
+from playground.session.plugin.forms import Form, Forms, Question
+from playground.session.plugin.registry import all_forms, cached_per_language, forms, from_elsewhere
 
 _FAULTS: tuple[Form, ...] = (
     Form("kill", "kill NODES", "end the process; its disk keeps what was written", "kill leader(raft)"),
@@ -241,15 +241,6 @@ _QUESTIONS: tuple[Question, ...] = (
     ),
 )
 
-_FORMS = tuple(forms().values())
-
-COMMANDS = (*_FAULTS, *(each for room in _FORMS for each in room.commands))
-"""In the order in which help shows them. NODES are names or selectors (`SELECTORS`), LINKS are `NODES -> NODES` or
-`NODES -- NODES`, and `*` at an end of a link is every other node, clients included. MESSAGE is the type of a message,
-such as `AppendEntries`."""
-
-SELECTORS = (*(each for room in _FORMS for each in room.selectors), *_SELECTORS)
-"""Words that choose nodes when the command runs. Recordings have the names that were chosen."""
 
 STEPS: tuple[Form, ...] = (
     Form(
@@ -311,34 +302,53 @@ STEPS: tuple[Form, ...] = (
 )
 """The lines of a scenario other than commands. `it` is the node that the previous command named."""
 
-OF_SYSTEMS = tuple(each for room in _FORMS for each in room.questions)
-"""The questions about one system. Each takes the name of a service as a further argument."""
 
-QUESTIONS = (*_QUESTIONS, *OF_SYSTEMS)
-"""The functions of conditions, apart from `ROLE(SERVICE)`. A comparison with a missing value is never true."""
+class Language:
+    """The common forms, and those that these systems add."""
 
-NUMBERED = tuple(each.verb for each in SELECTORS if "NUMBER" in each.form)
-"""Selectors that take a number after the key."""
+    def __init__(self, systems: Sequence[Forms]) -> None:
+        self.commands = (*_FAULTS, *(each for own in systems for each in own.commands))
+        """In the order in which help shows them. NODES are names or selectors, LINKS are `NODES -> NODES` or
+        `NODES -- NODES`, and `*` at an end of a link is every other node, clients included. MESSAGE is the type of a
+        message, such as `AppendEntries`."""
+        self.selectors = (*(each for own in systems for each in own.selectors), *_SELECTORS)
+        """Words that choose nodes when the command runs. Recordings have the names that were chosen."""
+        self.numbered = tuple(each.verb for each in self.selectors if "NUMBER" in each.form)
+        """Selectors that take a number after the key."""
+        self.places = tuple(each for own in systems for each in own.places)
+        """Selectors whose argument is not a service."""
+        self.roles = (*_ROLES, *(each for own in systems for each in own.roles))
+        self.of_systems = tuple(each for own in systems for each in own.questions)
+        """The questions about one system. Each takes the name of a service as a further argument."""
+        self.questions: tuple[Question, ...] = (*_QUESTIONS, *self.of_systems)
+        """The functions of conditions, apart from `ROLE(SERVICE)`. A comparison with a missing value is never true."""
 
-ROLES = ("leader", "follower", "candidate", "pre_candidate", *(each for room in _FORMS for each in room.roles))
-"""The roles of machines in all services."""
+
+_ROLES = ("leader", "follower", "candidate", "pre_candidate")
+
+
+@cached_per_language
+def language() -> Language:
+    """The language with the plug-ins that are in use."""
+    return Language(tuple(all_forms().values()))
+
+
+BUILT_IN = Language(tuple(forms().values()))
+"""The language without plug-ins, as the reference describes it."""
+COMMANDS, SELECTORS, QUESTIONS = BUILT_IN.commands, BUILT_IN.selectors, BUILT_IN.questions
 
 
 def question_for(name: str, words: Sequence[str]) -> Question | None:
     """The question that is meant by this name with these arguments; None if there is none."""
-    named = (each for each in QUESTIONS if each.name == name)
+    named = (each for each in language().questions if each.name == name)
     return next((each for each in named if not each.only or ", ".join(words) in each.only), None)
 
 
 def roles() -> tuple[str, ...]:
-    """`ROLES`, and those of the systems of other packages, which are loaded for that."""
-    return (*ROLES, *(role for system in from_elsewhere() for role in system.inspection.roles))
+    """The language's roles, and those of all installed plug-ins, which are loaded for that."""
+    return (*language().roles, *(role for system in from_elsewhere() for role in system.inspection.roles))
 
 
 def asked_of_services() -> tuple[str, ...]:
     """What a condition can ask as `WORD(SERVICE)`, beyond `QUESTIONS`: roles, and questions of other packages."""
     return (*roles(), *(question for system in from_elsewhere() for question in system.inspection.questions))
-
-
-PLACES = tuple(each for room in _FORMS for each in room.places)
-"""Selectors whose argument is not a service."""

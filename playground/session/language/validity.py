@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from playground.session.language.names import IT, Names
 from playground.session.language.values import Ask, InRole
-from playground.session.plugin.registry import names, system_of
+from playground.session.plugin.registry import load_system, names, system_of
 
 if TYPE_CHECKING:
     from playground.session.language.names import Saying
@@ -51,5 +51,5 @@ def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:
         case _:
             if any(saying.place in system_of(each.kind).inspection.selectors for each in services):
                 return ""
-            owner = next((each for each in names() if saying.place in system_of(each).inspection.selectors), "")
+            owner = next((each for each in names() if saying.place in load_system(each).inspection.selectors), "")
             return f"{saying.place}() is asked of a service of kind {owner}, and this cluster has none"

@@ -18,7 +18,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.session.language import values
 from playground.session.language.names import IT, Names, no_such
-from playground.session.language.table import NUMBERED, PLACES, ROLES, SELECTORS, roles
+from playground.session.language.table import language, roles
 
 if TYPE_CHECKING:
     from playground.session.language.names import Saying
@@ -65,7 +65,7 @@ class Words(Transformer[Token, Any]):
     # ------------------------------------------------------------ words and amounts
 
     def _node(self, token: Token) -> str:
-        words = (*self._names.nodes, *(each.verb for each in SELECTORS)) if self._names else ()
+        words = (*self._names.nodes, *(each.verb for each in language().selectors)) if self._names else ()
         known = (*self._names.nodes, IT) if self._names else None
         return self._known(token, "node", known, words)
 
@@ -127,7 +127,7 @@ class Words(Transformer[Token, Any]):
 
     def named(self, name: Token) -> values.Who:
         """A role without a service stays a name, since only the cluster says whether a node is called that."""
-        if self._names is not None and name in ROLES and name not in self._names.nodes:
+        if self._names is not None and name in language().roles and name not in self._names.nodes:
             refusals = [self._names.refusal(values.InRole(str(name), each)) for each in self._names.services]
             if refusals and all(refusals):
                 raise GrammarError(name, refusals[0])
@@ -136,9 +136,9 @@ class Words(Transformer[Token, Any]):
 
     def picked(self, what: Token, whose: Token, number: Token | None) -> values.Who:
         """A role in a service, or the node responsible for a key."""
-        if what in PLACES:
+        if what in language().places:
             return self._placed(what, whose, number)
-        known = (*(ROLES if what in ROLES else roles()), *PLACES)
+        known = (*(language().roles if what in language().roles else roles()), *language().places)
         role = self._known(what, "role", known, known)
         if number is not None or whose.type != "NAME":
             raise GrammarError(number or whose, f"{what} takes a service; write {what}(SERVICE)")
@@ -147,8 +147,9 @@ class Words(Transformer[Token, Any]):
         return selected
 
     def _placed(self, place: Token, key: Token, number: Token | None) -> values.Who:
-        if (place in NUMBERED) != (number is not None):
-            form = f"{place}(KEY, NUMBER), where the owner is number 1" if place in NUMBERED else f"{place}(KEY)"
+        is_numbered = place in language().numbered
+        if is_numbered != (number is not None):
+            form = f"{place}(KEY, NUMBER), where the owner is number 1" if is_numbered else f"{place}(KEY)"
             raise GrammarError(number or place, f"{place} takes other arguments; write {form}")
         if number is not None and int(number) < 1:
             raise GrammarError(number, f"replicas are numbered from 1, not {number}")

@@ -13,7 +13,7 @@ from playground.session.language.faults import OF_LINKS, OF_NODES
 from playground.session.language.keywords import RESERVED
 from playground.session.language.quoting import quote, write_key, write_number, write_place, write_value
 from playground.session.language.requests import request_of
-from playground.session.language.table import NUMBERED
+from playground.session.language.table import language
 
 
 def write(command: values.Command) -> str:
@@ -66,7 +66,7 @@ def write_who(who: values.Who) -> str:
         case values.InRole(role, service):
             return f"{role}({service})"
         case values.PlaceSelector(place, key, number):
-            return f"{place}({write_place(key)}{f', {number}' if place in NUMBERED else ''})"
+            return f"{place}({write_place(key)}{f', {number}' if place in language().numbered else ''})"
         case values.Some(choice):
             return choice.value
         case values.But(inner, without):

@@ -1,1 +1,6 @@
-"""The plug-in API: what a system provides (`system`), and where the playground finds it (`registry`)."""
+"""The plug-in API: what a system provides, and where the playground finds it.
+
+`system` has `System` and exports its parts, which are defined in `machines`, `requests`, `inspection`, `checking`,
+`faults` and `showing`. `forms` describes additions to the command language, and `adapter` a protocol for real clients.
+`registry` finds systems by name. `flat` keeps the interface of release 0.1.0 working.
+"""

@@ -75,7 +75,7 @@ def _override(system: Any, old: str, value: Any) -> None:
         force_setattr(system, name, replace(original, **{new: value}))
         return
     part = copy(original)
-    if old == "check_workload":  # Such a function reads any released field, and refuses those that it does not know.
+    if old in ("check_workload", "operations"):  # These functions may read any released field.
         part.default = flattened(part.default)
     if name in _PICKLED:
         setattr(part, _PICKLED[name], getattr(original, _PICKLED[name]))
@@ -231,7 +231,7 @@ def strange_to(known: Sequence[str], workload: ReleasedWorkload) -> str:
 def without_strange(table: Table, system: str, default: Any) -> Table:
     """The table [workload] without the released keys of other systems. Raises BadInput if one of them asks for work."""
     strange = {key: value for key, value in table.values.items() if key in _UNUSED and key not in asdict(default)}
-    if not strange:
+    if not strange or not type(default).__module__.startswith("playground."):  # A plug-in's record never had them.
         return table
     given = Table(strange, table.where, table.source, table.path).settings(flat_workload(), _RANGES, flattened(default))
     _refuse_strange(table, system, default, given)

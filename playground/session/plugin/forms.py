@@ -1,7 +1,8 @@
 """Describes the command language: the form of each command, selector and question, its help and an example.
 
-The room of each system has a module `forms` with a value `FORMS`. Grammar, help and completion are made from all of
-them. These modules import no algorithm, so that the language loads quickly.
+A system declares all that it adds in one `Forms`, from which grammar, help and completion are made. A built-in system
+has it as `FORMS` in its module `forms`, which imports no algorithm, so that the language loads quickly. A plug-in has
+it as `Requests.forms`.
 """
 
 from __future__ import annotations
@@ -69,3 +70,9 @@ class Forms(Record, frozen=True):
     """
     flags: Mapping[str, Flags] = {}
     """What completion offers for flags, by their terminal."""
+    verbs: str = ""
+    """The module that implements the commands. Its class `Verbs`, a subclass of `language.words.Words`, has a method
+    for each rule and alias of the grammar. Its table `REQUESTS` has a `language.requests.Request` for each record that
+    those methods return."""
+    answers: str = ""
+    """The module whose table `ANSWERS` has a function for each question; see `runs.inquiry.Answer`."""

@@ -1,16 +1,21 @@
 """The systems that a cluster can run, by name: where a new one is plugged in.
 
-A system of this package has a room of its name with a module `system`, which exports the value `SYSTEM`. Packages of
-others name theirs by an entry point of the group `cluster_playground.systems`. A system is imported when it is first
-needed, so that a run loads only those that are in it.
+A built-in system has a package of its name with a module `system`, which exports the value `SYSTEM`. A plug-in names
+its value by an entry point of the group `cluster_playground.systems`. A system is imported when it is first needed, so
+that a run loads only those that are in it.
+
+The command language is made from the `Forms` of the systems. It always has those of the built-in ones, for which the
+parser's tables are shipped. Those of a plug-in join when it is first used, so an installed plug-in costs other runs
+nothing.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
 from importlib import import_module
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from playground.io.errors import BadInput, nearest
 
@@ -21,9 +26,9 @@ if TYPE_CHECKING:
     from playground.session.plugin.system import System
 
 BUILT_IN = ("raft", "ring", "paxos", "synod", "broker", "keeper", "primary_backup", "balancer", "maelstrom")
-"""The rooms of this package, in the order of help texts. A cluster that names no service runs the first."""
+"""The built-in systems, in the order of help texts. A cluster that names no service runs the first."""
 SIDE_BY_SIDE = ("raft", "ring", "paxos", "broker", "keeper")
-"""Those with a `demo_workload`. Loading the others only to ask would delay the first screen."""
+"""Those with a `Demo.workload`. Loading the others only to ask would delay the first screen."""
 LANGUAGE_PACKAGES = (
     "store",
     "replicated",
@@ -36,9 +41,9 @@ LANGUAGE_PACKAGES = (
     "primary_backup",
     "balancer",
 )
-"""The rooms that add commands or questions to the command language, in the order of help texts."""
+"""The packages that add commands or questions to the command language, in the order of help texts."""
 HOSTS = ("trio_program",)
-"""The rooms that have no algorithm, and run the programs that a scenario names. Lists of systems leave them out."""
+"""The systems that have no algorithm, and run the programs that a scenario names. Lists of systems leave them out."""
 OWN_CODE = "maelstrom"
 """The system whose servers are a person's own code."""
 GROUP = "cluster_playground.systems"
@@ -53,17 +58,6 @@ def _from_elsewhere() -> dict[str, EntryPoint]:
     return {each.name: each for each in found if each.name not in BUILT_IN}
 
 
-def command_packages() -> tuple[str, ...]:
-    """The rooms with commands of their own."""
-    return tuple(name for name, room in forms().items() if room.commands)
-
-
-@cache
-def forms() -> dict[str, Forms]:
-    """What each room adds to the command language, by the room's name."""
-    return {name: import_module(f"playground.systems.{name}.forms").FORMS for name in LANGUAGE_PACKAGES}
-
-
 def names() -> tuple[str, ...]:
     """Every system there is."""
     return (*BUILT_IN, *_from_elsewhere())
@@ -71,7 +65,16 @@ def names() -> tuple[str, ...]:
 
 @cache
 def system_of(name: str) -> System:
-    """The system of this name. Raises BadInput."""
+    """The system of this name, ready for use: the command language now has its forms. Raises BadInput."""
+    system = load_system(name)
+    if name not in (*BUILT_IN, *HOSTS):
+        _JOINED[f"the plug-in {name}"] = system.requests.language(name)
+        _language_changed()
+    return system
+
+
+def load_system(name: str) -> System:
+    """The system of this name, only to look at. Raises BadInput."""
     if name in BUILT_IN or name in HOSTS:
         found: System = import_module(f"playground.systems.{name}.system").SYSTEM
         return found
@@ -86,7 +89,7 @@ def from_elsewhere() -> tuple[System, ...]:
     found = []
     for name in _from_elsewhere():
         with suppress(BadInput):
-            found.append(system_of(name))
+            found.append(load_system(name))
     return tuple(found)
 
 
@@ -104,3 +107,45 @@ def _loaded(entry: EntryPoint) -> System:
             f"the system {entry.name} ({entry.value}) was made for seam {seam}, and this is seam {API_VERSION}"
         )
     return found
+
+
+# ---------------------------------------------------------------- the command language
+
+Function = TypeVar("Function", bound=Callable[..., Any])
+
+_JOINED: dict[str, Forms] = {}
+_CACHES: list[Any] = []
+
+
+@cache
+def forms() -> dict[str, Forms]:
+    """What each built-in package adds to the command language, by its name."""
+    return {name: import_module(f"playground.systems.{name}.forms").FORMS for name in LANGUAGE_PACKAGES}
+
+
+def all_forms() -> dict[str, Forms]:
+    """`forms`, and those of the plug-ins that are in use."""
+    return forms() | _JOINED
+
+
+def command_packages() -> tuple[str, ...]:
+    """The keys of `all_forms` that have commands with a grammar."""
+    return tuple(name for name, each in all_forms().items() if each.verbs)
+
+
+def cached_per_language(function: Function) -> Function:
+    """Like `functools.cache`, for what is made from `all_forms`: it is made again when a plug-in has joined."""
+    _CACHES.append(cache(function))
+    return cast(Function, _CACHES[-1])
+
+
+def forget_plugins() -> None:
+    """Take the plug-ins' forms out of the language, until they are used again."""
+    _JOINED.clear()
+    system_of.cache_clear()
+    _language_changed()
+
+
+def _language_changed() -> None:
+    for each in _CACHES:
+        each.cache_clear()

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
+from msgspec.structs import replace
+
 from algorithms import kv
 from algorithms.machine import Record
 from nodes.world import World
@@ -12,6 +14,7 @@ from playground.checks.histories.history import KvReading, Reading
 from playground.io.tables import Table
 from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask
+from playground.session.plugin.forms import Form, Forms
 from playground.session.workload import KvOperations, KvWorkload, Operations, WorkloadSpec
 
 if TYPE_CHECKING:
@@ -37,15 +40,27 @@ class Requests:
 
     verbs: tuple[str, ...] = ()
     """The verbs of the command language that its clients understand, such as `put`."""
+    forms: Forms = Forms()
+    """The commands, selectors and questions that a plug-in adds to the language."""
     commands: Mapping[str, type[Record]] = {}
-    """Simple commands that follow the name of the service (`token: pass n2 5`) and need no grammar. Each becomes this
-    record, whose fields are the arguments in order."""
+    """A shorthand for commands that follow the name of the service (`token: pass n2 5`) and need no grammar. Each
+    becomes this record, whose fields are the arguments in order and whose docstring is the help."""
     reading: Reading = KvReading()
     """How its operations are written in histories."""
 
+    def language(self, system: str) -> Forms:
+        """`forms`, with a form for each of `commands`."""
+        simple = []
+        for verb, record in self.commands.items():
+            words = " ".join((verb, *(each.upper() for each in record.__struct_fields__)))
+            summary = " ".join((record.__doc__ or "").strip().partition("\n\n")[0].split()).removesuffix(".")
+            simple.append(Form(verb, f"SERVICE: {words} [on CLIENT]", summary, f"{system}: {words}"))
+        return replace(self.forms, commands=(*self.forms.commands, *simple))
+
     def refusal(self, ask: Ask, service: str) -> str:
         """A sentence if no service of this kind can ever do what is asked; otherwise empty."""
-        verb, known = verb_of(ask.wish), (*self.verbs, *self.commands)
+        verb = verb_of(ask.wish)
+        known = dict.fromkeys((*self.verbs, *(each.verb for each in self.forms.commands), *self.commands))
         return "" if verb in known else f'{service} has no command "{verb}"; it has {", ".join(known)}'
 
     def resolve(self, ask: Ask, service: ServiceSpec, world: World) -> Ask:
@@ -73,6 +88,8 @@ class Workloads:
 
     def __init__(self, default: WorkloadSpec | None = None) -> None:
         self.default = default or self.default
+        if not self.default.MIX:
+            raise TypeError(f"{type(self.default).__name__} must name its operations in `MIX`.")
 
     def operations(self, workload: Any) -> Operations:
         """Create what turns the workload's draws into requests, for one life of one client."""

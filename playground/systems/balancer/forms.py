@@ -5,6 +5,7 @@ from __future__ import annotations
 from playground.session.plugin.forms import Form, Forms, Question
 
 FORMS = Forms(
+    answers="playground.systems.balancer.questions",
     selectors=(
         Form("balancer", "balancer(SERVICE)", "a random load balancer", "balancer(balancer)"),
         Form("worker", "worker(SERVICE)", "a random worker", "worker(balancer)"),

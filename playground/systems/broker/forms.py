@@ -53,6 +53,8 @@ FLAGS = Flags(
 )
 
 FORMS = Forms(
+    verbs="playground.systems.broker.verbs",
+    answers="playground.systems.broker.questions",
     commands=(
         Form(
             "topic",

@@ -58,6 +58,8 @@ OF_ZNODES = (
 """Words after which a path follows."""
 
 FORMS = Forms(
+    verbs="playground.systems.keeper.verbs",
+    answers="playground.systems.keeper.questions",
     commands=(
         Form(
             "create",

@@ -8,6 +8,7 @@ from __future__ import annotations
 from playground.session.plugin.forms import Forms, Question
 
 FORMS = Forms(
+    answers="playground.systems.paxos.questions",
     questions=(
         Question(
             "no-ops",

@@ -12,6 +12,8 @@ FORCE_FLAG.5: /--force(?=\s*($|#|(on|then|after|refused)\b))/
 """
 
 FORMS = Forms(
+    verbs="playground.systems.replicated.verbs",
+    answers="playground.systems.replicated.questions",
     commands=(
         Form(
             "transfer",

@@ -15,6 +15,8 @@ WEIGHT_FLAG.4: /--weight(?=\s+[-+.\d])/
 """
 
 FORMS = Forms(
+    verbs="playground.systems.ring.verbs",
+    answers="playground.systems.ring.questions",
     commands=(
         Form(
             "delete",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from playground.session.plugin.forms import Form, Forms
 
 FORMS = Forms(
+    verbs="playground.systems.servers.verbs",
     commands=(
         Form(
             "shut",
@@ -13,5 +14,5 @@ FORMS = Forms(
             "shut down n2",
             grammar='"shut" "down" node -> shut_down',
         ),
-    )
+    ),
 )

@@ -13,6 +13,8 @@ REACH_FLAG.4: /--[nrw](?=\s+\d+(?![\w.%]))/
 """
 
 FORMS = Forms(
+    verbs="playground.systems.store.verbs",
+    answers="playground.systems.store.questions",
     commands=(
         Form(
             "put",

@@ -8,6 +8,8 @@ from __future__ import annotations
 from playground.session.plugin.forms import Form, Forms, Question
 
 FORMS = Forms(
+    verbs="playground.systems.synod.verbs",
+    answers="playground.systems.synod.questions",
     commands=(
         Form(
             "propose",
