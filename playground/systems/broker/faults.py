@@ -1,4 +1,4 @@
-"""The misfortunes that a storm causes for brokers and their consumers.
+"""The random faults of brokers and their consumers.
 
 Partitions move, brokers shut down and restart, and members join and leave a group or pause.
 """
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class Drawn(NamedTuple):
-    """The random choices for one misfortune. All of them are drawn for every kind, so that each uses as many dice."""
+    """The random choices for one fault. All of them are drawn for every kind, so that each makes as many draws."""
 
     partition: TopicPartition
     node: str
@@ -35,7 +35,7 @@ class Drawn(NamedTuple):
 
 
 class BrokerFaults(Record, frozen=True, tag="BrokerStorm"):
-    """The storm on one broker service. It disturbs a topic, and a group with its clients."""
+    """The random faults of one broker service. They disturb a topic, and a group with its clients."""
 
     service: str
     topic: str = "orders"

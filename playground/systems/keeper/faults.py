@@ -1,4 +1,4 @@
-"""The misfortunes that a storm causes for the clients of a keeper, to test their sessions."""
+"""The random faults of the clients of a keeper, to test their sessions."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class KeeperFaults:
-    """The storm on one keeper."""
+    """The random faults of one keeper."""
 
     kinds = ("pause-client", "kill-client", "reconnect", "close-session")
 

@@ -1,4 +1,4 @@
-"""The misfortunes of a replicated log: leadership transfers and changes of the voters."""
+"""The random faults of a replicated log: leadership transfers and changes of the voters."""
 
 from __future__ import annotations
 

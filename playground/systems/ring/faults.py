@@ -1,4 +1,4 @@
-"""The misfortunes of a ring: members join and leave, and weights change."""
+"""The random faults of a ring: members join and leave, and weights change."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ if TYPE_CHECKING:
     from playground.session.plugin.faults import FaultDraws
 
 NEWCOMERS = 2
-"""The maximum number of nodes that a storm adds to the original ones."""
+"""The maximum number of nodes that random faults add to the original ones."""
 WEIGHTS = (0.5, 1.0, 1.5, 2.0, 3.0)
 
 
 class RingFaults:
-    """The misfortunes of a ring.
+    """The random faults of a ring.
 
     The members that may leave are chosen once. The others are as many as a key has replicas, so enough members remain
     whatever happens to each request.

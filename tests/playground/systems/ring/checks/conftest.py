@@ -18,7 +18,7 @@ from algorithms.ring.view import RingView
 from nodes.faults import Constant, Fault
 from nodes.world import World
 from playground.checks.verdict import CheckResult
-from playground.systems.ring.checks import judges
+from playground.systems.ring.checks import checkers
 
 MS = 1_000
 SECOND = 1_000_000
@@ -107,7 +107,7 @@ class Stage:
         for name in ("c1", "c2"):
             self.world.add_node(name, {"ring": Puppet})
         self.world.start()
-        (self.judge,) = judges(self.world, "ring", self.settings, ("c1", "c2"))
+        (self.judge,) = checkers(self.world, "ring", self.settings, ("c1", "c2"))
         self.world.add_observer(self.judge.observe)
         for name in nodes:
             self.act(name, Save("ring", self.ring))

@@ -23,7 +23,7 @@ from algorithms.ring.state import State
 from algorithms.ring.table import placement, span_of
 from nodes.faults import Calm, Fault, Heal, Kill, Lose, Partition, Pause, PowerLoss, Restart, Resume, SlowDisk
 from nodes.world import World
-from playground.systems.ring.checks import NAMES, RingChecker, judges
+from playground.systems.ring.checks import NAMES, RingChecker, checkers
 from playground.systems.ring.checks.holdings import Holdings
 
 SECOND = 1_000_000
@@ -48,7 +48,7 @@ class Play:
         self.written = 0
         self.judge: RingChecker | None = None
         if judged:
-            (self.judge,) = judges(self.world, "ring", self.settings, CLIENTS)
+            (self.judge,) = checkers(self.world, "ring", self.settings, CLIENTS)
             self.world.add_observer(self.judge.observe)
 
     def ask(self, command: object, client: str = "c1") -> None:
@@ -163,7 +163,7 @@ def test_watching_changes_nothing() -> None:
 def test_it_may_begin_to_watch_a_ring_under_way() -> None:
     play = Play(3, judged=False)
     play.run(2)
-    (play.judge,) = judges(play.world, "ring", play.settings, CLIENTS)
+    (play.judge,) = checkers(play.world, "ring", play.settings, CLIENTS)
     play.world.add_observer(play.judge.observe)
     play.inject(Kill("n2"))
     play.run(2)
