@@ -10,6 +10,7 @@ import re
 import tomllib
 from base64 import b64decode
 from collections.abc import Callable, Iterable
+from functools import cache
 from typing import Any, Literal, TypeVar, get_args, get_origin, get_type_hints
 
 import msgspec
@@ -186,9 +187,8 @@ class Table:
 
     def settings(self, kind: type[Settings], ranges: Ranges, usual: Settings | None = None) -> Settings:
         """The whole table as a record of settings, each within its range. Missing ones have the value in `usual`."""
-        hints = get_type_hints(kind, include_extras=True)
-        fields = msgspec.structs.fields(kind)
-        found = {each.name: self._setting(each.name, hints[each.name]) for each in fields if self.has(each.name)}
+        hints = _types_of_fields(kind)
+        found = {name: self._setting(name, hint) for name, hint in hints.items() if self.has(name)}
         self.finish()
         for key, value in found.items():
             if isinstance(value, int | float) and not isinstance(value, bool):
@@ -251,3 +251,10 @@ class Table:
 
 def _these(known: Iterable[str]) -> str:
     return f"; there are {', '.join(known)}"
+
+
+@cache
+def _types_of_fields(kind: type[msgspec.Struct]) -> dict[str, Any]:
+    """Evaluating the annotations takes longer than reading the rest of a scenario."""
+    hints = get_type_hints(kind, include_extras=True)
+    return {name: hints[name] for name in kind.__struct_fields__}

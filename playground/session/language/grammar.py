@@ -7,6 +7,7 @@ when the first line is read.
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 from itertools import pairwise
 
 from lark import Lark, Token, Tree
@@ -46,6 +47,9 @@ WORDS = {
 
 LONGEST_SENTENCE = 65_536
 """The maximum length of a sentence in characters; parsing can take a kilobyte of memory for each."""
+
+SHORT_SENTENCE = 120
+"""The maximum length of a sentence whose syntax tree is kept for the next time."""
 
 DEEPEST = 50
 """The maximum nesting of parentheses and of prefixes such as `not`."""
@@ -99,7 +103,8 @@ def _parse(text: str, start: str, where: str, line: int, names: Names | None):  
     if len(text) > LONGEST_SENTENCE:
         raise BadInput(f"{where}, line {line}: a line has {LONGEST_SENTENCE} characters at most, not {len(text)}")
     try:
-        return Builder(names).transform(_tree(text, start))
+        tree = _remembered_tree(parser(), text, start) if len(text) <= SHORT_SENTENCE else _tree(text, start)
+        return Builder(names).transform(tree)
     except VisitError as error:
         raise _retold(error.orig_exc, where, line) from None
     except GrammarError as error:
@@ -107,6 +112,12 @@ def _parse(text: str, start: str, where: str, line: int, names: Names | None):  
     except UnexpectedInput as error:
         column, sentence = _explain(error, text, start, names)
         raise BadInput(f"{where}, line {line}, column {column}: {sentence}") from None
+
+
+@lru_cache(maxsize=4_096)
+def _remembered_tree(_: Lark, text: str, start: str) -> Tree[Token]:
+    """Replays, sweeps and shrinking read the same lines again and again. The parser is only a part of the key."""
+    return _tree(text, start)
 
 
 def _tree(text: str, start: str) -> Tree[Token]:
