@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -21,6 +22,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from helpers.warm import run_python
 
 from algorithms.machine import Record
 from nodes.network import Link
@@ -66,9 +68,15 @@ def pages_with(kind: str) -> list[str]:
 PATH = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
 
 
-def run(command: str, folder: Path, **variables: str) -> subprocess.CompletedProcess[str]:
-    """In a shell whose `playground` and `python` are this environment's."""
+NEEDS_A_SHELL = re.compile(r"[|&;<>$`*?~#]")
+
+
+def run(command: str, folder: Path, warm: bool = True, **variables: str) -> subprocess.CompletedProcess[str]:
+    """As in a shell whose `playground` and `python` are this environment's. `warm` saves the playground's imports."""
     environment = {**os.environ, "PATH": PATH, "NO_COLOR": "1", "COLUMNS": "120", **variables}
+    if warm and sys.platform != "win32" and command.startswith("playground ") and not NEEDS_A_SHELL.search(command):
+        script = shutil.which("playground", path=PATH)
+        return run_python(script, *shlex.split(command)[1:], cwd=folder, env=environment)
     return subprocess.run(
         command, shell=True, cwd=folder, env=environment, capture_output=True, text=True, stdin=subprocess.DEVNULL
     )
@@ -94,13 +102,16 @@ def assert_in_order(shown: list[str], output: str, command: str) -> None:
         rest = rest[places[0] + 1 :]
 
 
+@pytest.mark.parametrize(
+    "warm", [True, pytest.param(False, marks=pytest.mark.long)], ids=["warm", "cold"]
+)
 @pytest.mark.parametrize("page", pages_with("console"))
-def test_every_transcript_is_true(page: str, tmp_path: Path) -> None:
+def test_every_transcript_is_true(page: str, warm: bool, tmp_path: Path) -> None:
     for name, _, content in re.findall(
         r"`([\w-]+\.\w+)`:\n\n(`{3,})\w+\n(.*?)^\2$", PAGES[page], re.DOTALL | re.MULTILINE
     ):
         (tmp_path / name).write_text(content, encoding="utf-8")
-    assert_transcripts(PAGES[page], tmp_path)
+    assert_transcripts(PAGES[page], tmp_path, warm)
 
 
 def test_the_examples_run_in_an_empty_project_as_their_readme_says(tmp_path: Path) -> None:
@@ -108,14 +119,14 @@ def test_the_examples_run_in_an_empty_project_as_their_readme_says(tmp_path: Pat
     assert_transcripts((tmp_path / "README.md").read_text(encoding="utf-8"), tmp_path)
 
 
-def assert_transcripts(text: str, folder: Path) -> None:
+def assert_transcripts(text: str, folder: Path, warm: bool = True) -> None:
     """Run the commands of a page in this folder."""
     code = 0
     for command, shown in (each for block in blocks("console", text) for each in dialogues(block)):
         if command == "echo $?":
             assert shown == [str(code)]
             continue
-        ran = run(command, folder, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", PYTEST_PLUGINS="playground.testing.plugin")
+        ran = run(command, folder, warm, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", PYTEST_PLUGINS="playground.testing.plugin")
         code = ran.returncode
         assert "Traceback" not in ran.stderr, ran.stderr
         assert shown or code == 0, ran.stdout + ran.stderr

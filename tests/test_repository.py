@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import ast
 import json
+import os
 import re
 import shutil
 import subprocess
 import sys
 import tomllib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from functools import cache
 from pathlib import Path
+from typing import NamedTuple
 
 import pytest
 from packaging.requirements import Requirement
@@ -29,50 +32,94 @@ def sources() -> list[Path]:
     return sorted(path for top in (*PACKAGES, "tests") for path in (ROOT / top).rglob("*.py"))
 
 
+class Facts(NamedTuple):
+    """What the rules below ask about a file. Keeping its syntax tree instead would take far more memory."""
+
+    has_docstring: bool
+    functions: list[tuple[str, int]]
+    systems_named: list[str]
+    side_effects: list[str]
+
+
+@cache
+def facts(path: Path) -> Facts:
+    """A file is parsed and walked once, and only for the rules that apply to it."""
+    tree, folders = ast.parse(path.read_text(encoding="utf-8")), path.relative_to(ROOT).parts
+    is_shared = folders[0] in ("playground", "tui") and "systems" not in folders
+    found = list(statements(tree))
+    named = systems_named(ast.walk(tree)) if is_shared else []
+    effects = side_effects_of_asserts(found) if folders[0] in PACKAGES else []
+    return Facts(bool(ast.get_docstring(tree)), list(functions(found)), named, effects)
+
+
+def statements(node: ast.AST) -> Iterator[ast.AST]:
+    """Like `ast.walk`, without the expressions, which are most nodes and cannot contain a statement."""
+    for field in ("body", "orelse", "finalbody", "handlers", "cases"):
+        for child in getattr(node, field, ()):
+            yield child
+            yield from statements(child)
+
+
 # ---------------------------------------------------------------- layers
 
 
 def lint_imports(tree: Path) -> subprocess.CompletedProcess[str]:
-    tool = Path(sys.executable).parent / "lint-imports"
-    return subprocess.run([str(tool), "--no-cache"], cwd=tree, capture_output=True, text=True)
-
-
-@pytest.fixture
-def copied_tree(tmp_path: Path) -> Path:
-    """The packages and their contracts, to plant something in."""
-    for package in PACKAGES:
-        shutil.copytree(ROOT / package, tmp_path / package, ignore=shutil.ignore_patterns("__pycache__"))
-    shutil.copy(ROOT / "pyproject.toml", tmp_path)
-    return tmp_path
+    tool, wide = Path(sys.executable).parent / "lint-imports", {**os.environ, "COLUMNS": "400"}
+    return subprocess.run([str(tool), "--no-cache"], cwd=tree, env=wide, capture_output=True, text=True)
 
 
 PLANTS = {
-    "a layer that reaches up": ("nodes/world.py", "import playground.io.errors"),
-    "a screen in a headless package": ("playground/io/errors.py", "import textual"),
-    "dice in an algorithm": ("algorithms/kv.py", "import random"),
-    "trio in the world": ("nodes/world.py", "import trio"),
-    "a system in what runs all of them": ("playground/runs/run.py", "import playground.systems.ring.questions"),
+    "a layer that reaches up": ("nodes.world", "playground.io.errors", "Layers go strictly downwards"),
+    "a screen in a headless package": ("playground.io.errors", "textual", "Only the screen knows Textual"),
+    "dice in an algorithm": ("algorithms.kv", "random", "Algorithms have no clock"),
+    "trio in the world": ("nodes.world", "trio", "In nodes only the host knows Trio"),
+    "a system in what runs all of them": (
+        "playground.runs.run",
+        "playground.systems.ring.questions",
+        "In the playground only a system's own",
+    ),
     "a system in another one's room": (
-        "playground/systems/raft/system.py",
-        "import playground.systems.ring.spool",
+        "playground.systems.raft.system",
+        "playground.systems.ring.spool",
+        "No system's",
     ),
-    "a frame that knows a widget, if only for its type": (
-        "tui/frame/frame.py",
-        "from typing import TYPE_CHECKING\nif TYPE_CHECKING:\n    import tui.widgets.cells",
+    "a frame that knows a widget only for its type": (
+        "tui.frame.frame",
+        "tui.widgets.cells",
+        "The screen's layers",
     ),
-    "a pane that is known by name": ("tui/screens/main.py", "from tui.systems.ring.pane import RingPane"),
-    "a system's messages in what all share": ("tui/capture/log.py", "import algorithms.raft.messages"),
+    "a pane that is known by name": ("tui.screens.main", "tui.systems.ring.pane", "On the screen only a system's own"),
+    "a system's messages in what all share": (
+        "tui.capture.log",
+        "algorithms.raft.messages",
+        "On the screen only a system's own",
+    ),
 }
+"""A module, what it is made to import, and how the name of the contract begins that must object."""
+
+
+@pytest.fixture(scope="module")
+def objections(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
+    """What each broken contract says about a copy of the packages with all of `PLANTS` in it."""
+    tree = tmp_path_factory.mktemp("planted")
+    for package in PACKAGES:
+        shutil.copytree(ROOT / package, tree / package, ignore=shutil.ignore_patterns("__pycache__"))
+    shutil.copy(ROOT / "pyproject.toml", tree)
+    for plant, (module, imported, _) in PLANTS.items():
+        guard = "from typing import TYPE_CHECKING\nif TYPE_CHECKING:\n    " if "for its type" in plant else ""
+        with (tree / f"{module.replace('.', '/')}.py").open("a", encoding="utf-8") as file:
+            file.write(f"\n{guard}import {imported}\n")
+    ran = lint_imports(tree)
+    assert ran.returncode == 1, ran.stdout + ran.stderr
+    _, *sections = re.split(r"^(.+)\n-{4,}$", ran.stdout.partition("Broken contracts")[2], flags=re.MULTILINE)
+    return dict(zip(sections[::2], sections[1::2], strict=True))
 
 
 @pytest.mark.parametrize("plant", PLANTS)
-def test_the_contracts_of_the_layers_catch(plant: str, copied_tree: Path) -> None:
-    path, line = PLANTS[plant]
-    file = copied_tree / path
-    file.write_text(f"{file.read_text(encoding='utf-8')}\n{line}\n", encoding="utf-8")
-    ran = lint_imports(copied_tree)
-    assert ran.returncode == 1, ran.stdout
-    assert "BROKEN" in ran.stdout
+def test_the_contracts_of_the_layers_catch(plant: str, objections: dict[str, str]) -> None:
+    module, imported, contract = PLANTS[plant]
+    (said,) = (text for name, text in objections.items() if name.startswith(contract))
+    assert f"{module} -> {imported} (l." in said
 
 
 def test_the_layers_are_kept() -> None:
@@ -89,10 +136,10 @@ VOCABULARY = ("tui/drawing/glyphs.py", "playground/search/placement/", "playgrou
 ring. The API exports the base class of users' nodes."""
 
 
-def systems_named(source: str) -> list[str]:
+def systems_named(nodes: Iterable[ast.AST]) -> list[str]:
     """Where Python code names a system: in an identifier or an import, or by a text that is its name."""
     found = []
-    for node in ast.walk(ast.parse(source)):
+    for node in nodes:
         match node:
             case ast.Constant(value=str(text)):
                 words = [text]
@@ -120,14 +167,14 @@ def systems_named(source: str) -> list[str]:
     ],
 )
 def test_a_system_that_is_named_is_found(plant: str) -> None:
-    assert len(systems_named(plant)) == 1
+    assert len(systems_named(ast.walk(ast.parse(plant)))) == 1
 
 
 @pytest.mark.parametrize("package", ["playground", "tui"])
 def test_only_its_own_rooms_name_a_system(package: str) -> None:
     shared = [path for path in (ROOT / package).rglob("*.py") if "systems" not in path.relative_to(ROOT).parts]
     shared = [path for path in shared if path.name != "registry.py" and not path.parent.name.endswith("-lab")]
-    found = {str(path.relative_to(ROOT)): systems_named(path.read_text(encoding="utf-8")) for path in shared}
+    found = {str(path.relative_to(ROOT)): facts(path).systems_named for path in shared}
     assert {path: names for path, names in sorted(found.items()) if names and not path.startswith(VOCABULARY)} == {}
 
 
@@ -143,6 +190,7 @@ print(*sys.modules, file=sys.stderr)
 """
 
 
+@cache
 def loaded_by(scenario: str) -> list[str]:
     """The modules that are in memory after `playground run`."""
     ran = subprocess.run([sys.executable, "-c", LOADED, scenario], cwd=ROOT, capture_output=True, text=True)
@@ -178,9 +226,9 @@ def test_a_run_loads_only_the_systems_that_are_in_it(scenario: str, systems: set
 # ---------------------------------------------------------------- sizes
 
 
-def functions(path: Path) -> Iterator[tuple[str, int]]:
+def functions(nodes: Iterable[ast.AST]) -> Iterator[tuple[str, int]]:
     """Each function with its number of lines, not counting its docstring."""
-    for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
+    for node in nodes:
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
             first = node.body[0]
             told = isinstance(first, ast.Expr) and isinstance(first.value, ast.Constant)
@@ -197,7 +245,7 @@ def test_no_function_is_longer_than_a_screen() -> None:
     long = {
         f"{path.relative_to(ROOT)}: {name}": count
         for path in sources()
-        for name, count in functions(path)
+        for name, count in facts(path).functions
         if count > MOST_LINES_OF_A_FUNCTION
     }
     assert long == {}
@@ -208,7 +256,7 @@ def test_every_file_begins_with_its_law() -> None:
         str(path.relative_to(ROOT))
         for package in PACKAGES
         for path in sorted((ROOT / package).rglob("*.py"))
-        if not ast.get_docstring(ast.parse(path.read_text(encoding="utf-8")))
+        if not facts(path).has_docstring
     ]
     assert silent == []
 
@@ -224,12 +272,12 @@ PURE_FUNCTIONS = ("all", "any", "getattr", "hasattr", "isinstance", "issubclass"
 PURE_METHODS = ("endswith", "get", "items", "keys", "startswith", "values")
 
 
-def side_effects_of_asserts(source: str) -> list[str]:
+def side_effects_of_asserts(nodes: Iterable[ast.AST]) -> list[str]:
     """Everything inside an assert that may change something; `python -O` skips it.
 
     Calls are allowed by name, not forbidden by name: the name of a method does not show whether it changes something.
     """
-    asserts = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Assert)]
+    asserts = [node for node in nodes if isinstance(node, ast.Assert)]
     inside = [(each.lineno, node) for each in asserts for node in ast.walk(each)]
     return [f"line {line}: {ast.unparse(node)}" for line, node in inside if may_change_something(node)]
 
@@ -253,15 +301,16 @@ def may_change_something(node: ast.AST) -> bool:
         "assert batch, queue.pop()",
         "assert (first := queue[0]) is batch",
         "assert next(numbers) == 1",
+        "try: pass\nexcept E:\n  match x:\n    case 1:\n      if x: pass\n      else: assert queue.pop()",
     ],
 )
 def test_a_side_effect_inside_an_assert_is_found(source: str) -> None:
-    assert len(side_effects_of_asserts(source)) == 1
+    assert len(side_effects_of_asserts(statements(ast.parse(source)))) == 1
 
 
 def test_no_assert_has_a_side_effect() -> None:
     paths = [path for package in PACKAGES for path in sorted((ROOT / package).rglob("*.py"))]
-    found = {str(path.relative_to(ROOT)): side_effects_of_asserts(path.read_text(encoding="utf-8")) for path in paths}
+    found = {str(path.relative_to(ROOT)): facts(path).side_effects for path in paths}
     assert {path: effects for path, effects in found.items() if effects} == {}
 
 

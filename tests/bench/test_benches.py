@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from helpers.warm import run_python
 
 HERE = Path(__file__).parent
 
@@ -45,7 +46,7 @@ SMALL = {
 @pytest.mark.parametrize("name", SMALL)
 def test_a_benchmark_runs_and_prints_its_figures(name: str, tmp_path: Path) -> None:
     options, printed = SMALL[name]
-    ran = subprocess.run([sys.executable, str(HERE / name), *options], cwd=tmp_path, capture_output=True, text=True)
+    ran = run_python(HERE / name, *options, cwd=tmp_path)
     assert ran.returncode in (0, 1), ran.stderr
     assert "Traceback" not in ran.stderr, ran.stderr
     assert printed in ran.stdout

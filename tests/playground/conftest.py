@@ -140,10 +140,7 @@ Story = Callable[..., RunResult]
 
 
 def story_of(name: str, seed: int | None = None) -> RunResult:
-    """The result of a built-in scenario with this seed, or with its own. Results are cached.
-
-    A test that asks for a long scenario joins the `xdist_group` of its name, because each process has its own cache.
-    """
+    """The result of a built-in scenario with this seed, or with its own. Each process caches the results."""
     return _result_of(name, seed)
 
 

@@ -6,10 +6,12 @@ Tests with Textual's pilot are asyncio coroutines. They are run here, because a 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterator
 from inspect import iscoroutinefunction
 from pathlib import Path
 
 import pytest
+from textual.css.stylesheet import Stylesheet
 
 from tui.control.background import Background
 from tui.dialogs.waiting import Waiting
@@ -31,6 +33,22 @@ def _nothing_depends_on_real_time(request: pytest.FixtureRequest, monkeypatch: p
         monkeypatch.setattr(Waiting, "after", 600.0)
         monkeypatch.setattr(Background, "patience", 600.0)
         monkeypatch.setattr(LessonControl, "reaction_time", 0.0)
+
+
+@pytest.fixture(autouse=True, scope="session")
+def _styles_are_parsed_once() -> Iterator[None]:
+    """Textual keeps parsed rules for one stylesheet only, and each app makes several from the same few texts."""
+    parse, parsed = Stylesheet._parse_rules, {}
+
+    def parse_once(stylesheet: Stylesheet, *source: object, **options: object) -> object:
+        key = (source, tuple(options.items()), tuple(stylesheet._variables.items()))
+        if key not in parsed:
+            parsed[key] = parse(stylesheet, *source, **options)
+        return parsed[key]
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Stylesheet, "_parse_rules", parse_once)
+        yield
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -17,6 +17,7 @@ from playground.runs.scenario import Scenario, built_in, load
 from playground.session.spec import ServiceSpec
 
 SECOND = 1_000_000
+DIGESTS = json.loads(TABLE.read_text(encoding="utf-8"))
 
 
 def result_of(scenario: Scenario, seed: int | None = None) -> RunResult:
@@ -35,25 +36,26 @@ HEAVY = ("ring-hot-key", "ring-cascade", "broker-hot-partition", "broker-consume
 
 
 def stories() -> Iterator[object]:
-    """Tests of one scenario share its runs, so they must run in the same process."""
     for name in built_in():
         for seed in (None, *OTHER_SEEDS):
-            marks = [pytest.mark.xdist_group(name), *([pytest.mark.long] if seed and name in HEAVY else [])]
-            yield pytest.param(name, seed, marks=marks, id=f"{name}-{seed or 'its own seed'}")
+            marks = [pytest.mark.long] if seed and name in HEAVY else []
+            yield pytest.param((name, seed), marks=marks, id=f"{name}-{seed or 'its own seed'}")
 
 
-@pytest.mark.parametrize(("name", "seed"), list(stories()))
-def test_a_story_is_true(story: Callable[..., RunResult], name: str, seed: int | None) -> None:
+@pytest.fixture(scope="module", params=list(stories()))
+def result(request: pytest.FixtureRequest, story: Callable[..., RunResult]) -> RunResult:
+    """The scope keeps the two tests of a run next to each other, so that one process gets both."""
+    return story(*request.param)
+
+
+def test_a_story_is_true(result: RunResult) -> None:
     """A scenario must hold for other seeds than its own. `make stories` tries fifty."""
-    result = story(name, seed)
     assert (result.verdict, failed(result)) == ("pass", [])
 
 
-@pytest.mark.parametrize(("name", "seed"), list(stories()))
-def test_a_story_has_the_same_history_as_before(story: Callable[..., RunResult], name: str, seed: int | None) -> None:
+def test_a_story_has_the_same_history_as_before(result: RunResult) -> None:
     """If a change is intended, `make digests` updates the table, and the commit says why."""
-    result = story(name, seed)
-    assert result.digest[:DIGITS] == json.loads(TABLE.read_text(encoding="utf-8"))[name][str(result.seed)]
+    assert result.digest[:DIGITS] == DIGESTS[result.scenario][str(result.seed)]
 
 
 # ---------------------------------------------------------------- storms

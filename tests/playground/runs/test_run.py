@@ -327,7 +327,6 @@ def test_a_slow_run_says_how_slow_it_was(wall: float, words: str) -> None:
 
 
 @pytest.mark.parametrize("width", [80, 120])
-@pytest.mark.xdist_group("one-cut-five-reactions")
 def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int) -> None:
     text = printed(story("one-cut-five-reactions"), width, terminal=True)
     assert max(map(len, text.split("\n"))) <= width

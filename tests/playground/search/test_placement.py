@@ -7,6 +7,7 @@ import os
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -39,6 +40,7 @@ def ticking(step: float = 0.5) -> Callable[[], float]:
     return lambda: next(times) * step
 
 
+@cache
 def asked(strategy: str, question: Question = SMALL) -> Answer:
     return answer(strategy, question, ticking())
 

@@ -15,22 +15,23 @@ from playground.session.recording import Recording, must_be_possible, save
 from playground.session.recording import load as load_recording
 from playground.session.session import Session, play_again
 from playground.session.spec import Spec
-from playground.teaching.lessons import course
+from playground.teaching.lessons.library import load as load_lesson
+from playground.teaching.lessons.library import names as lessons
 
 USUAL_CLIENT = {"type": "LogClientSettings"}
 
 SPECS = {
-    **{name: load(name).spec for name in built_in()},
-    **{lesson.name: lesson.spec for lesson in course()},
-    "default": Spec(),
-    "play": side_by_side(),
-    "working": working(),
+    **{name: lambda name=name: load(name).spec for name in built_in()},
+    **{name: lambda name=name: load_lesson(name).spec for name in lessons()},
+    "default": Spec,
+    "play": side_by_side,
+    "working": working,
 }
 
 
 @pytest.mark.parametrize("name", SPECS)
 def test_every_cluster_that_we_ship_can_be_told_as_a_scenario(name: str) -> None:
-    must_be_possible(SPECS[name], name)
+    must_be_possible(SPECS[name](), name)
 
 
 def recorded() -> dict[str, Any]:
