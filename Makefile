@@ -6,7 +6,19 @@ VENV := .venv
 BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --constraint constraints.txt --editable
 
-.PHONY: play fast test test-fast test-long kazoo stories digests pictures animation lint tables docs bench bench-compare clean
+# A process that runs out of tests takes some from another. Neighbours mostly stay together, and share what they cache.
+PYTEST := -m pytest --numprocesses auto --dist worksteal
+UNIT_TESTS := tests/algorithms tests/nodes tests/playground/io tests/playground/session
+
+# pytest with these arguments. mypy uses only one core, so it runs meanwhile and has the last word.
+types_and_tests = mkdir -p build; $(BIN)/mypy > build/mypy.txt 2>&1 & mypy=$$!; \
+  $(BIN)/python $(PYTEST) $(1); tests=$$?; \
+  wait $$mypy; types=$$?; printf 'mypy: '; cat build/mypy.txt; exit $$((tests || types))
+
+# The tests start many interpreters, and without cached bytecode each would compile the project again.
+unexport PYTHONDONTWRITEBYTECODE
+
+.PHONY: play fast quick style test test-fast test-long kazoo stories digests pictures animation lint tables docs bench bench-compare clean
 
 play: $(VENV)/.installed
 	@$(BIN)/playground
@@ -16,10 +28,13 @@ fast: $(VENV)/.installed-fast
 	@$(BIN)/python -P tests/compiled.py
 
 test-fast: fast $(VENV)/.installed-test
-	cd build/fast && PYTHONPATH="$$PWD" "$(abspath $(BIN))/python" -m pytest --numprocesses auto --dist loadgroup
+	cd build/fast && PYTHONPATH="$$PWD" "$(abspath $(BIN))/python" $(PYTEST)
 
-test: lint
-	$(BIN)/python -m pytest --numprocesses auto --dist loadgroup
+quick: style
+	@$(call types_and_tests,--quiet $(UNIT_TESTS))
+
+test: style
+	@$(call types_and_tests,--durations 15)
 
 # Monkeys with much time, the README's installs, and twenty times as many hostile inputs, other ones each time.
 test-long: $(VENV)/.installed-test $(VENV)/.installed-install
@@ -54,10 +69,12 @@ pictures: $(VENV)/.installed-test
 animation: $(VENV)/.installed
 	$(BIN)/python -m tui.filming.animation docs/tour.svg
 
-lint: $(VENV)/.installed-test
+lint: style
+	$(BIN)/mypy
+
+style: $(VENV)/.installed-test
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
-	$(BIN)/mypy
 	$(BIN)/lint-imports
 
 # After a change of the command language's grammar.
