@@ -190,7 +190,7 @@ class Run:
         (count, until), whole = self._last_step, self.recording
         return replace(whole, interventions=whole.interventions[:count], until=until)
 
-    story = recording_before_settling
+    story = recording_before_settling  # The released name.
 
     @property
     def digest(self) -> str:
