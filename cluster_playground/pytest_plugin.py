@@ -1,7 +1,7 @@
-"""What pytest loads in every project that has the playground installed: options, two markers and a fixture.
+"""What pytest loads in every project that has the playground installed: options, markers and fixtures.
 
-It imports the simulator only when a test asks for the fixture `cluster`, and only if no module of the project has the
-name of one of our packages: `import playground` would run a user's `playground.py`.
+It imports the simulator only when a test asks for `cluster` or `served_cluster`, and only if no module of the project
+has the name of one of our packages: `import playground` would run a user's `playground.py`.
 """
 
 from __future__ import annotations
@@ -14,6 +14,9 @@ import pytest
 from cluster_playground.clashes import PACKAGES, clash
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from playground.serving.background import Served
     from playground.testing.trial import CheckedCluster
 
 USUAL_SEEDS = 20
@@ -22,6 +25,8 @@ MARKERS = (
     "fixture `cluster` is made of; the settings are those of a scenario's table [cluster]",
     f"chaos(seeds={USUAL_SEEDS}, profile='swarm', **settings): run the test under a storm for each seed; the settings "
     "are those of a scenario's table [chaos]",
+    "served_cluster(*systems_or_scenario, nodes=3, settings={}, chaos='', seed=1): what the fixture `served_cluster` "
+    "serves, as for `playground serve`",
 )
 
 
@@ -69,6 +74,16 @@ def cluster(request: pytest.FixtureRequest, chaos_seed: int | None) -> CheckedCl
     from playground.testing.protocol import set_up
 
     return set_up(request.node, chaos_seed)
+
+
+@pytest.fixture
+def served_cluster(request: pytest.FixtureRequest) -> Iterator[Served]:
+    """A simulated cluster with TCP ports for real clients. At teardown it is healed and checked."""
+    if sentence := clash():
+        pytest.fail(sentence, pytrace=False)
+    from playground.testing.served import served_for
+
+    yield from served_for(request.node)
 
 
 def _is_ours(item: pytest.Item | pytest.Metafunc) -> bool:

@@ -40,6 +40,9 @@ NO_TIME = Constant(0)
 BY_CHANCE = "lost in transit"
 """The reason for a loss that the dice decide."""
 
+RETRANSMISSIONS = (200_000, 400_000, 800_000, 1_600_000)
+"""How long TCP waits before each further try to send a packet, microseconds. Linux begins with 200 ms as well."""
+
 
 class Lane(BatchedDice):
     """The packets of one service on one link. The lane itself is the stream of their latencies."""
@@ -59,15 +62,19 @@ NO_KINDS: dict[str, Link] = {}
 
 
 class Link:
-    """The link from one node to another. On a `plain` link no fault is active, and `passes` is enough."""
+    """The link from one node to another. On a `plain` link no fault is active, and `passes` is enough.
+
+    On a `tcp` link a lost packet is sent again, a second copy is dropped, and a late packet holds up those behind it.
+    """
 
     __slots__ = (
         "_floor", "_lanes", "_mean", "_seed", "_span", "cut", "duplicate", "extra", "held", "kinds", "latency", "limit",
-        "loss", "parted", "plain", "queue", "reorder", "sent_until", "source", "target", "usual", "window",
+        "loss", "parted", "plain", "queue", "reorder", "sent_until", "source", "target", "tcp", "usual",
+        "window",
     )  # fmt: skip
 
-    def __init__(self, source: str, target: str, usual: Latency, seed: int | str) -> None:
-        self.source, self.target, self.usual = source, target, usual
+    def __init__(self, source: str, target: str, usual: Latency, seed: int | str, tcp: bool = False) -> None:
+        self.source, self.target, self.usual, self.tcp = source, target, usual, tcp
         self._seed = seed
         self._lanes: dict[str, Lane] = {}
         self.kinds: dict[str, Link] = NO_KINDS
@@ -130,7 +137,7 @@ class Link:
             self._disturb_kind(kind, fault)
 
     def _disturb_kind(self, kind: str, fault: LinkFault) -> None:
-        link = self.kinds.get(kind) or Link(self.source, self.target, NO_TIME, f"{self._seed} {kind}")
+        link = self.kinds.get(kind) or Link(self.source, self.target, NO_TIME, f"{self._seed} {kind}", self.tcp)
         link.disturb(fault)
         self.kinds = {name: each for name, each in self.kinds.items() if name != kind}
         if not link.plain or link.latency != NO_TIME:
@@ -192,6 +199,8 @@ class Link:
         further = [link.carry(service, due, message) for due in carried]
         lost = [each for each in further if isinstance(each, str)]
         arrives = tuple(due for each in further if not isinstance(each, str) for due in each)
+        if self.tcp and arrives:
+            self._lanes[service].last_due = max(self._lanes[service].last_due, arrives[0])
         return lost[0] if lost and not arrives else arrives
 
     def _carry(self, service: str, at: int, message: Record, at_once: bool = False) -> tuple[int, ...] | str:
@@ -202,8 +211,11 @@ class Link:
             takes = 0
         if self.blocked:
             return "the link is cut" if self.cut else "the network is partitioned"
-        if self.loss and lane.disorder.random() < self.loss:
-            return BY_CHANCE
+        if self.loss:
+            retransmitting = self._retransmitting(lane)
+            if retransmitting is None:
+                return BY_CHANCE
+            takes += retransmitting
         if self.limit and not self.held and getattr(message, "has_own_channel", False):
             return (at + takes + self.extra,)
         leaves = self._leaves(at, message) if self.limit else at
@@ -212,9 +224,18 @@ class Link:
         if self.held:
             return ()
         first = self._due(lane, leaves + takes)
-        if self.duplicate and lane.disorder.random() < self.duplicate:
+        if self.duplicate and not self.tcp and lane.disorder.random() < self.duplicate:
             return first, self._due(lane, leaves + self._time(lane.disorder))
         return (first,)
+
+    def _retransmitting(self, lane: Lane) -> int | None:
+        """The time that losses add to a packet's way; None if no try gets through."""
+        waited = 0
+        for wait in (*RETRANSMISSIONS, 0) if self.tcp else (0,):
+            if lane.disorder.random() >= self.loss:
+                return waited
+            waited += wait
+        return None
 
     def _time(self, dice: Dice) -> int:
         """A latency for the next packet."""
@@ -230,7 +251,7 @@ class Link:
         """
         start = max(at, self.sent_until)
         size = len(msgspec.msgpack.encode(message)) + getattr(message, "payload", 0)
-        if start > at and (start - at) * self.limit // SECOND + size > self.queue:
+        if start > at and not self.tcp and (start - at) * self.limit // SECOND + size > self.queue:
             return None
         self.sent_until = start + size * SECOND // self.limit
         return self.sent_until
@@ -238,7 +259,9 @@ class Link:
     def _due(self, lane: Lane, due: int) -> int:
         due += self.extra
         if self.reorder and lane.disorder.random() < self.reorder:
-            return due + lane.disorder.below(self.window + 1)
+            due += lane.disorder.below(self.window + 1)
+            if not self.tcp:
+                return due
         lane.last_due = due = max(due, lane.last_due)
         return due
 
@@ -250,12 +273,17 @@ class Network:
         self.usual = usual
         self._seed = seed
         self.links_from: dict[str, dict[str, Link]] = {}
+        self.tcp_nodes: tuple[str, ...] = ()
+        """The nodes whose links behave like TCP. Set it before they are added."""
 
     def add(self, node: str) -> None:
         """Link `node` with all others, in both directions."""
         for other, links in self.links_from.items():
-            links[node] = Link(other, node, self.usual, self._seed)
-        self.links_from[node] = {other: Link(node, other, self.usual, self._seed) for other in self.links_from}
+            links[node] = self._new_link(other, node)
+        self.links_from[node] = {other: self._new_link(node, other) for other in self.links_from}
+
+    def _new_link(self, source: str, target: str) -> Link:
+        return Link(source, target, self.usual, self._seed, source in self.tcp_nodes or target in self.tcp_nodes)
 
     def link(self, source: str, target: str) -> Link:
         """The link from `source` to another node `target`. Both must exist."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack, closing
 from typing import TYPE_CHECKING, Any
 
@@ -279,8 +279,13 @@ def play(
         return asyncio.run(_show(app, ending))
 
 
-def serve(scenario: Scenario, binding: Binding) -> tuple[Run, Server, int]:
-    """Open the screen on a cluster with ports. Returns what is needed to judge it, and the exit code."""
+def serve(
+    scenario: Scenario, binding: Binding, begin: Callable[[Run, Server], Callable[[], bool]] | None = None
+) -> tuple[Run, Server, int]:
+    """Open the screen on a cluster with ports. Returns what is needed to judge it, and the exit code.
+
+    `begin` is called when the ports are open. The screen closes when the function that it returns is true.
+    """
     from tui.live.served import ServedRun
     from tui.screens.serving import ServingScreen
 
@@ -289,7 +294,10 @@ def serve(scenario: Scenario, binding: Binding) -> tuple[Run, Server, int]:
         live = ServedRun(scenario, binding)
         handler.recording = live.session.recording
         with closing(live.ports):
-            app = PlaygroundApp(ServingScreen(live, config))
+            screen = ServingScreen(live, config)
+            if begin is not None:
+                screen.serving.is_over = begin(live.judged, live.server)
+            app = PlaygroundApp(screen)
             app.main.selection.select_leader()
             code = asyncio.run(_show(app, ending))
             live.ports.hang_up()

@@ -25,6 +25,7 @@ from playground.cli.causes import blame, trace, why
 from playground.cli.check import check
 from playground.cli.commands import PROFILE, RUN, Commands, a_seed, plantable, profile_of, unfair_option
 from playground.cli.completion import VARIABLE, completion, offer_names
+from playground.cli.control import ask, do
 from playground.cli.explore import explore
 from playground.cli.grade import grade
 from playground.cli.harness import harness
@@ -261,6 +262,8 @@ app.add_command(museum)
 app.add_command(coverage)
 app.add_command(placement)
 app.add_command(serve)
+app.add_command(do)
+app.add_command(ask)
 
 app.add_command(learn)
 app.add_command(grade)

@@ -10,15 +10,30 @@ from playground.cli.commands import a_seed
 from playground.io.ranges import NODES
 
 
-@click.command()
-@click.argument("what", nargs=-1, metavar="[SYSTEM...|NAME|FILE]")
+class WithProgram(click.Command):
+    """What follows `--` is the user's program. Click alone would mix its words with the names of systems."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        end = args.index("--") if "--" in args else len(args)
+        rest = super().parse_args(ctx, args[:end])
+        ctx.params["program"] = tuple(args[end + 1 :]) if end < len(args) else None
+        return rest
+
+
+@click.command(cls=WithProgram)
+@click.argument("what", nargs=-1, metavar="[SYSTEM...|NAME|FILE] [-- COMMAND...]")
 @click.option("--headless", is_flag=True, help="No screen; commands are read from standard input.")
 @click.option("--nodes", type=click.IntRange(1, int(NODES.most)), help="Number of servers; 3 by default.")
 @click.option("--set", "settings", multiple=True, metavar="KEY=VALUE", help="A setting, as in raft.reads=local.")
 @click.option("--seed", type=a_seed, metavar="NUMBER", help="The seed of all random numbers.")
+@click.option("--chaos", metavar="PROFILE", help="Random faults from the first connection on, such as leaders.")
+@click.option("--chaos-for", metavar="TIME", help='End the random faults after this time, such as "20s".')
+@click.option("--control-port", type=click.IntRange(0, 65_535), default=0, help="Of the control API; by default any.")
 @click.option("--host", default="127.0.0.1", show_default=True, metavar="ADDRESS", help="Where to listen.")
 @click.option(
-    "--port", type=click.IntRange(0, 65_535), help="The first port; 0 for any. By default each protocol's usual one."
+    "--port",
+    type=click.IntRange(0, 65_535),
+    help="The first port; 0 for any. By default each protocol's usual one, or any with a COMMAND.",
 )
 @click.option("--for", "duration", metavar="TIME", help='End after this time, such as "30s". Implies --headless.')
 @click.option("--json", is_flag=True, help="Print the ports and the report as a JSON line each. Implies --headless.")
@@ -32,6 +47,9 @@ def serve(what: tuple[str, ...], **options: Any) -> int:
     Every server gets a port: Redis' protocol for raft, paxos, ring and primary_backup, Kafka's for broker, ZooKeeper's
     for keeper. Name systems, or a scenario, whose steps then happen in real time. Leaving the screen, or Ctrl-C without
     one, ends the run and judges it. Exit code 0 if all checks hold, 1 if one fails.
+
+    A COMMAND after -- is run with the addresses in its environment, and the run ends with it. The exit code is
+    then also 1 if it fails, or if no client has connected.
     """
     from playground.cli.handlers.serve import Options, serve_cluster
 

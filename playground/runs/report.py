@@ -164,6 +164,7 @@ def summary_lines(result: RunResult) -> list[str]:
             f"{f', {stats.operations_under_way} still in progress' if stats.operations_under_way else ''}; "
             + (f"the longest outage lasted {write_duration(outage)}" if outage else "there was no outage")
         )
+    lines += map(str, result.clients)
     for section in result.sections:
         lines += [f"{section.service}: {line}" for line in section.lines]
     lines += [f"not done, at {write_duration(each.at)}: {each}" for each in result.not_done]

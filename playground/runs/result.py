@@ -13,6 +13,7 @@ from algorithms.units import SECOND
 from playground.checks.histories.history import NotDone
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import as_argument
+from playground.runs.real_clients import ClientReport
 from playground.runs.shown import ReportBlock
 from playground.runs.statistics import LeaderTerm, Stats
 from playground.session.plugin.system import Section
@@ -57,6 +58,8 @@ class RunResult(Record, frozen=True):
     """What the seed has drawn, unless the profile of the random faults is `uniform`."""
     sometimes: tuple[tuple[str, bool], ...] = ()
     """Each `sometimes` step, and whether its condition has held."""
+    clients: tuple[ClientReport, ...] = ()
+    """What each real client of a served run has gone through."""
 
     @property
     def held(self) -> bool | None:
@@ -133,6 +136,7 @@ def _further(result: RunResult) -> dict[str, Any]:
     found = {
         "services": {each.service: plain(each.facts) for each in result.sections},
         "shown": [plain(each) for each in result.shown],
+        "clients": [plain(each) for each in result.clients],
         "files": list(result.files),
         "warnings": list(result.warnings),
         "drawn": list(result.drawn),

@@ -193,6 +193,11 @@ class Run:
     story = recording_before_settling  # The released name.
 
     @property
+    def script(self) -> Script:
+        """What carries out the steps and the random faults."""
+        return self._script
+
+    @property
     def digest(self) -> str:
         """The digest of everything that has happened so far."""
         return self._digest.hexdigest()

@@ -154,6 +154,12 @@ class Script:
             if at is not None:
                 self._begin(at, thread)
 
+    def add_storm(self, storm: Iterable[Line]) -> None:
+        """Begin another storm now. Its times count from the script's start."""
+        if isinstance(storm, Watchful):
+            storm.session = self.session
+        self._begin(self.now, self._weather(storm))
+
     def move_to(self, session: Session) -> None:
         """Continue in another session, which has replayed everything that happened in this script's own."""
         session.choose_like(self.session)

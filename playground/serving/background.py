@@ -1,31 +1,41 @@
 """A served cluster in a thread of its own, for tests of programs that use real client libraries.
 
-with serving(Spec()) as served:
+with serving("raft") as served:
     store = redis.Redis(*served.addresses("raft")["n1"])
     store.set("x", 1)
     served.do("kill n2")
+    served.until("leader(raft)")
     assert store.get("x") == b"1"
     assert served.finish().verdict == "pass"
 """
 
 from __future__ import annotations
 
+import json
 import time
-from collections.abc import Callable, Iterator
-from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
-from queue import SimpleQueue
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from msgspec.structs import replace
 
-from playground.runs.result import RunResult
+from playground.io.errors import BadInput
+from playground.io.ranges import NODES
+from playground.runs.result import RunResult, as_json
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
+from playground.serving.chaos import chaos_for
+from playground.serving.cluster import for_real_clients, served_scenario, without_steps
 from playground.serving.ports import Binding, Limits, Ports
-from playground.serving.server import Server, warm_up
+from playground.serving.remote import HasEnded, NotYet, Remote
+from playground.serving.server import Server, script_check, warm_up, with_checks
+from playground.session.recording import changed
 from playground.session.session import Done, Session
 from playground.session.spec import Spec, with_gateways
+
+if TYPE_CHECKING:
+    from playground.serving.control import Control
 
 T = TypeVar("T")
 
@@ -33,49 +43,62 @@ T = TypeVar("T")
 class Served:
     """A cluster that serves. Its methods may be called from any thread; they raise what has ended the run, if any."""
 
-    def __init__(self, run: Run, ports: Ports, thread: ThreadPoolExecutor) -> None:
+    def __init__(self, run: Run, ports: Ports, thread: ThreadPoolExecutor, chaos: str = "") -> None:
         self.run = run
         """Only for use after `finish`; until then, `look`."""
         self.server = Server(ports, run.play_to)
-        self._calls: SimpleQueue[tuple[Callable[[Session], Any], Future[Any]]] = SimpleQueue()
+        if chaos:
+            self.server.disturb(run, chaos_for(run.session.spec, chaos))
+        self.result: RunResult | None = None
+        """What `finish` has returned."""
+        self._remote, self._began = Remote(run, self.server), time.perf_counter()
+        self._control: Control | None = None
+        self._verdict: RunResult | None = None
         self._is_over = False
         self._life = thread.submit(self._serve)
 
     def _serve(self) -> None:
-        with closing(self.server.ports) as ports:
-            while not self._is_over:
+        with closing(self._remote), closing(self.server.ports) as ports:
+            while not self._is_over and not self._remote.is_finishing:
                 self.server.step()
-                if not self._calls.empty():
-                    self._call(*self._calls.get())
                 ports.wait(self.server.leisure)
             ports.hang_up()
+        if self._remote.is_finishing:
+            self._judged()
 
-    def _call(self, function: Callable[[Session], T], future: Future[T]) -> None:
+    def _call(self, function: Callable[[], T]) -> T:
         try:
-            result = function(self.run.session)
-        except Exception as error:
-            future.set_exception(error)
-        else:
-            self.server.ports.exchange()  # When `do("kill n1")` returns, the port refuses.
-            future.set_result(result)
+            return self._remote.submit(function).result()
+        except HasEnded:
+            self._life.result()
+        try:
+            return function()
+        except NotYet:
+            raise TimeoutError("the condition cannot come true, because the run has ended") from None
 
     def look(self, function: Callable[[Session], T]) -> T:
         """Call `function` while the world stands still."""
-        future: Future[Any] = Future()
-        self._calls.put((function, future))
-        wait((future, self._life), return_when=FIRST_COMPLETED)
-        if not future.done():
-            self._life.result()
-            return function(self.run.session)
-        result: T = future.result()
-        return result
+        return self._call(lambda: function(self.run.session))
 
     def do(self, command: str) -> Done:
         """Carry out a line of the command language. Raises BadInput."""
-        return self.look(lambda session: session.do(command))
+        return self._call(lambda: self._remote.do(command, "console"))
 
-    def until(self, condition: Callable[[Session], T], within: float = 120.0) -> T:
-        """Wait until the condition's value is true, and return it. Raises TimeoutError after `within` seconds."""
+    def ask(self, question: str) -> Any:
+        """The answer to a question such as `leader(raft)`: a name, a number, a truth value, a list or None."""
+        return self._call(lambda: self._remote.ask(question))[0]
+
+    @overload
+    def until(self, condition: str, within: float = ...) -> Any: ...
+
+    @overload
+    def until(self, condition: Callable[[Session], T], within: float = ...) -> T: ...
+
+    def until(self, condition: str | Callable[[Session], Any], within: float = 120.0) -> Any:
+        """Wait until a condition is true, and return its value. It is a text such as `leader(raft)`, or a function of
+        the session. Raises TimeoutError after `within` seconds."""
+        if isinstance(condition, str):
+            return self._call(self._remote.until(condition, within))[0]
         end = time.monotonic() + within
         while not (found := self.look(condition)):
             if time.monotonic() > end:
@@ -90,28 +113,74 @@ class Served:
         """The same as client libraries take it: `127.0.0.1:2181,127.0.0.1:2182`."""
         return self.look(lambda _: ",".join(map(str, self.server.ports.of(service, client))))
 
+    def environment(self) -> dict[str, str]:
+        """The variables by which another process finds the ports and the control API. The first call opens that API."""
+        from playground.serving.control import Control
+
+        self._control = self._control or Control(self._remote, is_strict=True)
+        return self._call(self.server.ports.variables) | self._control.variables
+
     def stop(self) -> None:
         """Close the ports, and let time stand still. Stopping twice is fine."""
         self._is_over = True
-        self._life.result()
+        try:
+            self._life.result()
+        finally:
+            if self._control is not None:
+                self._control.close()
 
     def finish(self) -> RunResult:
         """Stop, heal everything, and judge the run by all checks."""
         self.stop()
-        return self.server.judge(self.run)
+        self.result = self._judged()
+        return self.result
+
+    def _judged(self) -> RunResult:
+        if self._verdict is None:
+            self._verdict = with_checks(self.server.judge(self.run), *script_check(self._remote.mistakes))
+            counts = {"connections": self.server.ports.accepted}
+            self._remote.report.set_result(as_json(self._verdict, time.perf_counter() - self._began, counts))
+        return self._verdict
 
 
 @contextmanager
-def serving(cluster: Spec | Scenario, seed: int | str = 1, limits: Limits | None = None) -> Iterator[Served]:
-    """Serve a cluster on free loopback ports until the end of the block. A scenario's steps happen in real time."""
-    if isinstance(cluster, Spec):
-        run = Run.of(with_gateways(cluster), seed)
-    else:
-        run = Run(replace(cluster, spec=with_gateways(cluster.spec)), seed)
+def serving(
+    cluster: str | Sequence[str] | Spec | Scenario,
+    seed: int | str = 1,
+    limits: Limits | None = None,
+    *,
+    nodes: int | None = None,
+    settings: Mapping[str, object] | None = None,
+    chaos: str = "",
+) -> Iterator[Served]:
+    """Serve a cluster on free loopback ports until the end of the block. It is named as for `playground serve`, by
+    systems or a scenario, or given as a value. `nodes`, `settings` and `chaos` are `--nodes`, `--set` and `--chaos`.
+
+    A scenario's steps happen in real time. Raises BadInput.
+    """
+    scenario = _scenario(cluster, nodes)
+    if settings:
+        written = [f"{key}={value if isinstance(value, str) else json.dumps(value)}" for key, value in settings.items()]
+        scenario = replace(scenario, spec=changed(scenario.spec, written))
+    if chaos:
+        chaos_for(scenario.spec, chaos)  # A mistyped profile is refused before any port is open.
+    run = Run(replace(scenario, spec=with_gateways(scenario.spec), chaos=None if chaos else scenario.chaos), seed)
     warm_up(run)
     with ThreadPoolExecutor(1, "playground") as thread:
-        served = Served(run, Ports(run.session, Binding(), limits or Limits(), lambda sentence: None), thread)
+        served = Served(run, Ports(run.session, Binding(), limits or Limits(), lambda sentence: None), thread, chaos)
         try:
             yield served
         finally:
             served.stop()
+
+
+def _scenario(cluster: str | Sequence[str] | Spec | Scenario, nodes: int | None) -> Scenario:
+    if nodes is not None and (type(nodes) is not int or nodes not in NODES):
+        raise BadInput(f"nodes must be a number between {NODES.least} and {NODES.most}, not {nodes}")
+    if not isinstance(cluster, Spec | Scenario):
+        return served_scenario([cluster] if isinstance(cluster, str) else cluster, nodes, (), lambda sentence: None)
+    if nodes is not None:
+        raise BadInput("nodes is for systems that are named; a Spec or a scenario has its own")
+    if isinstance(cluster, Spec):
+        return without_steps(cluster)
+    return replace(cluster, spec=for_real_clients(cluster.spec, only_limits=True))

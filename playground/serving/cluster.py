@@ -30,13 +30,44 @@ def served_scenario(
         scenario = load(what[0])
         if not any(system_of(each.kind).adapter for each in scenario.spec.services):
             raise BadInput(f"no service of {scenario.name} speaks to real clients; {', '.join(_speaking())} do")
+        scenario = replace(scenario, spec=for_real_clients(scenario.spec, only_limits=True))
     else:
         services = tuple(map(_service, dict.fromkeys(what or _usual(notice))))
         spec = Spec(tuple(f"n{number + 1}" for number in range(nodes or NODES)), services=services)
-        title = f"real clients on {', '.join(each.name for each in services)}"
-        scenario = Scenario.of_spec(spec, "serve", title, SETTLE)
+        scenario = without_steps(spec)
     spec = with_settings(scenario, settings).spec if settings else scenario.spec
     return replace(scenario, spec=with_gateways(spec), typed="")
+
+
+def names_a_cluster(word: str) -> bool:
+    """Whether the word is a system, a built-in scenario or the file of a scenario."""
+    return word in names() or word in built_in() or word.endswith(".toml")
+
+
+def without_steps(spec: Spec) -> Scenario:
+    """The scenario in which this cluster only serves."""
+    title = f"real clients on {', '.join(each.name for each in spec.services)}"
+    return Scenario.of_spec(for_real_clients(spec), "serve", title, SETTLE)
+
+
+def for_real_clients(spec: Spec, only_limits: bool = False) -> Spec:
+    """The cluster with links like TCP, and with the settings that real clients expect wherever it has the default.
+
+    `only_limits` leaves what a story may rest on, and only raises the limits on the timeouts that clients ask for.
+    """
+    services = tuple(_suited(each, only_limits) for each in spec.services)
+    return replace(spec, services=services, network=replace(spec.network, tcp=True))
+
+
+def _suited(service: ServiceSpec, only_limits: bool) -> ServiceSpec:
+    system = system_of(service.kind)
+    if not system.adapter:
+        return service
+    usual, own = system.machines.settings(), system.load_adapter().settings
+    limits = {key: value for key, value in own.items() if key.endswith("_timeout")}
+    wanted = limits if only_limits else own
+    unset = {key: value for key, value in wanted.items() if getattr(service.settings, key) == getattr(usual, key)}
+    return replace(service, settings=replace(service.settings, **unset))
 
 
 def _speaking() -> list[str]:
@@ -58,9 +89,7 @@ def _usual(notice: Callable[[str], None]) -> list[str]:
 def _service(name: str) -> ServiceSpec:
     if name not in names() or not system_of(name).adapter:
         raise BadInput(_why_not(name))
-    system, service = system_of(name), service_of(name)
-    settings = {**system.demo.settings, **system.load_adapter().settings}
-    return replace(service, settings=replace(service.settings, **settings))
+    return service_of(name)
 
 
 def _why_not(name: str) -> str:

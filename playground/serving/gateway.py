@@ -10,9 +10,25 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections import deque
+from collections.abc import Callable, Hashable, Sequence
 from typing import Generic, TypeVar
 
-from algorithms.machine import Answer, Asked, Effect, Event, Failed, Note, Received, Record, Saved, TimerFired
+from algorithms.machine import (
+    Answer,
+    Asked,
+    Effect,
+    Event,
+    Failed,
+    Note,
+    Received,
+    Record,
+    Saved,
+    SetTimer,
+    TimerFired,
+)
+from playground.serving.experience import BUSY, UNNAMED, Experience, Experiences
+from playground.serving.wire import WireFaults
+from playground.session.language import read_duration
 from playground.session.language.sockets import (
     SocketClock,
     SocketData,
@@ -21,12 +37,24 @@ from playground.session.language.sockets import (
     SocketOpened,
     SocketReset,
 )
+from playground.session.language.wire import (
+    CutNext,
+    DelayNext,
+    FailNext,
+    HealWire,
+    RequestFault,
+    ResetConnections,
+    ResetNext,
+)
 
 OUTSIDE = -1
 """The request id of the answers that are meant for sockets."""
 
 LENGTH = 4
 """Bytes of the length before a frame."""
+
+DELAYED = "delayed reply "
+"""The timer that ends the delay of a connection's replies has this name, with the connection's number."""
 
 
 class Written(Record, frozen=True):
@@ -43,17 +71,38 @@ class HungUp(Record, frozen=True):
     why: str = ""
 
 
+class Aborted(Record, frozen=True):
+    """The connection is about to end with a reset instead of an orderly close."""
+
+    connection: int
+
+
 class ProtocolError(Exception):
     """Raised by `Gateway.take` for bytes that make no sense. It ends their connection; the message says why."""
+
+
+class Admitted:
+    """A request, with the fault that its reply will meet. The adapter may change `usual_wait` and `has_failed`."""
+
+    __slots__ = ("began", "client", "fault", "has_failed", "subjects", "usual_wait")
+
+    def __init__(
+        self, client: Experience, subjects: Sequence[Hashable], began: int, fault: RequestFault | None
+    ) -> None:
+        self.client, self.subjects, self.began, self.fault = client, subjects, began, fault
+        self.usual_wait: int | None = 0
+        """How long its reply takes by design (us); None if the program does not wait for it."""
+        self.has_failed = False
 
 
 class Slot:
     """The place of one reply among those of its connection. `data` is None while the request is under way."""
 
-    __slots__ = ("data",)
+    __slots__ = ("data", "request")
 
-    def __init__(self) -> None:
+    def __init__(self, request: Admitted | None = None) -> None:
         self.data: bytes | None = None
+        self.request = request
 
 
 class Connection:
@@ -73,6 +122,15 @@ class Connection:
         self.has_ended = False
         """Whether the client has said that it sends no more. It may still wait for replies."""
         self.is_open = True
+        self.client = UNNAMED
+        """The name of its client in reports."""
+        self.admitted: Admitted | None = None
+        """The request that gets the next slot."""
+        self.last_served: Admitted | None = None
+        self.is_broken = False
+        """Whether a fault has ended it, and not its client."""
+        self.delayed: bytearray | None = None
+        """A delayed reply, and what was written after it."""
 
     def frame(self, limit: int) -> bytes | None:
         """Take a frame that follows its length in four bytes; None if it is incomplete. Raises ProtocolError."""
@@ -111,6 +169,8 @@ class Gateway(ABC, Generic[C]):
         """The Unix time at which virtual time began, as far as real clients can tell (us)."""
         self.now = 0
         self.effects: list[Effect] = []
+        self.faults = WireFaults()
+        self.experiences = Experiences()
         self._ready: deque[C] = deque()
         """The connections that may have a request to take before the turn ends."""
 
@@ -144,17 +204,50 @@ class Gateway(ABC, Generic[C]):
 
     # ------------------------------------------------------------ what an adapter calls
 
+    def admit(
+        self,
+        connection: C,
+        kind: str,
+        refusal: Callable[[str], bytes] | None,
+        subjects: Sequence[Hashable] = (),
+    ) -> Admitted | None:
+        """Count a request, and let it meet the faults at the wire. None means that it must not be carried out.
+
+        `refusal` makes the reply that has the error of this name; it is None for a request that gets no reply.
+        """
+        client, subjects = self.experiences[connection.client], subjects or (kind,)
+        client.begin(subjects)
+        fault = self.faults.take(kind, refusal is not None) if self.faults.waiting else None
+        request = connection.admitted = Admitted(client, subjects, self.now, fault)
+        if fault is None or isinstance(fault, CutNext | DelayNext):
+            return request
+        request.has_failed, slot = True, self.expect(connection)
+        if isinstance(fault, FailNext) and refusal is not None:
+            self.effects.append(Note(f"answers {kind} of {connection.client} with {fault.error.upper()}"))
+            self.reply(connection, slot, refusal(fault.error.upper()))
+        else:
+            self._abort(connection)
+        return None
+
+    def is_failure(self, reply: bytes) -> bool:
+        """Whether a reply says that the cluster could not serve its request. An adapter may override this."""
+        return False
+
     def expect(self, connection: C) -> Slot:
         """Count a request as under way, and reserve the place of its reply."""
-        connection.slots.append(Slot())
+        connection.slots.append(Slot(connection.admitted))
+        connection.admitted = None
         return connection.slots[-1]
 
     def reply(self, connection: C, slot: Slot, data: bytes) -> None:
         """End a request. Its reply, which may be empty, is written after those of all earlier requests."""
         slot.data = data
         while connection.slots and (first := connection.slots[0].data) is not None:
-            connection.slots.popleft()
-            self.write(connection, first)
+            request = connection.slots.popleft().request
+            if request is None or not connection.is_open:
+                self.write(connection, first)
+            else:
+                self._deliver(connection, request, first)
         self.resume(connection)
 
     def resume(self, connection: C) -> None:
@@ -163,19 +256,81 @@ class Gateway(ABC, Generic[C]):
 
     def write(self, connection: C, data: bytes) -> None:
         """Write at once, unless the connection has ended."""
-        if data and connection.is_open:
+        if connection.delayed is not None:
+            connection.delayed += data
+        elif data and connection.is_open:
             self.effects.append(Answer(OUTSIDE, Written(connection.number, data)))
 
     def close(self, connection: C, why: str = "") -> None:
         """End a connection, unless it has ended. `why` is for a client that has broken the protocol."""
         if not connection.is_open:
             return
+        self._end_delay(connection)
+        self._count_end(connection)
         connection.is_open = False
         del self.connections[connection.number]
         if why:
             self.effects.append(Note(f"closes connection {connection.number}: {why}"))
         self.effects.append(Answer(OUTSIDE, HungUp(connection.number, why)))
         self.on_close(connection)
+
+    # ------------------------------------------------------------ faults at the wire
+
+    def _deliver(self, connection: C, request: Admitted, data: bytes) -> None:
+        fault, arrives = request.fault, self.now
+        if type(fault) is DelayNext:
+            delay = read_duration(fault.time)
+            arrives += delay
+            connection.delayed = connection.delayed or bytearray()
+            self.effects.append(Note(f"delays a reply to {connection.client} by {fault.time}"))
+            self.effects.append(SetTimer(f"{DELAYED}{connection.number}", delay, delay))
+        if request.has_failed or type(fault) is CutNext or self.is_failure(data):
+            request.client.fail(request.subjects, request.began)
+        else:
+            request.client.succeed(request.subjects, request.began, arrives, request.usual_wait)
+            if request.usual_wait is not None:
+                connection.last_served = request
+        if type(fault) is CutNext:
+            self.effects.append(Note(f"cuts a reply to {connection.client} short"))
+            self.write(connection, data[: len(data) // 2])
+            connection.is_broken = True
+            self.close(connection)
+        else:
+            self.write(connection, data)
+
+    def _end_delay(self, connection: C | None) -> None:
+        if connection is not None and connection.delayed is not None:
+            data, connection.delayed = bytes(connection.delayed), None
+            self.write(connection, data)
+            self.resume(connection)
+
+    def _abort(self, connection: C) -> None:
+        self.effects.append(Note(f"resets connection {connection.number} of {connection.client}"))
+        self.effects.append(Answer(OUTSIDE, Aborted(connection.number)))
+        connection.delayed, connection.is_broken = None, True
+        self.close(connection)
+
+    def _count_end(self, connection: C) -> None:
+        """A client that leaves during a long poll has not been failed."""
+        for request in filter(None, (slot.request for slot in connection.slots)):
+            if connection.is_broken or (
+                request.usual_wait is not None and self.now > request.began + request.usual_wait + BUSY // 10
+            ):
+                request.client.fail(request.subjects, request.began)
+        if connection.is_broken and (connection.client != UNNAMED or UNNAMED in self.experiences):
+            self.experiences[connection.client].broken_connections += 1
+            if (last := connection.last_served) and self.now - last.began < BUSY:
+                last.client.hold_up(last.subjects, self.now)
+
+    def _disturb(self, fault: Record) -> None:
+        match fault:
+            case FailNext() | ResetNext() | CutNext() | DelayNext():
+                self.faults.waiting.append(fault)
+            case HealWire():
+                self.faults.waiting.clear()
+            case ResetConnections(client):
+                for each in [each for each in self.connections.values() if client in ("", each.client)]:
+                    self._abort(each)
 
     # ------------------------------------------------------------ turns
 
@@ -184,6 +339,8 @@ class Gateway(ABC, Generic[C]):
         self.effects, self.now = [], now
         if type(event) is Received:
             self._receive(event.source, event.message)
+        elif type(event) is TimerFired and event.name.startswith(DELAYED):
+            self._end_delay(self.connections.get(int(event.name.removeprefix(DELAYED))))
         elif type(event) is TimerFired:
             self.on_timer(event.name)
         elif type(event) is Asked:
@@ -217,12 +374,15 @@ class Gateway(ABC, Generic[C]):
                 self.ports[server] = port
             case SocketClock(epoch):
                 self.epoch = epoch * 1_000
+            case _:
+                self._disturb(message)
 
     def _take_all(self, connection: C) -> None:
         try:
-            while connection.is_open and not self.is_busy(connection) and self.take(connection):
-                pass
+            while connection.is_open and connection.delayed is None and not self.is_busy(connection):
+                if not self.take(connection):
+                    break
         except ProtocolError as error:
             self.close(connection, str(error))
-        if connection.has_ended and not connection.slots:
+        if connection.has_ended and not connection.slots and connection.delayed is None:
             self.close(connection)

@@ -12,6 +12,7 @@ import ipaddress
 import os
 import selectors
 import socket
+import struct
 import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -22,7 +23,7 @@ from algorithms.machine import Answer, Machine
 from nodes.observation import Observation, Turn, Watch
 from playground.io.errors import BadInput
 from playground.io.memory import peak_memory
-from playground.serving.gateway import OUTSIDE, Connection, Gateway, HungUp, Written
+from playground.serving.gateway import OUTSIDE, Aborted, Connection, Gateway, HungUp, Written
 from playground.session.language.sockets import (
     SocketClock,
     SocketData,
@@ -45,6 +46,12 @@ PORTION = 1_024
 
 BACKLOG = 1_000
 """Events that may wait for a gateway's slow node before nothing more is read."""
+
+NO_LINGER = struct.pack("ii" if os.name == "posix" else "HH", 1, 0)
+"""With this option, closing a socket sends a reset."""
+
+MOST_EXPLAINED = 20
+"""How many different reasons for closing a connection are given as notices. The event log has them all."""
 
 
 class Limits(NamedTuple):
@@ -143,7 +150,9 @@ class Peer:
         gateway = self.port.gateway
         if gateway is None or not self.port.can_read or self.next_portion > time.monotonic():
             return True
-        return self.buffered >= CHUNK and gateway.is_busy(self.connection)
+        if (connection := self.connection) is None or len(connection.buffer) < CHUNK:
+            return False
+        return gateway.is_busy(connection) or connection.delayed is not None
 
 
 class Ports:
@@ -159,10 +168,13 @@ class Ports:
         self.peers: dict[int, Peer] = {}
         self.accepted = 0
         """How many connections there have been."""
+        self.gateways: list[tuple[str, Gateway[Any]]] = []
+        """Every gateway that there has been, with its service. A client node gets a new one at each boot."""
         self._recorded, self._first_memory = 0, peak_memory()
         self._is_half_full = self._is_full = False
         self._epoch = 0
         self.binding = binding
+        self._explained: list[str] = []
         self._selector = selectors.DefaultSelector()
         self._writing: dict[int, Peer] = {}
         self._waiting: dict[int, Peer] = {}
@@ -187,6 +199,23 @@ class Ports:
         for each in self.ports.values():
             title = f"{each.service} from {each.client}" if len(self.session.spec.gateways) > 1 else each.service
             found.setdefault(title, []).append(each)
+        return found
+
+    def listed(self) -> list[dict[str, str]]:
+        """A row for each port, for JSON."""
+        return [
+            {"service": each.service, "server": each.server, "client": each.client, "address": str(each)}
+            for each in self.ports.values()
+        ]
+
+    def variables(self) -> dict[str, str]:
+        """The addresses as environment variables. Those of a protocol are for the first service that speaks it."""
+        found: dict[str, str] = {}
+        for title, group in self.groups().items():
+            service, addresses = group[0].service, [str(each) for each in group]
+            own = {f"PLAYGROUND_{it.upper().replace(' ', '_')}_HOSTS": ",".join(addresses) for it in (service, title)}
+            for name, value in (self.session.system(service).load_adapter().environment(addresses) | own).items():
+                found.setdefault(name, value)
         return found
 
     def exchange(self) -> None:
@@ -298,9 +327,13 @@ class Ports:
     def _change_machines(self, port: Port, gateway: Machine | None, machine: Machine | None) -> None:
         assert gateway is None or isinstance(gateway, Gateway), f"{port.client} has no gateway to {port.service}."
         for peer in [each for each in self.peers.values() if each.port is port]:
+            if peer.connection is not None:
+                peer.connection.is_broken = True
             self._reset(peer)
         if gateway not in (None, port.gateway):
             self._feed(port, SocketListens(port.server, port.address[1]))
+        if gateway is not None and not any(each is gateway for _, each in self.gateways):
+            self.gateways.append((port.service, gateway))
         port.gateway, port.machine = gateway, machine
 
     def _switch(self, port: Port) -> None:
@@ -373,9 +406,19 @@ class Ports:
                 self._writing[peer.number] = peer
                 if isinstance(result, HungUp):
                     peer.is_hung_up = True
+                    self._explain(peer, result.why)
                 elif len(peer.unsent) <= self.limits.unsent:
                     peer.unsent += result.data
                     self._unweighed += len(result.data)
+            elif isinstance(result, Aborted) and (peer := self.peers.get(result.connection)):
+                with suppress(OSError):
+                    peer.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, NO_LINGER)
+
+    def _explain(self, peer: Peer, why: str) -> None:
+        """Say why a gateway has refused a client, but each reason only once, because clients try again and again."""
+        if why and why not in self._explained and len(self._explained) < MOST_EXPLAINED:
+            self._explained.append(why)
+            self.notice(f"{peer} is closed: {why}")
 
     def _send(self, peer: Peer) -> None:
         if len(peer.unsent) > self.limits.unsent:

@@ -3,22 +3,39 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace
 
+from algorithms.machine import counted
 from algorithms.units import SECOND
+from nodes.observation import Watch
 from playground.checks.search import never
-from playground.runs.result import RunResult
+from playground.checks.verdict import CheckResult
+from playground.runs.chaos.schedule import Chaos
+from playground.runs.real_clients import ClientReport
+from playground.runs.result import LIVENESS, RunResult
 from playground.runs.run import Run
+from playground.serving.chaos import begin_chaos
+from playground.serving.experience import Experience
 from playground.serving.ports import Ports
 from playground.serving.real_time import RealTime, marked
+from playground.session.language import write_step
+from playground.session.language.sockets import is_socket_line
+from playground.session.language.wire import verb_of_fault
 
 LONGEST_SLEEP = 10_000
 """Microseconds. Steps of a scenario, commands and clients that read slowly wait no longer than this."""
 
 CHECKING = 60 * SECOND
 """Real time after which a check gives up. Real clients can leave histories that are far harder than a workload's."""
+
+GLANCE = 2 * SECOND
+"""The same for a verdict during the run, for which the clients have to wait."""
+
+MOST_MISTAKES = 5
+"""How many of a script's impossible commands a report names."""
 
 WARM_UP = 2 * SECOND
 """How long a cluster without a story runs before its ports open, so that the first client finds a leader."""
@@ -43,6 +60,24 @@ class Server:
         self.run_to = run_to
         self.world = ports.session.world
         self.time = RealTime(real_now())
+        self.chores: list[Callable[[], None]] = []
+        """These are called after each exchange with the clients."""
+        self._drawn: tuple[str, ...] | None = None
+        """What the seed has chosen for the faults of `disturb`; None if there are none."""
+        session = ports.session
+        adapters = {each.service: session.system(each.service).load_adapter() for each in ports.ports.values()}
+        self._witnesses = {name: each.witness(name) for name, each in adapters.items() if each.witness}
+        for name, witness in self._witnesses.items():
+            self.world.add_observer(Watch(witness.observe, name, session.spec.gateways))
+
+    def disturb(self, run: Run, chaos: Chaos) -> None:
+        """Let random faults begin when the first client connects: a program may take seconds to start."""
+
+        def begin() -> None:
+            if self._drawn is None and self.ports.accepted:
+                self._drawn = begin_chaos(run, chaos)
+
+        self.chores.append(begin)
 
     def step(self, speed: float = 1.0) -> None:
         """Run the world for as long as has really passed, times `speed`, and exchange bytes with the clients."""
@@ -50,12 +85,17 @@ class Server:
         self.run_to(self.world.now + self.time.stride(real_now(), self.world.now, self._shortest_timeout, speed))
         if len(self.time.lags) > lags:
             self.ports.notice(f"{self.time.lags[-1]}: a timeout now is the host's fault")
-        self.ports.exchange()
+        self._exchange()
 
     def idle(self) -> None:
         """Only look for new clients. Whatever time has done since the last step, nobody has waited for it."""
         self.time.real = real_now()
+        self._exchange()
+
+    def _exchange(self) -> None:
         self.ports.exchange()
+        for chore in self.chores:
+            chore()
 
     @property
     def leisure(self) -> float:
@@ -74,11 +114,69 @@ class Server:
 
     def judge(self, run: Run, interrupted: Callable[[], bool] = never) -> RunResult:
         """End the run that has been served: heal everything, let it settle, and ask its judges."""
+        in_vain = tuple(self._in_vain(run))
+        was_calm = all(is_socket_line(each.text) for each in run.session.interventions)
         run.finish()
+        result = self._result(run, CHECKING, interrupted)
+        if self._drawn is not None and was_calm:
+            in_vain += ("The run ended before the first random fault.",)
+        return replace(result, warnings=(*result.warnings, *in_vain))
+
+    def verdict_so_far(self, run: Run, mistakes: Sequence[str] = ()) -> RunResult:
+        """The checks on what has happened until now. Nothing is healed, so liveness is left out."""
+        result = self._result(run, GLANCE, never)
+        checks = tuple(each for each in result.checks if each.name != LIVENESS)
+        return with_checks(replace(result, checks=checks), *script_check(mistakes))
+
+    def _result(self, run: Run, patience: int, interrupted: Callable[[], bool]) -> RunResult:
         systems = [run.session.system(each.service) for each in self.ports.ports.values()]
         timed = [f"{each.name}.{check}" for each in systems for check in each.load_adapter().timed]
-        end = real_now() + CHECKING
+        end = real_now() + patience
         result, lags = run.result(lambda: real_now() > end or interrupted()), self.time.lags
         checks = tuple(marked(each, timed, lags) for each in result.checks)
         warnings = (f"{each}: timeouts and expired sessions then are the host's fault" for each in lags)
-        return replace(result, checks=checks, warnings=(*result.warnings, *warnings))
+        drawn, clients = (*result.drawn, *(self._drawn or ())), tuple(self._clients())
+        return replace(result, checks=checks, warnings=(*result.warnings, *warnings), drawn=drawn, clients=clients)
+
+    def _in_vain(self, run: Run) -> Iterator[str]:
+        """The faults that were asked for and have not happened, so that a pass is not taken for more than it is."""
+        if left := run.script.left:
+            steps = counted(len(left), "step")
+            yield f'The run ended with {steps} of the scenario left, from "{write_step(left[0].step)}" on.'
+        for service, gateway in self.ports.gateways:
+            for fault in gateway.faults.waiting[:MOST_MISTAKES]:
+                command = f"{service}: {verb_of_fault(fault)} {fault.request}"
+                yield f'"{command}" was still waiting for {counted(fault.count, "request")} in the end.'
+
+    def _clients(self) -> Iterator[ClientReport]:
+        lives: dict[tuple[str, str], list[Experience]] = {}
+        for service, gateway in self.ports.gateways:
+            for client, experience in gateway.experiences.items():
+                lives.setdefault((service, client), []).append(experience)
+        seen = {service: witness.counts(self.world) for service, witness in self._witnesses.items()}
+        for (service, client), found in lives.items():
+            yield ClientReport(
+                service,
+                client,
+                requests=sum(each.requests for each in found),
+                failures=sum(each.failures for each in found),
+                retries=sum(each.retries for each in found),
+                broken_connections=sum(each.broken_connections for each in found),
+                longest_stall=max(each.longest_stall for each in found),
+                **seen.get(service, {}).get(client, Counter()),
+            )
+
+
+def script_check(mistakes: Sequence[str]) -> tuple[CheckResult, ...]:
+    """A failed check if there are commands that could not be carried out. Without their faults a pass says nothing."""
+    more = f"; and {len(mistakes) - MOST_MISTAKES} more" if len(mistakes) > MOST_MISTAKES else ""
+    detail = (
+        f"{counted(len(mistakes), 'command')} could not be carried out: {'; '.join(mistakes[:MOST_MISTAKES])}{more}"
+    )
+    return (CheckResult("commands", "fail", detail, rule="commands"),) if mistakes else ()
+
+
+def with_checks(result: RunResult, *more: CheckResult) -> RunResult:
+    """The result with further checks, and the verdict on them all."""
+    checks = (*result.checks, *more)
+    return replace(result, checks=checks, verdict="pass" if all(each.verdict == "pass" for each in checks) else "fail")

@@ -242,7 +242,7 @@ def cluster_table(spec: Spec) -> dict[str, Any]:
         "clients": list(spec.clients),
         **({"gateways": list(spec.gateways)} if spec.gateways else {}),
         "services": services,
-        "network": {"latency": write_latency(spec.network.latency)},
+        "network": {"latency": write_latency(spec.network.latency), **({"tcp": True} if spec.network.tcp else {})},
         "disk": {"sync": write_duration(spec.disk.sync)},
         "service_time": write_duration(spec.service_time),
         "shuffle_ties": spec.shuffle_ties,

@@ -85,6 +85,8 @@ class NetworkSpec(Record, frozen=True):
     """The properties of every link without faults."""
 
     latency: Latency = USUAL_LATENCY
+    tcp: bool = False
+    """Whether the links of gateways turn loss, duplication and reordering into delay. A served cluster has this on."""
 
 
 class DiskSpec(Record, frozen=True):
@@ -166,6 +168,7 @@ def build_world(
     """Build the cluster of `spec` and boot it at time 0. Observers also receive the boot, and `drawn` every draw."""
     latency = Constant(typical(spec.network.latency)) if spec.quiet else spec.network.latency
     world = World(seed, latency, spec.shuffle_ties)
+    world.network.tcp_nodes = spec.gateways if spec.network.tcp else ()
     if spec.quiet or spec.draws or drawn is not None:
         world.draws = Draws(
             spec.draws, spec.quiet, {each.name: system_of(each.kind).messaging.payload for each in spec.services}
@@ -244,7 +247,10 @@ def read_spec(table: Table) -> Spec:
         nodes,
         clients,
         services,
-        NetworkSpec(network.amount("latency", read_latency, 'a latency, like "1ms..3ms"', USUAL_LATENCY)),
+        NetworkSpec(
+            network.amount("latency", read_latency, 'a latency, like "1ms..3ms"', USUAL_LATENCY),
+            network.flag("tcp", False),
+        ),
         DiskSpec(disk.duration("sync", DiskSpec().sync)),
         table.duration("service_time", SERVICE_TIME),
         table.flag("shuffle_ties", False),

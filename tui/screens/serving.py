@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from copy import copy
 
 from textual.actions import SkipAction
@@ -70,6 +70,8 @@ class Serving:
         self.live = live
         self._screen, self._playback, self._voice = controls.screen, controls.playback, controls.voice
         self.lines = Static(id="ports", markup=False), Static(id="banner", markup=False)
+        self.is_over: Callable[[], bool] = lambda: False
+        """Whether the user's program or the control API has ended the run."""
         self._next_look: asyncio.TimerHandle | None = None
         controls.playback.before_new_pace.append(self._refuse_to_hurry)
         controls.playback.before_new_run.append(self._follow)
@@ -83,6 +85,11 @@ class Serving:
         """Begin to serve."""
         self._serve()
         self._screen.set_interval(BANNER, self.show)
+        self._screen.set_interval(BANNER, self._leave_if_over)
+
+    def _leave_if_over(self) -> None:
+        if self.is_over():
+            self._screen.app.exit()
 
     def stop(self) -> None:
         """Serve no longer."""

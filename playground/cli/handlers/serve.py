@@ -5,19 +5,20 @@ from __future__ import annotations
 import io
 import ipaddress
 import json
+import os
 import signal
 import sys
 import threading
 import time
 from collections.abc import Callable, Sequence
-from contextlib import closing, suppress
+from contextlib import ExitStack, closing, suppress
 from queue import Queue
 
 import msgspec
 
-from algorithms.machine import Failed, Ok, Record, Unknown
 from algorithms.units import SECOND
 from playground.checks.histories.lines import write_histories
+from playground.checks.verdict import CheckResult
 from playground.debug.stored.saving import origin_of
 from playground.io.console import Report
 from playground.io.errors import BadInput
@@ -27,18 +28,26 @@ from playground.io.input_file import MB, RECORDING
 from playground.io.output_file import Output, outputs
 from playground.io.signals import handled, interrupts_noted
 from playground.io.terminal import say, say_json, tell
+from playground.runs.chaos.schedule import Chaos
 from playground.runs.report import print_report
-from playground.runs.result import as_json
+from playground.runs.result import RunResult, as_json
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
-from playground.serving.cluster import served_scenario
+from playground.serving.chaos import chaos_for
+from playground.serving.cluster import names_a_cluster, served_scenario
+from playground.serving.control import Control
 from playground.serving.ports import LOOPBACK, Binding, Limits, Ports
-from playground.serving.server import Server, warm_up
+from playground.serving.program import Program, find_program
+from playground.serving.remote import NotYet, Remote
+from playground.serving.running import announced
+from playground.serving.server import Server, script_check, warm_up, with_checks
 from playground.session.failure import how_to_see
 from playground.session.language import read_duration
 from playground.session.language.grammar import LONGEST_SENTENCE
 from playground.session.recording import save
-from playground.session.session import Session
+from playground.session.session import Done, Session
+
+STDERR = 2
 
 MOST_NOTICES = 100
 """Clients cause notices. Without a limit they could fill a pipe that nobody reads, and so stop the cluster."""
@@ -59,26 +68,113 @@ class Options(msgspec.Struct, frozen=True):
     history: str | None
     force: bool
     verbose: bool
+    chaos: str | None = None
+    chaos_for: str | None = None
+    control_port: int = 0
+    program: tuple[str, ...] | None = None
+    """The words after `--`."""
 
 
 def serve_cluster(what: Sequence[str], options: Options) -> int:
-    """Serve until the person ends it. Returns the exit code."""
+    """Serve until the person, the user's program or the control API ends it. Returns the exit code."""
+    if not what and options.program and names_a_cluster(options.program[0]):  # Here `--` only ends the options.
+        what, options = options.program, msgspec.structs.replace(options, program=None)
     scenario = served_scenario(what, options.nodes, options.settings, lambda sentence: tell(f"playground: {sentence}"))
-    if options.seed is not None:
-        scenario = msgspec.structs.replace(scenario, seed=options.seed)
+    chaos = _chaos(scenario, options)
+    seed = scenario.seed if options.seed is None else options.seed
+    scenario = msgspec.structs.replace(scenario, seed=seed, chaos=None if chaos else scenario.chaos)
+    if options.program == ():
+        raise BadInput('after "--" comes the program to run, as in: playground serve -- npm test')
+    if options.program:
+        find_program(options.program)
     paths = {"--save": options.save, "--history": options.history}
     files = outputs({option: path for option, path in paths.items() if path is not None}, options.force, tuple(what))
-    binding, began, code = Binding(_address(options.host), options.port), time.perf_counter(), 0
+    binding = Binding(_address(options.host), 0 if options.program and options.port is None else options.port)
     if binding.warning:
         tell(f"playground: {binding.warning}")
-    if options.headless or options.json or options.duration is not None or not sys.stdout.isatty():
-        run, server = _serve_headless(scenario, binding, options)
-    else:
-        from tui.app import serve
+    with ExitStack() as stack:
+        drivers, code = Drivers(stack, options, chaos), 0
+        if options.headless or options.json or options.duration is not None or not sys.stdout.isatty():
+            run = _serve_headless(scenario, binding, options, drivers)
+        else:
+            from tui.app import serve
 
-        run, server, code = serve(scenario, binding)
-    with run.guard():
-        return max(code, _report(run, server, time.perf_counter() - began, options, files))
+            run, _, code = serve(scenario, binding, drivers.begin_behind_screen)
+        with run.guard():
+            return max(code, _report(run, drivers, options, files))
+
+
+def _chaos(scenario: Scenario, options: Options) -> Chaos | None:
+    if options.chaos is None and options.chaos_for is not None:
+        raise BadInput("--chaos-for needs --chaos, as in --chaos leaders --chaos-for 20s")
+    if options.chaos is None:
+        return None
+    duration = None if options.chaos_for is None else read_duration(options.chaos_for)
+    if duration is not None and duration <= 0:
+        raise BadInput(f"--chaos-for takes a time such as 20s, not {options.chaos_for}")
+    return chaos_for(scenario.spec, options.chaos, duration)
+
+
+class Drivers:
+    """What acts on the cluster besides the person: random faults, the control API and the user's program.
+
+    They end with `stack`.
+    """
+
+    remote: Remote
+    control: Control
+
+    def __init__(self, stack: ExitStack, options: Options, chaos: Chaos | None) -> None:
+        self._stack, self._options, self._chaos = stack, options, chaos
+        self.program: Program | None = None
+        self.began = time.perf_counter()
+
+    def open(self, run: Run, server: Server) -> None:
+        """Open the control API. Raises BadInput."""
+        if self._chaos is not None:
+            server.disturb(run, self._chaos)
+        self.remote = Remote(run, server)
+        self.control = Control(self.remote, self._options.control_port, is_strict=bool(self._options.program))
+        self._stack.callback(self.control.close)
+        self._stack.callback(self.remote.close)
+        self._stack.enter_context(announced(self.control.url, self.control.token))
+
+    def start_program(self, is_hidden: bool) -> None:
+        """With `--json` its output goes to standard error, so that ours stays JSON. Raises BadInput."""
+        if self._options.program:
+            variables = self.remote.server.ports.variables() | self.control.variables
+            self.program = Program(self._options.program, variables, STDERR if self._options.json else None, is_hidden)
+            self._stack.callback(self.program.close)
+
+    def begin_behind_screen(self, run: Run, server: Server) -> Callable[[], bool]:
+        """Start everything. Returns what tells the screen when to close."""
+        self.open(run, server)
+        self.start_program(is_hidden=True)
+        return self.are_done
+
+    def are_done(self) -> bool:
+        """Whether the program has ended, or the control API was asked for the end."""
+        return self.remote.is_finishing or (self.program is not None and self.program.has_ended)
+
+    def judge(self, interrupted: Callable[[], bool]) -> tuple[RunResult, RunResult]:
+        """The result of the cluster alone, and that with the checks of the script and the program."""
+        remote, program = self.remote, self.program
+        remote.close()
+        if program is not None and not remote.is_finishing:
+            program.close()
+        own = remote.server.judge(remote.run, interrupted)
+        result, connections = with_checks(own, *script_check(remote.mistakes)), remote.server.ports.accepted
+        if program is not None and not connections:
+            names = ", ".join(remote.server.ports.variables())
+            detail = f"no client connected; a program finds the addresses in {names}"
+            result = with_checks(result, CheckResult("connected", "fail", detail, rule="connected"))
+        remote.report.set_result(as_json(result, time.perf_counter() - self.began, {"connections": connections}))
+        if program is None:
+            return own, result
+        while not program.has_ended and not interrupted():  # It has asked for the report, and may still act on it.
+            time.sleep(0.01)
+        program.close()
+        return own, with_checks(result, program.check())
 
 
 def _address(host: str) -> str:
@@ -89,7 +185,7 @@ def _address(host: str) -> str:
 
 
 @with_lazy_collector()
-def _serve_headless(scenario: Scenario, binding: Binding, options: Options) -> tuple[Run, Server]:
+def _serve_headless(scenario: Scenario, binding: Binding, options: Options, drivers: Drivers) -> Run:
     duration = read_duration(options.duration) if options.duration is not None else sys.maxsize
     if duration < 0:
         raise BadInput(f"--for takes a time such as 30s, not {options.duration}")
@@ -98,34 +194,40 @@ def _serve_headless(scenario: Scenario, binding: Binding, options: Options) -> t
         warm_up(run)
         prompt = Prompt(run.session, tell if options.json else say)
         with closing(Ports(run.session, binding, Limits(), prompt.notice)) as ports:
-            (_announce_as_json if options.json else _announce)(ports)
             server, end = Server(ports, run.play_to), run.session.world.now + duration
-            while not signals and server.world.now < end:
+            drivers.open(run, server)
+            if options.json:
+                _announce_as_json(ports, drivers.control)
+            else:
+                _announce(ports, drivers.control, is_brief=bool(options.program))
+            drivers.start_program(is_hidden=False)
+            if not options.program:  # Otherwise standard input is the program's.
+                prompt.listen(drivers.remote)
+            while not signals and server.world.now < end and not drivers.are_done():
                 prompt.attend()
                 server.step()
                 ports.wait(server.leisure)
             ports.hang_up()
-    return run, server
+    return run
 
 
-def _announce(ports: Ports) -> None:
+def _announce(ports: Ports, control: Control, is_brief: bool) -> None:
     examples: dict[str, str] = {}
     for title, group in ports.groups().items():
         adapter = ports.session.system(group[0].service).load_adapter()
         say(f"{title} speaks {adapter.protocol}: {', '.join(f'{each.server} {each}' for each in group)}")
         (host, port), addresses = group[0].address, ",".join(map(str, group))
         examples.setdefault(adapter.protocol, adapter.example.format(host=host, port=port, addresses=addresses))
+    if is_brief:
+        return
+    say(f"The control API for playground do and playground ask: {control.url}")
     for example in examples.values():
         say(f"  try: {example}")
     say(f'Type commands such as "kill {ports.session.spec.nodes[0]}". Ctrl-C ends the run and judges it.')
 
 
-def _announce_as_json(ports: Ports) -> None:
-    rows = [
-        {"service": each.service, "server": each.server, "client": each.client, "address": str(each)}
-        for each in ports.ports.values()
-    ]
-    say_json(json.dumps({"ports": rows}))
+def _announce_as_json(ports: Ports, control: Control) -> None:
+    say_json(json.dumps({"ports": ports.listed(), "control": {"url": control.url, "token": control.token}}))
 
 
 class Prompt:
@@ -134,8 +236,12 @@ class Prompt:
     def __init__(self, session: Session, write: Callable[[str], None]) -> None:
         self._session, self._write = session, write
         self._lines: Queue[bytes] = Queue(1)
-        self._open: dict[int, str] = {}
+        self._open: list[Done] = []
         self._notices = 0
+
+    def listen(self, remote: Remote) -> None:
+        """Begin to read."""
+        self._remote = remote
         if hasattr(signal, "SIGTTIN"):  # Otherwise a shell's background job is stopped when it reads.
             signal.signal(signal.SIGTTIN, signal.SIG_IGN)
         threading.Thread(target=self._read, daemon=True).start()
@@ -150,26 +256,25 @@ class Prompt:
         """Carry out a line if one has been typed, and report the requests that have ended."""
         line = "" if self._lines.empty() else self._lines.get().decode(errors="replace").strip()
         if line and not line.startswith("#"):
-            try:
-                done = self._session.do(line, "standard input")
-            except BadInput as mistake:
-                tell(f"playground: {mistake}")
-                return
-            if done.request_id is None:
-                self._say(done.text)
-            else:
-                self._open[done.request_id] = done.text
-        for number in list(self._open):
-            if (outcome := self._session.outcome(number)) is not None:
-                text = self._open.pop(number)
-                self._say(f"{text}: {self._in_words(text, outcome)}")
+            self._carry_out(line)
+        for done in list(self._open):
+            with suppress(NotYet):
+                how, value = self._remote.outcome(done)
+                self._open.remove(done)
+                self._say(f"{done.text}: {_in_words(done, how, value)}")
 
-    def _in_words(self, text: str, outcome: Record) -> str:
-        service, _, request = text.partition(": ")
-        if isinstance(outcome, Failed | Unknown):
-            return f"{type(outcome).__name__.lower()}, {outcome.reason}"
-        value = outcome.value if isinstance(outcome, Ok) else self._session.system(service).requests.answer(outcome)
-        return repr(value) if value is not None else "null" if request.startswith("get ") else "ok"
+    def _carry_out(self, line: str) -> None:
+        try:
+            done = self._remote.do(line, "standard input")
+        except BadInput as mistake:
+            tell(f"playground: {mistake}")
+            if not os.isatty(0):  # A person sees the message and types again; a script does not.
+                self._remote.mistakes.append(f"{brief(line)} ({mistake})")
+            return
+        if done.request_id is None:
+            self._say(done.text)
+        else:
+            self._open.append(done)
 
     def notice(self, sentence: str) -> None:
         """Report what has happened to a client or a port."""
@@ -181,10 +286,17 @@ class Prompt:
         self._write(f"{self._session.world.now / SECOND:.3f} s  {text}")
 
 
-def _report(run: Run, server: Server, wall_seconds: float, options: Options, files: dict[str, Output]) -> int:
+def _in_words(done: Done, how: str, value: object) -> str:
+    if how != "ok":
+        return f"{how}, {value}"
+    return repr(value) if value is not None else "null" if done.text.partition(": ")[2].startswith("get ") else "ok"
+
+
+def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Output]) -> int:
     """Ctrl-C ends the judging early. The files are written all the same: real clients cannot be run again."""
+    server, wall_seconds = drivers.remote.server, time.perf_counter() - drivers.began
     with interrupts_noted() as interrupted:
-        result = server.judge(run, interrupted)
+        own, result = drivers.judge(interrupted)
     if "--history" in files:
         lines = write_histories(run.histories, result.not_done)
         files["--history"].write("".join(f"{line}\n" for line in lines).encode())
@@ -194,7 +306,7 @@ def _report(run: Run, server: Server, wall_seconds: float, options: Options, fil
         files["--save"].write(content)
         again = f"To repeat the run: playground replay {as_argument(options.save)}"
         if len(content) <= RECORDING:  # The replay takes a while, and Ctrl-C must not cost the run.
-            files["--save"].write(save(run.recording, origin_of(run.recording, result)) + b"\n")
+            files["--save"].write(save(run.recording, origin_of(run.recording, own)) + b"\n")
         else:
             again = f"The recording has {len(content) // MB} MB, and playground replay reads {RECORDING // MB} at most."
     elif result.verdict != "pass":

@@ -74,6 +74,10 @@ class Builder(Words):
         self._must_be_possible(meta, ask)
         return ask
 
+    def time_in_words(self, time: int) -> str:
+        """A system's own command gets a time as text, so that it is not taken for a count."""
+        return write_duration(time)
+
     def _ask(self, service: str | None, asked: Any, client: Token | None) -> values.Ask:
         if isinstance(asked, values.Ask):  # A group's request names its client itself.
             if client is not None:

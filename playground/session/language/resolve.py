@@ -47,6 +47,7 @@ from playground.session.language.values import (
     Some,
     Who,
 )
+from playground.session.language.wire import is_wire_request
 from playground.session.language.write import write_who
 from playground.session.load import busy_clients
 from playground.session.plugin.registry import system_of
@@ -266,6 +267,10 @@ class Resolution:
         self._must_be_possible(Ask(command.wish, command.client, service.name, command.reach))
         if is_socket_request(command.wish):
             return self._of_a_socket(Ask(command.wish, client, service.name))
+        if is_wire_request(command.wish) and kind.adapter:
+            return self._at_the_wire(
+                Ask(command.wish, command.client or (*self.spec.gateways, client)[0], service.name)
+            )
         request = self._resolved_request(command.wish)
         row = request_of(type(request))
         if row is not None and row.picks_client and command.client is None:
@@ -280,6 +285,17 @@ class Resolution:
                 "socket-listens", (str(server), _)
             ):
                 self._known("server", server, self.servers)
+        return command
+
+    def _at_the_wire(self, command: Ask) -> Ask:
+        client, service = self._of_a_socket(command).client or "", command.service or ""
+        gateway = self.world.machine(client, service)
+        if gateway is None:
+            raise BadInput(f"{client} is down, so it has no connections")
+        match command.wish:
+            case PluginRequest("reset-connections", (str(name),)) if name:
+                connected = (each.client for each in getattr(gateway, "connections", {}).values())
+                self._known("connected client", name, tuple(dict.fromkeys(connected)))
         return command
 
     def _asked(self, command: Ask) -> ServiceSpec:

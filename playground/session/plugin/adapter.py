@@ -2,11 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from typing import Any, NamedTuple
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, NamedTuple, Protocol
 
 from algorithms.machine import Machine
 from nodes.node import Factory
+from nodes.observation import Observation
+from nodes.world import World
+from playground.session.plugin.vocabulary import Vocabulary
+
+
+class Witness(Protocol):
+    """Counts what only one protocol has, from the turns of its gateways."""
+
+    def observe(self, seen: Observation) -> None:
+        """Take one observation."""
+
+    def counts(self, world: World) -> Mapping[str, Counter[str]]:
+        """By client: `duplicates`, `rebalances`, `skipped` and `read_twice`."""
 
 
 class Adapter(NamedTuple):
@@ -26,3 +40,15 @@ class Adapter(NamedTuple):
     """Settings of the servers that suit real clients better than the defaults. A scenario has its own."""
     is_serving: Callable[[Machine], bool] = lambda server: True
     """Whether the port of a server is open. One that has been shut down may still have a machine."""
+    vocabulary: Vocabulary = Vocabulary()
+    """What faults at the wire can name."""
+    variables: Mapping[str, str] = {}
+    """Environment variables that tell a program where to connect. Their values are written like `example`."""
+    witness: Callable[[str], Witness] | None = None
+    """(service): what adds to the report on each client."""
+
+    def environment(self, addresses: Sequence[str]) -> dict[str, str]:
+        """The `variables` for servers at these addresses, each of which is `host:port`."""
+        host, port = addresses[0].rsplit(":", 1)
+        known = {"host": host, "port": port, "addresses": ",".join(addresses)}
+        return {name: value.format(**known) for name, value in self.variables.items()}

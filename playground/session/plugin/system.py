@@ -8,15 +8,17 @@ service. Code that handles several services asks their systems and knows none of
 from __future__ import annotations
 
 from collections.abc import Mapping
+from difflib import get_close_matches
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 import msgspec
 
 from algorithms.machine import Record, type_name
-from playground.io.errors import BadInput
+from playground.io.errors import BadInput, nearest
 from playground.session.language.sockets import SOCKET_COMMANDS
 from playground.session.language.values import Ask, PluginRequest
+from playground.session.language.wire import WIRE_COMMANDS
 from playground.session.plugin.checking import AllUp, Checker, Checking, Settling, Watcher
 from playground.session.plugin.faults import FaultModel
 from playground.session.plugin.flat import FlatSystem
@@ -80,21 +82,28 @@ class System(FlatSystem, frozen=True, kw_only=True):
 
     @property
     def _own_commands(self) -> Mapping[str, type[Record]]:
-        return {**self.requests.commands, **SOCKET_COMMANDS} if self.adapter else self.requests.commands
+        return (
+            {**self.requests.commands, **SOCKET_COMMANDS, **WIRE_COMMANDS} if self.adapter else self.requests.commands
+        )
 
     def refuses(self, ask: Ask, service: str) -> str:
         """Why no service of this kind can ever do what is asked; empty if it can."""
         if isinstance(ask.wish, PluginRequest) and ask.wish.verb in self._own_commands:
             return self._misfit(ask.wish)
+        verb = ask.wish.verb if isinstance(ask.wish, PluginRequest) else ""
+        if self.adapter and get_close_matches(verb, WIRE_COMMANDS, cutoff=0.8):
+            return f'{service} has no command "{verb}"{nearest(verb, WIRE_COMMANDS)}'
         return self.requests.refusal(ask, service)
 
     def _misfit(self, said: PluginRequest) -> str:
         """Why the arguments do not fit the command; empty if they do."""
         try:
-            self._command(said)
+            command = self._command(said)
         except (msgspec.ValidationError, ValueError) as error:
             fields = " ".join(each.upper() for each in self._own_commands[said.verb].__struct_fields__)
             return f'"{said.verb}" is said as {said.verb} {fields}'.rstrip() + f" ({error})"
+        if isinstance(command, Unanswered) and said.verb in WIRE_COMMANDS:
+            return self.load_adapter().vocabulary.why_not(command.message)
         return ""
 
     def _command(self, said: PluginRequest) -> Record:
@@ -103,7 +112,7 @@ class System(FlatSystem, frozen=True, kw_only=True):
         if len(given) < len(said.arguments):
             raise ValueError(f"{len(said.arguments)} arguments, and {len(given)} at most")
         found: Record = msgspec.convert({"type": kind.__name__, **given}, type=kind)
-        return Unanswered(found) if said.verb in SOCKET_COMMANDS else found
+        return found if said.verb in self.requests.commands else Unanswered(found)
 
     def command_of(self, ask: Ask, session: Session) -> Record:
         """The command for the client machine, of a resolved request."""

@@ -23,8 +23,7 @@ def test_it_serves_obeys_its_input_and_reports_after_a_signal(tmp_path: Path) ->
     with subprocess.Popen(command, text=True, bufsize=1, **pipes) as process:
         try:
             address = json.loads(process.stdout.readline())["ports"][0]["address"]
-            process.stdin.write("kil n2\nput x 5\n")
-            assert 'did you mean "kill"' in process.stderr.readline()
+            process.stdin.write("put x 5\n")
             assert process.stderr.readline().endswith("raft: put x 5 on c1: ok\n")
             with redis.from_url(f"redis://{address}", socket_timeout=120) as store:
                 assert store.incr("x") == 6

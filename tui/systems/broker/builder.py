@@ -6,18 +6,26 @@ leader is down, the highest known ones.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from msgspec import Struct
 
 from algorithms.broker.topics import INTERNAL, TopicPartition
-from algorithms.broker.view import BrokerClientView, BrokerStanding, BrokerView, PartitionStanding, ReplicaView
+from algorithms.broker.view import (
+    BrokerClientView,
+    BrokerStanding,
+    BrokerView,
+    MemberView,
+    PartitionStanding,
+    ReplicaView,
+)
 from algorithms.machine import Record
 from nodes.node import Node
 from nodes.world import World
 from playground.session.spec import ServiceSpec
 from playground.systems.broker.log import BrokerLog
 from tui.drawing.glyphs import Role
+from tui.drawing.paper import clip
 from tui.drawing.words import counted
 from tui.frame.frame import Asking, CardFace, Gauge, NodeFace, ServiceFace, Square
 from tui.frame.moment import Moment
@@ -44,6 +52,9 @@ NEWS = 6
 
 Views = Mapping[str, Record | None]
 Replicas = Mapping[TopicPartition, Mapping[str, ReplicaView]]
+
+LONGEST_CLIENT_ID = 12
+"""Characters of a real client's id that the screen shows."""
 
 
 class Cluster(Struct, frozen=True):
@@ -226,7 +237,7 @@ def _groups(cluster: Cluster, up: Mapping[str, BrokerView], highest: Mapping[str
             owned = {place(each) for member in group.members for each in member.partitions}
             members = tuple(
                 MemberFace(
-                    member.client,
+                    _name_of(member, group.members),
                     member.member_id == group.leader,
                     tuple(_reading(cluster, member.client, each, committed, highest) for each in member.partitions),
                     member.instance_id,
@@ -240,6 +251,21 @@ def _groups(cluster: Cluster, up: Mapping[str, BrokerView], highest: Mapping[str
                 group.group, group.state, group.generation, group.protocol, name, members, orphans
             )
     return tuple(sorted(found.values(), key=lambda each: each.group))
+
+
+def _name_of(member: MemberView, members: Sequence[MemberView]) -> str:
+    """A simulated member is called by its node. A real one is called by its client id, which a gateway has put into its
+    member id, before the number of its connection. That number stays if several members share a client id."""
+    connection = _connection_of(member)
+    client, _, number = connection.rpartition("-")
+    if not number.isdigit() or connection.startswith(f"{member.client}."):
+        return member.client
+    is_shared = sum(_connection_of(each).rpartition("-")[0] == client for each in members) > 1
+    return clip(client, LONGEST_CLIENT_ID) + f"-{number}" * is_shared
+
+
+def _connection_of(member: MemberView) -> str:
+    return member.member_id.removeprefix(f"{member.instance_id}-") if member.instance_id else member.member_id
 
 
 def _reading(

@@ -11,6 +11,7 @@ from playground.cli import placement
 from playground.io import amounts, input_file, ranges, tables, unpacking
 from playground.io.limits import Limit, size
 from playground.io.ranges import MOST_JOBS
+from playground.serving import experience, http_server
 from playground.serving.ports import Limits
 from playground.session.language import grammar
 from playground.session.origin import MOST_KEPT
@@ -72,3 +73,12 @@ def _of_real_clients(served: Limits) -> Iterator[Limit]:
     yield Limit("all that one connection has sent", size(served.allowance), f"That connection is {slowed}.")
     closed = f"Every connection is {slowed}. At {size(served.run)} the ports close."
     yield Limit("the stores, history and recording of a served run", size(served.run // 2), closed)
+    yield Limit(
+        "clients that a report names, for each service", f"{experience.MOST_CLIENTS}", "The others share a line."
+    )
+    sizes = f"{size(http_server.LARGEST_HEAD)} of headers, {size(http_server.LARGEST_BODY)} of body"
+    yield Limit("a request to the control API", f"{sizes}, sent within {http_server.PATIENCE:g} s each")
+    yield Limit(
+        "requests that the control API has under way", f"{http_server.MOST_KNOWN}", "A new one gets status 503."
+    )
+    yield Limit("its connections that have not shown the token", f"{http_server.MOST_UNKNOWN}", "The oldest is closed.")

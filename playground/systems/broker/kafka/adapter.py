@@ -29,10 +29,21 @@ from nodes.node import Factory
 from playground.serving.gateway import Connection, Gateway, ProtocolError, Slot, framed
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
-from playground.systems.broker.kafka import cluster, configs, data, group_administration, groups, topics, transactions
+from playground.session.plugin.vocabulary import Vocabulary
+from playground.systems.broker.kafka import (
+    cluster,
+    configs,
+    data,
+    faults,
+    group_administration,
+    groups,
+    topics,
+    transactions,
+)
 from playground.systems.broker.kafka.call import Brokers, Call, Context, Memory
 from playground.systems.broker.kafka.codec import Fields, Reader, encode
 from playground.systems.broker.kafka.operations import Operations
+from playground.systems.broker.kafka.witness import KafkaWitness
 
 LARGEST_REQUEST, LARGEST_WITHOUT_RECORDS = 8 << 20, 1 << 20
 """Bytes of a Produce request (socket.request.max.bytes), and of any other."""
@@ -164,11 +175,14 @@ class KafkaGateway(Gateway[KafkaConnection]):
         reader, schema = Reader(frame), _request_schema(kind.key, version)
         name = (reader.read(schema.__header_schema__).client_id or "")[:LONGEST_CLIENT_ID]
         body = reader.read(schema, _request_schema(kind.key, kind.versions[1]))
-        client_id = f"{name if name and name.isprintable() else self.name}-{connection.number}"
+        connection.client = name if name and name.isprintable() else self.name
+        client_id = f"{connection.client}-{connection.number}"
         shared = self.brokers, self.operations, self.memory, self.kafka_version
         return kind(body, version, Context(client_id, connection.host, self.now, *shared))
 
     def _begin(self, connection: KafkaConnection, call: Call[Any], correlation_id: int) -> None:
+        if not self._admit(connection, call, correlation_id):
+            return
         messages = call.ask()
         self._report()
         if type(call) is data.Produce and call.body.acks == 0:
@@ -179,6 +193,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
         delay = connection.delay if type(call) in (data.Produce, data.Fetch) else 0
         backoff = min(FIRST_REPEAT + delay, PATIENCE // 2)
         exchange = connection.exchange = _Exchange(call, correlation_id, self.expect(connection), backoff)
+        faults.before_request(exchange.slot, call)
         self._ask(connection, exchange, messages)
 
     def _ask(self, connection: KafkaConnection, exchange: _Exchange, messages: Sequence[Request | Response]) -> None:
@@ -193,6 +208,16 @@ class KafkaGateway(Gateway[KafkaConnection]):
             self._send(connection, exchange)
         else:
             self._finish(connection, exchange)
+
+    def _admit(self, connection: KafkaConnection, call: Call[Any], correlation_id: int) -> bool:
+        def refusal(error: str) -> bytes:
+            fields = faults.refusal(call, _response_schema(call.key, call.version), error)
+            return _reply(call.key, call.version, correlation_id, fields)
+
+        has_reply = type(call) is not data.Produce or call.body.acks != 0
+        return bool(
+            self.admit(connection, type(call).__name__, refusal if has_reply else None, faults.subjects_of(call))
+        )
 
     def _send(self, connection: KafkaConnection, exchange: _Exchange) -> None:
         self.effects += [Send(connection.server, each) for each in exchange.waiting.values()]
@@ -241,6 +266,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
             self._ask(connection, exchange, messages)
             return
         connection.exchange = None
+        faults.before_reply(exchange.slot, call, responses)
         fields = call.answer(responses)
         self._report()
         connection.delay = max(0, self.now - call.context.now - call.usual_wait)
@@ -299,7 +325,27 @@ def is_serving(server: Machine) -> bool:
     return isinstance(server, BrokerMachine) and not server.state.is_shut_down
 
 
-SETTINGS = {"transaction_max_timeout": 900_000_000, "group_max_session_timeout": 1_800_000_000}
-"""Kafka's own limits, because real clients do not divide their timeouts by ten."""
+SETTINGS = {
+    "auto_create_topics_enable": True,
+    "num_partitions": 3,
+    "transaction_max_timeout": 900_000_000,
+    "group_max_session_timeout": 1_800_000_000,
+}
+"""The timeouts are Kafka's own limits, because real clients do not divide theirs by ten."""
 
-ADAPTER = Adapter("Kafka", 9092, gateway, "kcat -b {addresses} -L", settings=SETTINGS, is_serving=is_serving)
+_NAMED = {each.__name__: each for each in CALLS.values()}
+VOCABULARY = Vocabulary(
+    _NAMED, faults.ERRORS, lambda name: faults.has_error(_response_schema(_NAMED[name].key, _NAMED[name].versions[1]))
+)
+
+ADAPTER = Adapter(
+    "Kafka",
+    9092,
+    gateway,
+    "kcat -b {addresses} -L",
+    settings=SETTINGS,
+    is_serving=is_serving,
+    vocabulary=VOCABULARY,
+    variables={"KAFKA_BOOTSTRAP_SERVERS": "{addresses}"},
+    witness=KafkaWitness,
+)

@@ -23,10 +23,20 @@ from algorithms.machine import Answer, Failed, Invoke, Ok, Outcome, Record, Unkn
 from playground.serving.gateway import LENGTH, Connection, Gateway, Slot
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
+from playground.session.plugin.vocabulary import Vocabulary
 from playground.systems.keeper.checks.names import BARRIERS, FENCING, MOVES_ON
 from playground.systems.keeper.zookeeper import protocol, words
 from playground.systems.keeper.zookeeper.jute import Reader
 from playground.systems.keeper.zookeeper.protocol import Declined, Op, Request
+
+KINDS = {
+    op.value: "create"
+    if op.name.startswith("CREATE")
+    else op.name[0].lower() + op.name.title().replace("_", "")[1:].rstrip("2")
+    for op in Op
+    if op not in (Op.PING, Op.SET_WATCHES, Op.SET_WATCHES_2, Op.ERROR)
+}
+"""What faults at the wire call each request, as in `getChildren`. The variants of a request share its name."""
 
 
 class KeeperConnection(Connection):
@@ -113,6 +123,8 @@ class KeeperGateway(Gateway[KeeperConnection]):
             connection.pings.append(xid)
             self._send(connection, Ping())
             return
+        if not self.admit(connection, KINDS.get(code, ""), lambda error: protocol.frame(xid, 0, Error[error])):
+            return
         try:
             request = protocol.read_request(xid, code, read)
         except Declined as declined:
@@ -154,6 +166,7 @@ class KeeperGateway(Gateway[KeeperConnection]):
                 self.resume(connection)
             case ConnectResponse(refused=""):
                 connection.timeout, connection.takes_requests = message.timeout, True
+                connection.client = f"session {message.session_id:#x}" if message.session_id else connection.client
                 self.reply(connection, connection.slots[0], protocol.connect_frame(message))
                 if not message.session_id:
                     self.close(connection)
@@ -182,4 +195,8 @@ ADAPTER = Adapter(
     "echo srvr | nc {host} {port}",
     timed=(MOVES_ON, BARRIERS, FENCING),
     settings={"max_session_timeout": 40_000_000, "read_only_mode": True, "system_znodes": True},
+    vocabulary=Vocabulary(
+        dict.fromkeys(KINDS.values()), [each.name for each in protocol.CODES if each is not Error.OK]
+    ),
+    variables={"ZOOKEEPER_HOSTS": "{addresses}"},
 )

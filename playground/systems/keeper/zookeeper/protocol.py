@@ -83,7 +83,8 @@ WATCHER_TYPES = {
     1: ("child",), 2: ("data", "exists"), ANY_WATCHER: WATCH_KINDS, 4: ("persistent",), 5: ("persistent_recursive",),
 }  # fmt: skip
 """The kinds of watch that each Watcher.WatcherType means. The last two came with ZooKeeper 3.9."""
-SERVED_SINCE_0_2 = (Op.CHECK_WATCHES, Op.MULTI_READ, Op.GET_EPHEMERALS, Op.GET_ALL_CHILDREN_NUMBER, Op.WHO_AM_I)
+JAVA_CLIENT_READS = (Op.CHECK_WATCHES, Op.MULTI_READ, Op.GET_EPHEMERALS, Op.GET_ALL_CHILDREN_NUMBER, Op.WHO_AM_I)
+"""Reads that the Java client sends and kazoo does not. In recordings before 0.2.0 their answer was UNIMPLEMENTED."""
 SYNC_CONNECTED = 3
 NOTIFICATION_XID = -1
 MULTI_HEADER = struct.Struct(">i?i")
@@ -134,7 +135,7 @@ def read_watches(code: int, read: Reader) -> messages.SetWatches:
 
 def read_request(xid: int, code: int, read: Reader) -> Request:
     """What follows a request's header. Raises Declined and ProtocolError."""
-    if code in SERVED_SINCE_0_2:
+    if code in JAVA_CLIENT_READS:
         corrected("0.2.0", "the keeper serves checkWatches, multiRead, getEphemerals, getAllChildrenNumber and whoAmI")
     if code == Op.MULTI:
         codes, changes = _parts(read, _change)

@@ -95,7 +95,7 @@ class RedisConnection(Connection):
             raise Refusal(
                 f"ERR Client names cannot contain spaces, newlines or special characters, or over {LONGEST_NAME} bytes."
             )
-        self._name = name or None
+        self._name, self.client = name or None, name.decode() or self.client
 
     def _hello(self, arguments: list[bytes]) -> Reply:
         if arguments and arguments[0] not in (b"2", b"3"):

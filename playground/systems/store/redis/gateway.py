@@ -47,6 +47,8 @@ from playground.io.escaping import brief
 from playground.serving.gateway import Gateway, ProtocolError, Slot
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
+from playground.session.plugin.vocabulary import Vocabulary
+from playground.systems.store.redis.commands import COMMANDS
 from playground.systems.store.redis.connection import RedisConnection
 from playground.systems.store.redis.entries import ABSENT, Entry, Siblings, entry_of, stored_as
 from playground.systems.store.redis.patterns import matches
@@ -61,6 +63,26 @@ LONGEST_REPLY = 16 << 20
 LONGEST_NOTE = 200
 LISTING_TIME = 300_000
 """How long a listing waits for the last servers, microseconds. A majority has to answer."""
+
+VOCABULARY = Vocabulary(
+    (*map(bytes.decode, COMMANDS), "PING", "ECHO", "HELLO", "SELECT", "CLIENT", "CONFIG", "INFO"),
+    (
+        "ERR",
+        "LOADING",
+        "READONLY",
+        "BUSY",
+        "OOM",
+        "MISCONF",
+        "NOREPLICAS",
+        "MASTERDOWN",
+        "CLUSTERDOWN",
+        "NOAUTH",
+        "NOPERM",
+        "WRONGTYPE",
+        "TRYAGAIN",
+        "UNCERTAIN",
+    ),
+)
 
 
 class Store(NamedTuple):
@@ -160,9 +182,12 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         except ProtocolError as error:
             self.write(connection, encoded(Refusal(f"ERR Protocol error: {error}"), connection.protocol))
             raise
-        if words:
+        if words and self.admit(connection, words[0][:LONGEST_NOTE].upper().decode("latin-1"), _injected):
             self._begin(connection, words[0].upper(), words[1:])
         return words is not None
+
+    def is_failure(self, reply: bytes) -> bool:
+        return reply.startswith((b"-TRYAGAIN", b"-UNCERTAIN"))
 
     def _begin(self, connection: RedisConnection, verb: bytes, arguments: list[bytes]) -> None:
         try:
@@ -176,7 +201,7 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         elif isinstance(meant, Listing):
             self._begin_survey(Survey(connection, self.expect(connection), meant, {}))
         else:
-            self.write(connection, encoded(meant, connection.protocol))
+            self.reply(connection, self.expect(connection), encoded(meant, connection.protocol))
         if verb == b"QUIT":
             self.close(connection)
 
@@ -352,6 +377,10 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
                 self._asked.pop(effect.request_id)(effect.result)
 
 
+def _injected(error: str) -> bytes:
+    return f"-{error} this error was injected with fail-next\r\n".encode()
+
+
 def _refusal(result: Record) -> Refusal | None:
     match result:
         case Failed(reason):
@@ -363,4 +392,11 @@ def _refusal(result: Record) -> Refusal | None:
 
 def redis_adapter(store: Store) -> Adapter:
     """The adapter of a system with such a store."""
-    return Adapter("Redis", 6379, partial(partial, RedisGateway, store), "redis-cli -h {host} -p {port} set x 1")
+    return Adapter(
+        "Redis",
+        6379,
+        partial(partial, RedisGateway, store),
+        "redis-cli -h {host} -p {port} set x 1",
+        vocabulary=VOCABULARY,
+        variables={"REDIS_URL": "redis://{host}:{port}"},
+    )

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import re
+import shutil
 import socket
 import subprocess
 import sys
@@ -15,7 +17,7 @@ from threading import Event
 import confluent_kafka
 import kafka
 import pytest
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic
 from helpers.broker.kafka_libraries import DOTTED, INSTALLED, LIBRARIES, PATIENCE, Aiokafka
 from helpers.dialing import cluster_of, complaints, replayed_digest
 
@@ -27,6 +29,9 @@ from playground.systems.broker.log import BrokerLog
 from tui.systems.broker.builder import Cluster, broker_frame
 
 GUIDE = (Path(__file__).parents[5] / "docs/guide/kafka.md").read_text(encoding="utf-8")
+PROGRAMS = Path(__file__).parents[4] / "helpers/broker"
+QUIX_PYTHON = os.environ.get("QUIX_PYTHON", sys.executable)
+"""Quix Streams pins confluent-kafka, so it may live in an environment of its own."""
 
 
 @pytest.fixture
@@ -153,6 +158,79 @@ def test_a_program_creates_a_topic_copies_records_to_it_in_a_transaction_and_del
     assert [each.group_id for each in admin.list_consumer_groups().result(PATIENCE).valid] == ["g"]
     admin.delete_topics(["copy"])["copy"].result(PATIENCE)
     assert set(admin.list_topics(timeout=PATIENCE).topics) == {"t", *INTERNAL}
+
+
+def fail_over(served: Served, broker: str) -> None:
+    served.do(f"kill {broker}")
+    served.until(lambda it: not overview.newest_image(it.world, "broker").is_active(broker))
+
+
+def test_an_admin_client_works_on_while_a_broker_is_down(served: Served) -> None:
+    Aiokafka().produce(served.hosts("broker"), numbered("v"), idempotent=True)
+    fail_over(served, "n1")
+    admin, topic = AdminClient({"bootstrap.servers": served.hosts("broker")}), ConfigResource("topic", "u")
+
+    def results(futures: dict) -> list:
+        return [each.result(PATIENCE) for each in futures.values()]
+
+    results(admin.create_topics([NewTopic("u", 1, 3)]))
+    results(admin.create_partitions([NewPartitions("u", 2)]))
+    topic.add_incremental_config(ConfigEntry("retention.ms", "5000", incremental_operation=AlterConfigOpType.SET))
+    results(admin.incremental_alter_configs([topic]))
+    served.until(lambda it: all(map(knows_retention, overview.brokers(it.world, "broker").values())))
+    assert results(admin.describe_configs([topic]))[0]["retention.ms"].value == "5000"
+    (described,) = results(admin.describe_topics(confluent_kafka.TopicCollection(["u"])))
+    assert [(len(each.replicas), len(each.isr)) for each in described.partitions] == [(3, 2)] * 2
+    assert sorted(each.id for each in admin.describe_cluster().result(PATIENCE).nodes) == [2, 3]
+    assert results(admin.delete_records([confluent_kafka.TopicPartition("t", 0, 1)]))[0].low_watermark == 1
+    served.do("restart n1")
+    served.until(lambda session: not overview.unrest(session.world, "broker"))
+    admin.elect_leaders(confluent_kafka.ElectionType.PREFERRED).result(PATIENCE)
+    served.until(lambda it: overview.newest_image(it.world, "broker").of_topic("t")[0].leader == "n1")
+
+
+def knows_retention(state) -> bool:
+    return state.topic_setting("u", "retention_time") == 5_000_000
+
+
+def needs(name: str, *command: str) -> None:
+    if not shutil.which(command[0]) or subprocess.run(command, capture_output=True, check=False).returncode:
+        pytest.skip(f"{name} is not installed")
+
+
+@pytest.mark.long
+def test_kafkajs_reads_all_that_it_produces_through_a_fail_over(served: Served) -> None:
+    needs("kafkajs (NODE_PATH)", "node", "-e", "require('kafkajs')")
+    command = ["node", PROGRAMS / "kafkajs_program.js", served.hosts("broker"), "100"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as program:
+        try:
+            with ThreadPoolExecutor(1) as thread, ExitStack() as on_failure:
+                on_failure.callback(program.kill)
+                assert thread.submit(program.stdout.readline).result(PATIENCE) == "half\n"
+                on_failure.pop_all()
+            fail_over(served, served.look(lambda it: overview.group_and_coordinator(it.world, "broker", "g")[1]))
+            assert program.communicate("go on\n", PATIENCE)[0] == "seen 100\n"
+        finally:
+            program.kill()
+
+
+@pytest.mark.long
+def test_quix_streams_counts_each_record_once_through_a_fail_over(served: Served, tmp_path: Path) -> None:
+    needs("Quix Streams (QUIX_PYTHON)", QUIX_PYTHON, "-c", "import quixstreams")
+    hosts, values, counts = served.hosts("broker"), numbered("v", 10), []
+    served.do("topic create counts")
+    reader = confluent_kafka.Consumer({"bootstrap.servers": hosts, **DOTTED})
+    reader.assign([confluent_kafka.TopicPartition("counts", 0, 0)])
+    with closing(reader), subprocess.Popen([QUIX_PYTHON, PROGRAMS / "quix_program.py", hosts, tmp_path]) as program:
+        try:
+            for turn in (1, 2):
+                Aiokafka().produce(hosts, values, idempotent=True)
+                counts += [each.value() for each in reader.consume(len(values), PATIENCE)]
+                if turn == 1:
+                    fail_over(served, "n1")
+        finally:
+            program.kill()
+    assert sorted(counts) == sorted(each + count for each in values for count in (b" 1", b" 2"))
 
 
 def test_the_port_of_a_broker_that_was_shut_down_refuses(served: Served) -> None:

@@ -1,0 +1,36 @@
+"""The part of a report that says what each real client has gone through."""
+
+from __future__ import annotations
+
+from algorithms.machine import Record, counted
+from playground.session.language import write_duration
+
+
+class ClientReport(Record, frozen=True):
+    """`longest_stall` is in microseconds. The last four fields are counted for clients of a log only."""
+
+    service: str
+    client: str
+    requests: int
+    failures: int
+    retries: int
+    broken_connections: int
+    longest_stall: int
+    duplicates: int = 0
+    rebalances: int = 0
+    skipped: int = 0
+    read_twice: int = 0
+
+    def __str__(self) -> str:
+        facts = (
+            (self.failures, f"{self.failures:,} failed"),
+            (self.retries, f"{self.retries:,} {'retry' if self.retries == 1 else 'retries'}"),
+            (self.broken_connections, counted(self.broken_connections, "broken connection")),
+            (self.duplicates, f"{counted(self.duplicates, 'duplicate')} written"),
+            (self.rebalances, counted(self.rebalances, "rebalance")),
+            (self.skipped, f"{counted(self.skipped, 'record')} skipped"),
+            (self.read_twice, f"{counted(self.read_twice, 'record')} read twice"),
+            (self.longest_stall >= 1_000, f"longest stall {write_duration(self.longest_stall // 1_000 * 1_000)}"),
+        )
+        told = (counted(self.requests, "request"), *(text for number, text in facts if number))
+        return f"{self.client} on {self.service}: {', '.join(told)}"

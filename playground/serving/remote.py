@@ -1,0 +1,154 @@
+"""Lets other threads act on a served run. Only the thread that serves touches the world, between two of its steps."""
+
+from __future__ import annotations
+
+import threading
+from collections import deque
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any, TypeVar
+
+from algorithms.machine import Failed, Ok, Record, Unknown
+from playground.runs.predicates import Nodes, evaluate, explain, look_up, tell
+from playground.runs.run import Run
+from playground.runs.script import named
+from playground.serving.server import Server, real_now
+from playground.session.language import names_of, parse_condition
+from playground.session.language.conditions import Call, Condition, Constant, Sum, Word
+from playground.session.language.names import IT
+from playground.session.language.values import Group
+from playground.session.session import Done, Session
+
+T = TypeVar("T")
+Submitted = tuple[Callable[[], Any], Future[Any]]
+
+LOOK = 5_000
+"""Real time between two looks at the conditions that somebody waits for (us)."""
+
+
+class HasEnded(Exception):
+    """The run no longer serves."""
+
+
+class NotYet(Exception):
+    """Raised by a submitted function that wants to be called again later."""
+
+
+class Remote:
+    """`submit` may be called from any thread. The other methods are for the functions that are submitted."""
+
+    def __init__(self, run: Run, server: Server) -> None:
+        self.run, self.server, self.session = run, server, run.session
+        self.mistakes: list[str] = []
+        """Why commands of a script could not be carried out. Each fails the run."""
+        self.is_finishing = False
+        """Whether somebody has asked for the end of the run."""
+        self.report: Future[bytes] = Future()
+        """The final report as JSON."""
+        self._lock = threading.Lock()
+        self._new: list[Submitted] = []
+        self._due: deque[Submitted] = deque()
+        self._waiting: list[Submitted] = []
+        self._looked_at = 0
+        self._is_closed = False
+        self._names: dict[str, Group] = {}
+        server.chores.append(self._attend)
+
+    def submit(self, function: Callable[[], T]) -> Future[T]:
+        """Have `function` called while the world stands still. The future may be cancelled, and may get HasEnded."""
+        future: Future[T] = Future()
+        with self._lock:
+            if self._is_closed:
+                future.set_exception(HasEnded("the run has ended"))
+            else:
+                self._new.append((function, future))
+        return future
+
+    def close(self) -> None:
+        """End what still waits."""
+        with self._lock:
+            self._is_closed, left = True, [*self._due, *self._waiting, *self._new]
+            self._due, self._waiting, self._new = deque(), [], []
+        for _, future in left:
+            if future.set_running_or_notify_cancel():
+                future.set_exception(HasEnded("the run has ended"))
+
+    def _attend(self) -> None:
+        if not self._new and not (self._waiting and real_now() >= self._looked_at + LOOK):
+            return
+        with self._lock:
+            self._due, self._waiting, self._new = deque(self._waiting + self._new), [], []
+        self._looked_at = real_now()
+        while self._due:  # If the world fails during a call, `close` must still find it and those after it.
+            self._call(*self._due[0])
+            self._due.popleft()
+
+    def _call(self, function: Callable[[], T], future: Future[T]) -> None:
+        if future.cancelled():
+            return
+        commands = len(self.session.interventions)
+        try:
+            result = function()
+        except NotYet:
+            self._waiting.append((function, future))
+        except Exception as error:
+            if future.set_running_or_notify_cancel():
+                future.set_exception(error)
+        else:
+            if len(self.session.interventions) > commands:
+                self.server.ports.exchange()  # When `kill n1` returns, the port refuses.
+            if future.set_running_or_notify_cancel():
+                future.set_result(result)
+
+    # ------------------------------------------------------------ the command language
+
+    def do(self, command: str, where: str) -> Done:
+        """Carry out a command, in which `it` means the nodes of the one before. Raises BadInput."""
+        done = self.session.do(command, where, self._names)
+        if done.nodes:
+            self._names[IT] = done.nodes
+        return done
+
+    def outcome(self, done: Done) -> tuple[str, Any]:
+        """How a client's request has ended: `ok` with its value, or `failed` or `unknown` with the reason."""
+        outcome = self.session.outcome(done.request_id) if done.request_id is not None else Ok()
+        if outcome is None:
+            raise NotYet
+        return _ending(self.session, done, outcome)
+
+    def ask(self, question: str) -> tuple[Any, str]:
+        """The answer to a question or a condition, as a plain value and as text. Raises BadInput."""
+        condition = self._parsed(question)
+        if not isinstance(condition, Word | Constant | Call | Sum):
+            return (held := evaluate(condition, self.session, named(self._names))), tell(held)
+        value = look_up(condition, self.session, named(self._names))
+        if isinstance(value, Nodes):
+            return next(iter(value.names), None) if value.single else list(value.names), tell(value)
+        return value, tell(value)
+
+    def until(self, text: str, within: float) -> Callable[[], tuple[Any, str]]:
+        """What to submit to wait for a condition. It returns like `ask`, and raises TimeoutError after `within` s."""
+        end, parsed = real_now() + within * 1_000_000, list[Condition]()
+
+        def look() -> tuple[Any, str]:
+            parsed[:] = parsed or [self._parsed(text)]
+            if evaluate(parsed[0], self.session, named(self._names)):
+                return self.ask(text)
+            if real_now() < end:
+                raise NotYet
+            state = explain(parsed[0], self.session, named(self._names))
+            raise TimeoutError(f"{text} did not come true within {within:g} s{': ' * bool(state)}{state}")
+
+        return look
+
+    def _parsed(self, text: str) -> Condition:
+        names = names_of(self.session.spec).and_nodes((*self.session.world.names, *self._names))
+        return parse_condition(text, "the condition", 1, names)
+
+
+def _ending(session: Session, done: Done, outcome: Record) -> tuple[str, Any]:
+    if isinstance(outcome, Failed | Unknown):
+        return type(outcome).__name__.lower(), outcome.reason
+    if isinstance(outcome, Ok):
+        return "ok", outcome.value
+    return "ok", session.system(done.text.partition(": ")[0]).requests.answer(outcome)

@@ -1,0 +1,55 @@
+"""The words in which faults at the wire name the requests and errors of a protocol."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from typing import NamedTuple
+
+from algorithms.machine import Record
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief
+from playground.session.language import read_duration
+from playground.session.language.wire import ANY, DelayNext, FailNext, RequestFault
+
+MOST_LISTED = 40
+"""A message about an unknown name lists the known ones, unless there are more."""
+
+
+class Vocabulary(NamedTuple):
+    """The names of a protocol's requests and errors. Commands may write them in any case."""
+
+    requests: Collection[str] = ()
+    errors: Collection[str] = ()
+    has_error: Callable[[str], bool] = lambda request: True
+    """Whether the reply to a request of this name has a place for an error."""
+
+    def why_not(self, fault: Record) -> str:
+        """Why the fault is impossible in this protocol; empty if it is possible."""
+        if not isinstance(fault, RequestFault):
+            return ""
+        request = _spelt(fault.request, (ANY, *self.requests))
+        if request is None:
+            return _unknown("request", fault.request, (ANY, *self.requests))
+        if isinstance(fault, FailNext) and _spelt(fault.error, self.errors) is None:
+            return _unknown("error", fault.error, self.errors)
+        if isinstance(fault, FailNext) and request != ANY and not self.has_error(request):
+            return f"the reply to {request} has no place for an error"
+        return _why_no_time(fault.time) if isinstance(fault, DelayNext) else ""
+
+
+def _spelt(word: str, known: Collection[str]) -> str | None:
+    return next((each for each in known if each.lower() == word.lower()), None)
+
+
+def _unknown(what: str, word: str, known: Collection[str]) -> str:
+    listed = list(known)[:MOST_LISTED]
+    others = f"; there are {', '.join(listed)}{' and more' if len(known) > len(listed) else ''}"
+    hint = nearest(word, known) or nearest(word.upper(), known) or others
+    return f'the protocol has no {what} "{brief(word)}"{hint}'
+
+
+def _why_no_time(text: str) -> str:
+    try:
+        return "" if read_duration(text) > 0 else f"a delay must be longer than {text}"
+    except BadInput as mistake:
+        return str(mistake)

@@ -1,0 +1,101 @@
+"""Counts the duplicates, rebalances, and skipped or repeated records of each real Kafka client.
+
+A gateway sees what a client fetches, not what its program does with it. So a record counts as read once it is fetched.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Mapping
+
+from algorithms.broker.commands import ExternalProduce, Polled
+from algorithms.broker.errors import Error
+from algorithms.broker.messages import FetchRequest, FetchResponse, JoinGroupRequest, JoinGroupResponse, ProduceRequest
+from algorithms.broker.records import KeyValue
+from algorithms.broker.topics import TopicPartition
+from algorithms.machine import Answer, Invoke, Received, Record, Send
+from nodes.observation import Observation, Turn
+from nodes.world import World
+from playground.systems.broker import overview
+
+
+def _client_of(connection: str) -> str:
+    """A gateway calls a connection by its client's id and its number."""
+    return connection.rpartition("-")[0]
+
+
+class KafkaWitness:
+    """Observes the gateways of one service."""
+
+    def __init__(self, service: str) -> None:
+        self._service = service
+        self._counts: defaultdict[str, Counter[str]] = defaultdict(Counter)
+        self._groups: dict[str, str] = {}
+        """By client: the group that it has joined last."""
+        self._fetches: dict[str, FetchRequest] = {}
+        """By connection: the fetch that is under way."""
+        self._reached: dict[tuple[str, str, TopicPartition], int] = {}
+        """By group, or by client if it has none: the offset up to which a partition has been fetched."""
+        self._retried: defaultdict[TopicPartition, dict[KeyValue, str]] = defaultdict(dict)
+        """The records without a sequence that were sent again, with their clients."""
+
+    def observe(self, seen: Observation) -> None:
+        """Take one observation."""
+        if type(seen) is not Turn:
+            return
+        if type(seen.event) is Received and seen.effects and seen.event.source != seen.node:
+            self._passed_on(seen.event.message, seen)
+        retries: tuple[int, ...] = ()
+        for effect in seen.effects:
+            if type(effect) is Invoke and type(effect.command) is ExternalProduce:
+                retries += effect.command.retries
+            elif type(effect) is Send:
+                self._sent(effect.message, bool(retries), seen)
+
+    def _sent(self, request: Record, has_retries: bool, turn: Turn) -> None:
+        if isinstance(request, FetchRequest):
+            self._fetches[request.client_id] = request
+        elif isinstance(request, JoinGroupRequest):
+            self._groups[_client_of(request.client_id)] = request.group
+        elif has_retries and isinstance(request, ProduceRequest):
+            self._note_retries(request, turn)
+
+    def _note_retries(self, request: ProduceRequest, turn: Turn) -> None:
+        commands = (each.command for each in turn.effects if type(each) is Invoke)
+        batches = {(each.partition.topic, each.partition.partition): each for each in request.batches}
+        for command in commands:
+            if isinstance(command, ExternalProduce) and command.retries:
+                sent = batches.get((command.records[0].topic, command.records[0].partition or 0))
+                if sent is not None and len(sent.batch.records) == len(command.records):
+                    again = (sent.batch.records[index] for index in command.retries)
+                    self._retried[sent.partition].update(dict.fromkeys(again, _client_of(request.client_id)))
+
+    def _passed_on(self, response: Record, turn: Turn) -> None:
+        if isinstance(response, JoinGroupResponse) and response.error is Error.NONE:
+            self._counts[_client_of(response.client_id)]["rebalances"] += 1
+        elif isinstance(response, FetchResponse) and (request := self._fetches.pop(response.client_id, None)):
+            results = (each.result for each in turn.effects if type(each) is Answer)
+            self._fetched(request, response, next((each for each in results if isinstance(each, Polled)), None))
+
+    def _fetched(self, request: FetchRequest, response: FetchResponse, polled: Polled | None) -> None:
+        client = _client_of(request.client_id)
+        reader = (self._groups[client], "") if client in self._groups else ("", client)
+        counts, asked = self._counts[client], {each.partition: each.fetch_offset for each in request.partitions}
+        for record in polled.records if polled else ():
+            counts["read_twice"] += record.offset < self._reached.get((*reader, record.partition), 0)
+        for each in response.partitions:
+            if each.error is Error.NONE and (start := asked.get(each.partition)) is not None:
+                reached = self._reached.get((*reader, each.partition), start)
+                counts["skipped"] += max(0, start - reached)
+                end = each.batches[-1].next_offset if each.batches else start
+                self._reached[(*reader, each.partition)] = max(reached, end)
+
+    def counts(self, world: World) -> Mapping[str, Counter[str]]:
+        """Duplicates are counted in the logs of the leaders, because a first attempt may not have been stored."""
+        found = defaultdict(Counter, {client: each.copy() for client, each in self._counts.items()})
+        for partition, clients in self._retried.items():
+            replica = overview.leading_replica(world, self._service, partition)
+            records = (record for batch in replica.log.batches for record in batch.records) if replica else ()
+            for record, copies in Counter(each for each in records if each in clients).items():
+                found[clients[record]]["duplicates"] += copies - 1
+        return found
