@@ -33,7 +33,8 @@ class Aliases:
                 self._renamed.setdefault(module, {})[name] = new
             else:
                 homes += new.split()
-        self._parents = {name[:end] for name in self._homes for end, char in enumerate(name) if char == "."}
+        packages = {name.rpartition(".")[0] + "." for name in self._homes}  # Few, and this runs at every start.
+        self._parents = {name[:end] for name in packages for end, char in enumerate(name) if char == "." and end}
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: object = None) -> ModuleSpec | None:
         """The import system calls this for each module that is not loaded yet."""
