@@ -102,9 +102,7 @@ def assert_in_order(shown: list[str], output: str, command: str) -> None:
         rest = rest[places[0] + 1 :]
 
 
-@pytest.mark.parametrize(
-    "warm", [True, pytest.param(False, marks=pytest.mark.long)], ids=["warm", "cold"]
-)
+@pytest.mark.parametrize("warm", [True, pytest.param(False, marks=pytest.mark.long)], ids=["warm", "cold"])
 @pytest.mark.parametrize("page", pages_with("console"))
 def test_every_transcript_is_true(page: str, warm: bool, tmp_path: Path) -> None:
     for name, _, content in re.findall(

@@ -12,6 +12,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from helpers.linearizable import simulate
 
 from algorithms import kv
 from algorithms.broker.client_settings import BrokerClientSettings
@@ -25,6 +26,7 @@ from algorithms.raft.view import RaftView
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.settings import RingSettings
 from nodes.world import World
+from playground.checks.histories.history import Operation
 from playground.runs.run import RunResult, run
 from playground.runs.scenario import load
 from playground.session.plugin.system import Ledger
@@ -154,3 +156,8 @@ def _result_of(name: str, seed: int | None) -> RunResult:
 def story() -> Story:
     """`story_of`, which runs each scenario once for all tests."""
     return story_of
+
+
+@pytest.fixture(name="simulate", scope="session")
+def simulate_fixture() -> Callable[..., list[Operation]]:
+    return simulate

@@ -1,15 +1,10 @@
-"""Histories for the checker's tests: simulated ones, which are linearizable, and functions that corrupt them."""
+"""Histories for the checker's tests: simulated ones, which are linearizable."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from random import Random
 
-import pytest
-
 from playground.checks.histories.history import Operation, Value
-
-Simulate = Callable[..., list[Operation]]
 
 
 class Client:
@@ -119,8 +114,3 @@ def simulate(
     """A linearizable history, taken from a simulation. With `values` None every value is new; otherwise there are only
     that many."""
     return Simulation(seed, keys, concurrency, fs, unknown, values).run(operations)
-
-
-@pytest.fixture(name="simulate", scope="session")
-def simulate_fixture() -> Simulate:
-    return simulate
