@@ -18,7 +18,7 @@ def words(command: Asking) -> str:
         case kv.Put():
             return f"put {command.key} {command.value}"
         case kv.CompareAndSet():
-            return f"cas {command.key} {command.old} {command.new}"
+            return f"cas {command.key} {'null' if command.old is None else command.old} {command.new}"
         case kv.Append():
             return f"append {command.key} {command.value}"
         case ChangeConfiguration(voters=voters, force=force):

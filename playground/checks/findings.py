@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from playground.checks.verdict import MOST, CheckResult, Finding
+from playground.checks.verdict import MOST, CheckResult, Finding, Lead
 
 if TYPE_CHECKING:  # `playground check` starts faster without the simulator.
     from nodes.world import World
@@ -26,13 +26,14 @@ class Findings:
         cause: str = "",
         at: int | None = None,
         lasting: bool = False,
+        leads: tuple[Lead, ...] = (),
     ) -> None:
         """Add a finding. Its sentence need not repeat the time; `Finding` explains the other fields."""
         self._count[check] = self._count.get(check, 0) + 1
         kept = self._found.setdefault(check, [])
         if len(kept) < MOST:
             now = self._world.now if self._world is not None else None
-            kept.append(Finding(sentence, now if at is None else at, nodes, cause, lasting))
+            kept.append(Finding(sentence, now if at is None else at, nodes, cause, lasting, leads=leads))
 
     def count(self, check: str) -> int:
         """The number of findings, including those that were not kept."""

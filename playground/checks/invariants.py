@@ -21,6 +21,7 @@ from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
+from playground.io.wording import difference
 
 INVARIANTS = "lemmas"
 PROMISE = "every turn of a server kept the rules on which the proof of the algorithm rests"
@@ -126,7 +127,9 @@ class ProtocolInvariants(Generic[S]):
             has = self.persistent(state)
             for what, had in self.persistent(self.states[name]).items():
                 if has.get(what) != had:
-                    self.broken(name, f"had {had} as {what}, and comes back with {has.get(what)}", "stable storage")
+                    place, old, new = difference(had, has.get(what))
+                    where = f"{what} at {place}" if place else what
+                    self.broken(name, f"had {old} as {where}, and comes back with {new}", "stable storage")
         if not self.world.node(name).disk.full:
             self._may_forget.discard(name)
         self.states[name], self._promises[name] = state, self.promised(state)

@@ -22,6 +22,14 @@ MOST = 3
 """The most findings in a result."""
 
 
+class Lead(Record, frozen=True):
+    """An earlier turn that explains a finding, such as the one in which `node` should have sent a missing message."""
+
+    at: int
+    node: str
+    text: str
+
+
 class Finding(Record, frozen=True):
     """One violation that a check found.
 
@@ -38,6 +46,8 @@ class Finding(Record, frozen=True):
     lost."""
     evidence: tuple[Record, ...] = ()
     """The operations that prove it, if the check knows them."""
+    leads: tuple[Lead, ...] = ()
+    """Where to look for the cause, newest first. `why` shows these turns."""
 
     def __post_init__(self) -> None:
         """Checks put users' keys and values into their sentences, and such a text must never begin a line."""

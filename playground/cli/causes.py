@@ -6,8 +6,9 @@ import os
 
 import click
 
-from playground.cli.commands import PLANT, RUN, a_seed, plantable
+from playground.cli.commands import PLANT, RUN, a_seed, plantable, profile_of
 from playground.cli.node_options import node_options
+from playground.cli.repeat_line import EPILOG, TakesRepeatLine, run_options
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say, say_json
 
@@ -16,27 +17,38 @@ SUFFIXES = {".svg": "svg", ".log": "shiviz", ".json": "perfetto"}
 another_seed = click.option("--seed", type=a_seed, metavar="NUMBER", help="The seed; by default the run's own.")
 
 
-@click.command(epilog=RUN)
+@click.command(cls=TakesRepeatLine, epilog=f"{RUN} {EPILOG}")
 @click.argument("run")
 @click.argument("subject", default="violation")
 @another_seed
 @click.option("--at", metavar="TIME", help='The moment of the question, such as "2.5s"; by default the end.')
 @plantable
 @click.option("--json", is_flag=True, help="Print JSON.")
+@run_options
 @node_options
-def why(run: str, subject: str, seed: int | None, at: str | None, json: bool) -> int:
+def why(
+    run: str,
+    subject: str,
+    seed: int | None,
+    at: str | None,
+    json: bool,
+    profile: str | None = None,
+    unfair: bool = False,
+    given: str | None = None,
+) -> int:
     """Explain how something came about, newest step first.
 
     SUBJECT is a question or condition like "role(n3)", a field like n3.term, a message like "#48", a node (for the last
-    thing that it did), or the name of a check that fails. By default it is the first violation.
+    thing that it did), or the name of a check that fails. By default it is the check that failed the run.
     """
     from playground.cli.handlers.causes import as_json, explain
     from playground.cli.handlers.opening import opened
     from playground.io.escaping import visible
 
-    found = opened(run, seed, at)
+    at = at and at.replace(" ", "")  # Reports write "1.465 s".
+    found = opened(run, seed, at).varied(profile_of(profile, unfair), given)
     with found.playing():
-        answer = explain(found.run, subject, at)
+        answer = explain(found.run, subject, at, found.expect)
     if json:
         say_json(as_json(answer, found.notice))
     else:
@@ -45,15 +57,28 @@ def why(run: str, subject: str, seed: int | None, at: str | None, json: bool) ->
     return found.code
 
 
-@click.command(epilog=RUN)
+@click.command(cls=TakesRepeatLine, epilog=f"{RUN} {EPILOG}")
 @click.argument("run")
 @another_seed
-@click.option("--check", default="", metavar="NAME", help="The check that fails; by default the first.")
+@click.option(
+    "--check", default="", metavar="NAME", help="The check that fails; by default the one that failed the run."
+)
 @click.option("--plant", metavar="BUG", help=PLANT)
 @click.option("--futures", type=click.IntRange(96, 100_000), default=400, show_default=True, help="The most to play.")
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Number of processes.")
+@run_options
 @node_options
-def blame(run: str, seed: int | None, check: str, plant: str | None, futures: int, jobs: int) -> int:
+def blame(
+    run: str,
+    seed: int | None,
+    check: str,
+    plant: str | None,
+    futures: int,
+    jobs: int,
+    profile: str | None = None,
+    unfair: bool = False,
+    given: str | None = None,
+) -> int:
     """Find when a violation became likely, and the commands that cause it.
 
     Plays other futures from moments before it, and the run without each command. Each takes as long as the run itself,
@@ -65,9 +90,9 @@ def blame(run: str, seed: int | None, check: str, plant: str | None, futures: in
     from playground.session.planted_bugs.catalogue import with_bug
 
     with with_bug(plant):
-        found = opened(run, seed)
+        found = opened(run, seed).varied(profile_of(profile, unfair), given)
     with found.excusing():
-        for line in blamed(found.run, check, plant or found.plant, futures, jobs):
+        for line in blamed(found.run, check, plant or found.plant, futures, jobs, found.expect):
             say(visible_lines(line))
     return found.code
 

@@ -217,7 +217,7 @@ def replay(
 def diff(first: str, second: str | None, settings: tuple[str, ...], seeds: int | None, jobs: int) -> int:
     """Compare two runs, or two settings.
 
-    Prints where the histories part and what came of each. Exit code 0 if they are equal, 1 if not.
+    Prints where the runs diverge and what came of each. Exit code 0 if they are equal, 1 if not.
     """
     from playground.cli.handlers.travel import compare
 

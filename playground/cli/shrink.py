@@ -8,25 +8,38 @@ from functools import partial
 import click
 
 from playground.cli.causes import another_seed
-from playground.cli.commands import PLANT, RUN
+from playground.cli.commands import PLANT, RUN, a_seed, profile_of
 from playground.cli.node_options import node_options
+from playground.cli.repeat_line import EPILOG, Seconds, TakesRepeatLine, run_options
 from playground.io.errors import BadInput
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say
 
-a_limit = partial(click.option, "--limit", type=click.IntRange(1, 86_400), default=120, show_default=True)
+a_limit = partial(click.option, "--limit", type=Seconds(), default="2min", show_default=True)
 
 
-@click.command(epilog=f"{RUN} For FILE.py::TEST, pytest shrinks the storm of that test.")
+@click.command(cls=TakesRepeatLine, epilog=f"{RUN} {EPILOG} For FILE.py::TEST, pytest shrinks the faults of that test.")
 @click.argument("run")
 @another_seed
-@click.option("--check", default="", metavar="NAME", help="The check that must go on failing; by default the first.")
+@click.option("--check", default="", metavar="NAME", help="The check to keep failing; by default what failed the run.")
 @click.option("--plant", metavar="BUG", help=PLANT)
-@a_limit(help="Seconds at most.")
+@a_limit(help="Stop after this time, such as 90s.")
 @click.option("--to", metavar="FILE", help="Write the scenario instead of printing it.")
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@run_options
 @node_options
-def shrink(run: str, seed: int | None, check: str, plant: str | None, limit: int, to: str | None, force: bool) -> int:
+def shrink(
+    run: str,
+    seed: int | None,
+    check: str,
+    plant: str | None,
+    limit: float,
+    to: str | None,
+    force: bool,
+    profile: str | None = None,
+    unfair: bool = False,
+    given: str | None = None,
+) -> int:
     """Reduce a failing run to a small scenario.
 
     Leaves out faults, operations, time, nodes, clients and settings for as long as the same check fails, and names the
@@ -38,24 +51,24 @@ def shrink(run: str, seed: int | None, check: str, plant: str | None, limit: int
     from playground.session.planted_bugs.catalogue import with_bug
 
     if ".py::" in run:
-        if check or plant or to:
+        if check or plant or to or profile or unfair or given:
             raise BadInput("a test is shrunk to a schedule, not to a scenario; it takes only --seed and --limit")
         return _shrink_test(run, seed, limit)
     output = Output("--to", to, force, (run,)) if to is not None else None
     with with_bug(plant):
-        found = opened(run, seed)
+        found = opened(run, seed).varied(profile_of(profile, unfair), given)
     with found.excusing():
-        return shrink_run(found.run, check, limit, output, plant or found.plant) or found.code
+        return shrink_run(found.run, check, limit, output, plant or found.plant, found.expect) or found.code
 
 
-def _shrink_test(test: str, seed: int | None, limit: int) -> int:
+def _shrink_test(test: str, seed: int | None, limit: float) -> int:
     """Only pytest can run a test with its fixtures, and the plugin shrinks whatever fails."""
     import subprocess
     from importlib.util import find_spec
 
     if find_spec("pytest") is None:
         raise BadInput("shrinking a test needs pytest, which is not installed")
-    options = [f"--chaos-shrink={limit}", *([] if seed is None else [f"--chaos-seed={seed}"])]
+    options = [f"--chaos-shrink={round(limit)}", *([] if seed is None else [f"--chaos-seed={seed}"])]
     code = subprocess.call([sys.executable, "-m", "pytest", "-q", *options, test])
     if code != 1:
         raise BadInput("pytest could not run this test" if code else "the test passes, so there is nothing to shrink")
@@ -65,9 +78,10 @@ def _shrink_test(test: str, seed: int | None, limit: int) -> int:
 @click.command("shrink")
 @click.argument("bugs", nargs=-1, metavar="[BUG...]")
 @click.option("--seeds", type=click.IntRange(1), default=20, show_default=True, help="The most seeds for each bug.")
-@a_limit(help="Seconds of processor time for each bug.")
+@click.option("--from", "first", type=a_seed, default=1, show_default=True, metavar="NUMBER", help="The first seed.")
+@a_limit(help="Processor time for each bug, such as 60s.")
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Number of processes.")
-def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: int, jobs: int) -> None:
+def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: float, jobs: int, first: int = 1) -> None:
     """Measure how small the failures of planted bugs become.
 
     Shrinks the first swarm that each bug breaks. BUG is a name from the list, or a system; by default all are planted.
@@ -77,5 +91,5 @@ def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: int, jobs: int) -> N
     from playground.session.planted_bugs.catalogue import chosen
 
     names = chosen(bugs)
-    for line in museum_lines(names, spread(partial(shrunk, seeds=seeds, seconds=limit), names, jobs)):
+    for line in museum_lines(names, spread(partial(shrunk, seeds=seeds, seconds=limit, first=first), names, jobs)):
         say(line)

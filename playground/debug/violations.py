@@ -1,41 +1,85 @@
-"""Finds the violation that a person wants explained: the run is played to its end and checked."""
+"""Finds the violation that a person wants explained or shrunk: the one that failed the run."""
 
 from __future__ import annotations
 
-import msgspec
+from collections.abc import Collection, Sequence
+
+from msgspec.structs import replace
 
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput, NothingFails
+from playground.io.escaping import brief
 from playground.runs.result import STEPS
-from playground.runs.run import Run, played
+from playground.runs.run import Run, allowed_to_fail, played
 from playground.runs.scenario import Expectations, Scenario
+from playground.session.origin import Origin
 from playground.session.recording import Recording
 
 VIOLATION = "violation"
 """Stands for the first violation where the name of a check is expected."""
 
+NO_EXPECTATIONS = Expectations()
+
+
+def expectations_of(run: Recording | Scenario, origin: Origin | None = None) -> Expectations:
+    """What the run's checks may do without failing it. A recording has that from the `origin` in its file."""
+    if isinstance(run, Scenario):
+        return replace(run.expect, may_fail=allowed_to_fail(run))
+    saved = origin.checks if origin is not None else ()
+    fails, may_fail = (tuple(each.name for each in saved if each.expected == kind) for kind in ("fail", "either"))
+    return Expectations(fails=fails, may_fail=may_fail)
+
 
 def judged(run: Recording | Scenario) -> Run:
     """The run at its end. A scenario's expectations are left out, so a check that is meant to fail does."""
     if isinstance(run, Scenario):
-        run = msgspec.structs.replace(run, expect=Expectations(run.expect.settle))
+        run = replace(run, expect=Expectations(run.expect.settle))
     return played(run)
 
 
-def violation(running: Run, name: str = "") -> CheckResult:
-    """The failed check of this name, or the one that failed first. Raises BadInput if there is none."""
-    failed = [each for each in running.result().checks if each.verdict == "fail" and each.name != STEPS]
-    if not failed:
-        raise NothingFails("no check fails in this run; unmet steps do not count")
-    wanted = [each for each in failed if name in ("", each.name)]
+def violation(running: Run, name: str = "", expect: Expectations = NO_EXPECTATIONS) -> CheckResult:
+    """The check that `choose` takes among those of a `judged` run. Raises BadInput if there is none."""
+    return choose([each for each in running.result().checks if each.verdict == "fail"], name, expect)
+
+
+def choose(failed: Sequence[CheckResult], name: str, expect: Expectations, anyway: Collection[str] = ()) -> CheckResult:
+    """The failed check of this name, or else the earliest that failed the run. Raises BadInput.
+
+    In a run that has passed, it is one that the scenario demonstrates. One in `may_fail` is taken only by its name, and
+    those that fail `anyway`, without a planted bug, come last.
+    """
+    steps = next(
+        (each for each in failed if each.name == STEPS and STEPS not in (*expect.fails, *expect.may_fail)), None
+    )
+    checks = [each for each in failed if each.name != STEPS]
+    if name and checks:
+        wanted = [each for each in checks if each.name == name]
+        if not wanted:
+            names = ", ".join(each.name for each in checks)
+            raise BadInput(f'"{brief(name)}" does not fail in this run; these do: {names}')
+        return wanted[0]
+    wanted = [each for each in checks if each.name not in (*expect.fails, *expect.may_fail)]
+    if not wanted and steps is None:
+        wanted = [each for each in checks if each.name in expect.fails]
     if not wanted:
-        raise BadInput(f'"{name}" does not fail in this run; these do: {", ".join(each.name for each in failed)}')
-    return min(wanted, key=lambda each: each.violations[0].at or running.session.world.now)
+        raise NothingFails(_why_none(checks, steps))
+    return min(
+        wanted, key=lambda each: (each.name in anyway, each.violations[0].at is None, each.violations[0].at or 0)
+    )
 
 
-def fatal_moment(run: Recording | Scenario, name: str = "") -> tuple[Recording, CheckResult]:
+def _why_none(allowed: Sequence[CheckResult], steps: CheckResult | None) -> str:
+    names = ", ".join(each.name for each in allowed)
+    but = f" but {names}, which the scenario allows (name it if you want it all the same)" if allowed else ""
+    unmet = f"; unmet steps do not count: {brief(steps.violations[0].sentence, 200)}" if steps else ""
+    return f"no check fails in this run{but}{unmet}"
+
+
+def fatal_moment(
+    run: Recording | Scenario, name: str = "", expect: Expectations | None = None
+) -> tuple[Recording, CheckResult]:
     """The run up to its `violation`, and that; the whole run if the violation has no single moment."""
     running = judged(run)
-    check, whole = violation(running, name), running.recording
+    check, whole = violation(running, name, expect or expectations_of(run)), running.recording
     first = check.violations[0]
     return whole if first.at is None or first.lasting else whole.up_to(first.at), check

@@ -291,7 +291,7 @@ class Run:
             self._liveness or CheckResult(LIVENESS, "unknown", "the run did not come to its end"),
             self._steps(),
         ]
-        checks = tuple(expected(check, expect.fails, self._may_fail()) for check in found)
+        checks = tuple(expected(check, expect.fails, allowed_to_fail(self.scenario)) for check in found)
         return RunResult(
             scenario=self.scenario.name,
             title=self.scenario.title,
@@ -316,12 +316,6 @@ class Run:
             drawn=tuple(self.scenario.climate.lines()) if self.scenario.climate else (),
             sometimes=self._sometimes(),
         )
-
-    def _may_fail(self) -> tuple[str, ...]:
-        """Where a guarantee is shown to fail, so may the steps of its proof."""
-        expect, chaos = self.scenario.expect, self.scenario.chaos
-        invariants = [each for each in checks_of(self.scenario.spec) if each.endswith(INVARIANTS) and expect.fails]
-        return (*expect.may_fail, *invariants, *([LIVENESS] if chaos and chaos.unfair else []))
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         used = self._script.storm.used_its_budget
@@ -407,6 +401,13 @@ def run(
 def check_names(spec: Spec) -> tuple[str, ...]:
     """The names of the checks of a run, in the order of the report."""
     return (*checks_of(spec), LIVENESS, STEPS)
+
+
+def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
+    """Its `may_fail` and what follows from it. Where a guarantee is shown to fail, so may the steps of its proof."""
+    expect, chaos = scenario.expect, scenario.chaos
+    invariants = [each for each in checks_of(scenario.spec) if each.endswith(INVARIANTS) and expect.fails]
+    return (*expect.may_fail, *invariants, *([LIVENESS] if chaos and chaos.unfair else []))
 
 
 def refuse_unknown_checks(scenario: Scenario) -> None:

@@ -20,7 +20,7 @@ import msgspec
 from algorithms.machine import Record
 from nodes.faults import When
 from playground.checks.histories.history import NotDone
-from playground.checks.verdict import MOST, Finding
+from playground.checks.verdict import Finding
 from playground.io.errors import BadInput
 from playground.runs.predicates import evaluate, explain
 from playground.runs.scenario_requests import StepRequest, complaint, not_done
@@ -56,8 +56,8 @@ GRID = 1_000
 LONGEST_LOOK = 100_000
 """How long a step that waits for a change waits at most before it looks again, microseconds."""
 
-MOST_NAMED = 10
-"""How many failed steps a report names."""
+MOST_NAMED = 1_000
+"""How many failed steps a report names. The limit is only for generated scenarios."""
 
 OF_THE_NEWEST = ("answer", "reason")
 """Questions about the outcome of the newest request."""
@@ -398,11 +398,11 @@ class Script:
 
 
 def failed_steps(wrong: list[Claim], where: str) -> tuple[str, tuple[Finding, ...]]:
-    """A sentence that names the failed steps of the file `where` with their times, and the first ones as findings."""
+    """A sentence that names the failed steps of the file `where` with their times, and a finding for each."""
     texts = [f"line {each.line}: {each.text} ({each.detail})" for each in wrong[:MOST_NAMED]]
     timed = [f"{text}, at {write_duration(each.at)}" for text, each in zip(texts, wrong, strict=False)]
     more = f"; and {len(wrong) - MOST_NAMED} more" if len(wrong) > MOST_NAMED else ""
-    findings = tuple(Finding(f"{where}, {text}", each.at) for text, each in zip(texts[:MOST], wrong, strict=False))
+    findings = tuple(Finding(f"{where}, {text}", each.at) for text, each in zip(texts, wrong, strict=False))
     return f"{where}, {'; '.join(timed)}{more}", findings
 
 

@@ -13,16 +13,17 @@ from playground.debug.causes.diagram import Diagram, as_perfetto, as_shiviz, as_
 from playground.debug.causes.graph import Graph, Point
 from playground.debug.causes.why import Explanation, of_violation, why
 from playground.debug.travel.sharing import moment_of
-from playground.debug.violations import VIOLATION, judged, violation
+from playground.debug.violations import VIOLATION, expectations_of, judged, violation
 from playground.io.errors import BadInput
 from playground.io.processes import spread
 from playground.runs.run import check_names
-from playground.runs.scenario import Scenario
+from playground.runs.scenario import Expectations, Scenario
 from playground.session.language import read_duration, write_duration
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording
 
 FORMATS = {"svg": as_svg, "shiviz": as_shiviz, "perfetto": as_perfetto}
+FUTURES = ("other random choices and the same commands", "other random choices and other faults")
 MOST_EVENTS = 8
 """Of an interval that is blamed."""
 
@@ -30,11 +31,12 @@ MOST_EVENTS = 8
 # ---------------------------------------------------------------- why and trace
 
 
-def explain(run: Recording | Scenario, subject: str, at: str | None) -> Explanation:
+def explain(run: Recording | Scenario, subject: str, at: str | None, expect: Expectations | None = None) -> Explanation:
     """`subject` is one that `why` takes, the name of a check, or `VIOLATION`. Raises BadInput."""
     if subject == VIOLATION or subject in check_names(run.spec):
         running = judged(run if at is None else moment_of(run, at))
-        return of_violation(Graph.of(running.recording), violation(running, "" if subject == VIOLATION else subject))
+        check = violation(running, "" if subject == VIOLATION else subject, expect or expectations_of(run))
+        return of_violation(Graph.of(running.recording), check)
     return why(moment_of(run, at), subject)
 
 
@@ -67,18 +69,20 @@ def traced(run: Recording | Scenario, form: str, since: str, until: str | None, 
 # ---------------------------------------------------------------- blame
 
 
-def blamed(run: Recording | Scenario, name: str, plant: str | None, futures: int, jobs: int) -> Iterator[str]:
+def blamed(
+    run: Recording | Scenario, name: str, plant: str | None, futures: int, jobs: int, expect: Expectations | None = None
+) -> Iterator[str]:
     """The lines of the report, each as soon as it is known. Raises BadInput."""
     with with_bug(plant):
         running = judged(run)
-        check = violation(running, name)
+        check = violation(running, name, expect or expectations_of(run))
         points = Graph.of(running.recording).points
     recording, finding = running.recording_before_settling if isinstance(run, Scenario) else run, check.violations[0]
     end = recording.until if finding.at is None or finding.lasting else min(finding.at, recording.until)
     points = [each for each in points if each.at <= end and (not check.service or each.service in ("", check.service))]
     case, play = Case(recording, running.scenario.expect.settle, check.name, plant), partial(spread, fails, jobs=jobs)
     yield f"{check.name}: {finding}"
-    for other_faults, title in enumerate(("other dice and the same commands", "other dice and other faults")):
+    for other_faults, title in enumerate(FUTURES):
         yield f"\nFutures with {title}:\n       from s    turn   failed   95% interval"
         found = odds(case, [each.at for each in points], bool(other_faults), futures // 2, play)
         for each in found:

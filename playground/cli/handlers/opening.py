@@ -13,10 +13,12 @@ from msgspec.structs import replace
 from playground.debug.stored.comparing import Divergence, compare, is_known, with_advice
 from playground.debug.stored.telling import account, whole_account
 from playground.debug.travel.sharing import stored_or_scenario
+from playground.debug.violations import expectations_of
 from playground.io.errors import ANOTHER_RUN, BadInput, NothingFails
 from playground.io.escaping import brief
 from playground.io.terminal import confirm, tell
-from playground.runs.scenario import Scenario
+from playground.runs.run import Run
+from playground.runs.scenario import Expectations, Scenario
 from playground.session.language import read_duration
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.planted_bugs.mutation import planted_now
@@ -31,6 +33,27 @@ class OpenRun(NamedTuple):
     run: Recording | Scenario
     stored: StoredRun | None = None
     divergence: Divergence | None = None
+    scenario: Scenario | None = None
+    """The scenario that `run` was recorded from, if that had to be played with an input file."""
+
+    @property
+    def expect(self) -> Expectations:
+        """Which of its checks must fail, and which may."""
+        return expectations_of(self.scenario or self.run, self.stored and self.stored.origin)
+
+    def varied(self, profile: str | None, given: str | None) -> OpenRun:
+        """The run with the options `--profile` and `--input` of `playground run`. Raises BadInput."""
+        if isinstance(self.run, Recording):
+            if profile or given is not None:
+                raise BadInput(
+                    "--profile, --unfair and --input are for scenarios; a recording has its faults and files"
+                )
+            return self
+        scenario = self.run.with_profile(profile)
+        if given is None:
+            return self._replace(run=scenario)
+        with Run.guarded(scenario, given=given) as running:
+            return OpenRun(running.play().recording, scenario=scenario)
 
     @property
     def plant(self) -> str | None:

@@ -39,5 +39,7 @@ def open_recording(run: str, why: bool, check: str) -> int:
     with found.playing():
         if found.divergence is not None:
             return show(recording=recorded(found.run), saved_run=found.saved_run())
-        recording, violation = fatal_moment(found.run, check) if why or check else (recorded(found.run), None)
+        recording, violation = (
+            fatal_moment(found.run, check, found.expect) if why or check else (recorded(found.run), None)
+        )
         return show(recording=recording, violation=violation)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import textwrap
 import time
@@ -10,15 +11,20 @@ from contextlib import suppress
 from statistics import median
 from typing import NamedTuple
 
+import tomli_w
+
 from algorithms.machine import counted
 from playground.debug.travel.sharing import as_scenario, named
+from playground.debug.violations import expectations_of, judged, violation
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, tell
-from playground.runs.run import played
+from playground.runs.result import STEPS
 from playground.runs.scenario import Expectations, Scenario
+from playground.search.shrinking import attempt
+from playground.search.shrinking.best import Player
 from playground.search.shrinking.edits import REQUESTS
 from playground.search.shrinking.shrinker import Shrinker
 from playground.session.failure import EXCEPTION, Crash, crash_handler
@@ -27,21 +33,32 @@ from playground.session.recording import Recording
 
 OTHER_SEEDS = range(900_000, 900_020)
 """Those under which a shrunk scenario is tried."""
-LATE, LAST = 0.55, 0.85
+FEW = 10
+"""A result with this many commands and operations can be read at a glance."""
+LATE, LAST = 0.7, 0.9
 """Shares of the limit: after the first the draws are named, and after the second the other seeds are tried."""
 
 
-def shrinker_of(run: Recording | Scenario, check: str = "", plant: str | None = None) -> Shrinker:
+def shrinker_of(
+    run: Recording | Scenario,
+    check: str = "",
+    plant: str | None = None,
+    expect: Expectations | None = None,
+    play: Player = attempt.play,
+) -> Shrinker:
     """A scenario is played first, so that its steps and its random faults become commands. Raises BadInput."""
+    expect = expect or expectations_of(run)
     if isinstance(run, Recording):
-        return Shrinker(run, Expectations().settle, check, plant)
+        return Shrinker(run, expect.settle, check, plant, expect, play)
     try:
         with with_bug(plant):
-            recording = played(run).recording_before_settling
+            running = judged(run)
+            if expect.fails:  # Raises if only steps have failed the run. The shrinker does not see those.
+                violation(running, check, expect)
+        recording = running.recording_before_settling
     except Crash as crash:  # The shrinker meets it again, as the failure to keep.
         recording = crash.recording
-    expected = "" if plant else next(iter(run.expect.fails), "")
-    return Shrinker(recording, run.expect.settle, check or expected, plant)
+    return Shrinker(recording, expect.settle, check, plant, expect, play)
 
 
 def _shrink(shrinker: Shrinker, used: Callable[[], float], show: Callable[[str], object]) -> list[bool]:
@@ -56,12 +73,17 @@ def _shrink(shrinker: Shrinker, used: Callable[[], float], show: Callable[[str],
 
 
 def shrink_run(
-    run: Recording | Scenario, check: str, seconds: float, output: Output | None, plant: str | None = None
+    run: Recording | Scenario,
+    check: str,
+    seconds: float,
+    output: Output | None,
+    plant: str | None = None,
+    expect: Expectations | None = None,
 ) -> int:
     """Shrink for about `seconds` at most, and write or print the scenario. Returns 130 after Ctrl-C."""
     began = time.monotonic()
     with crash_handler(run.spec, run.seed) as handler:
-        shrinker = shrinker_of(run, check, plant)
+        shrinker = shrinker_of(run, check, plant, expect)
         handler.recording = lambda: shrinker.best
         tell(f"{shrinker.violation.name} fails with {shrinker.summary}")
         with interrupts_noted() as interrupted:
@@ -77,9 +99,8 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
     story = "".join(f"{textwrap.fill(each, 116, break_on_hyphens=False)}\n" for each in paragraphs)
     what = "ends in an exception" if check.name == EXCEPTION else f"breaks {check.name}"
     text = _tidied(as_scenario(shrinker.best, f"A small run that {what}", shrinker.settle, story))
-    if REQUESTS.of(shrinker.best):
-        table = "" if "\n[expect]\n" in text else "\n[expect]\n"  # It is the last one.
-        text += f'{table}may_fail = ["steps"]  # Once the bug is gone, other requests may be refused.\n'
+    if lines := _expectations(shrinker):
+        text += lines if "\n[expect]\n" in text else f"\n[expect]\n{lines}"  # It is the last table.
     if output is None:
         say(text.rstrip())
     else:
@@ -87,6 +108,15 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
     tell(seeds)
     if output is not None and check.name != EXCEPTION:
         tell(f"To see why: playground open {as_argument(output.path)} --check {check.name}{planting}")
+
+
+def _expectations(shrinker: Shrinker) -> str:
+    """What the scenario allowed stays allowed. What it demanded is only allowed, as a small run may not show it."""
+    kept, has_requests = shrinker.may_fail, bool(REQUESTS.of(shrinker.best))
+    names = [*dict.fromkeys((*kept, *[STEPS] * has_requests))]
+    remark = "  # Once the bug is gone, other requests may be refused." * has_requests
+    because = tomli_w.dumps({"because": shrinker.expect.because}) if kept and shrinker.expect.because else ""
+    return f"may_fail = {json.dumps(names)}{remark}\n{because}" if names else ""
 
 
 def _tidied(toml: str) -> str:
@@ -114,9 +144,9 @@ class ShrinkResult(NamedTuple):
         return f"seed {self.seed:<3} {sizes}, {sum(self.tried)} of {len(self.tried)} seeds, {self.cpu_seconds:.0f} s"
 
 
-def shrunk(bug: str, seeds: int, seconds: float) -> ShrinkResult | None:
+def shrunk(bug: str, seeds: int, seconds: float, first: int = 1) -> ShrinkResult | None:
     """Shrink the first swarm that the bug breaks, within `seconds` of processor time; None if it breaks none."""
-    for seed in range(1, seeds + 1):
+    for seed in range(first, first + seeds):
         began = time.process_time()
         with suppress(BadInput):
             shrinker = shrinker_of(named(f"{planted_bug(bug).storm}@{seed}:swarm"), plant=bug)
@@ -137,5 +167,7 @@ def museum_lines(bugs: Sequence[str], results: Iterator[ShrinkResult | None]) ->
     if found:
         size, took = median(each.after for each in found), median(each.cpu_seconds for each in found)
         free = sum(sum(each.tried) == len(OTHER_SEEDS) for each in found)
+        small = sum(each.after <= FEW for each in found)
+        yield f"{small} of {len(found)} end at {FEW} commands and operations or fewer"
         yield f"median of {counted(len(found), 'bug')}: {size:g} commands and operations, {took:.0f} CPU seconds"
         yield f"{free} of {len(found)} fail under all {len(OTHER_SEEDS)} other seeds"

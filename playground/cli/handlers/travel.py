@@ -69,11 +69,12 @@ def _compare(
     (ours, a), (theirs, b) = recording_and_figures(one), recording_and_figures(other)
     found = divergence(ours, theirs)
     if settings or pairs > 1:
-        say(f"One pair, with seed {one.seed}. It is an example, not the effect.")
+        say(f"This is seed {one.seed} only; the differences may be chance.")
     if found is None:
         say("The histories are equal.")
     else:
-        say(f"The histories part after {counted(found.turns, 'turn')}:\n  A  {found.one}\n  B  {found.other}")
+        say(f"The runs diverge at {found.at / 1e6:.3f} s, after {counted(found.turns, 'equal turn')}:")
+        say(f"  A  {found.one}\n  B  {found.other}")
     _table(("", "A", "B", "B - A"), [(name, *_medians(name, [a], [b])) for name in a | b])
     if pairs > 1:
         _effect(one, other, pairs, jobs)

@@ -74,7 +74,7 @@ def _silence(graph: Graph, point: Point, peer: str, last: Point, kind: str = "")
         if flight.receiver is None or flight.receiver.number > point.number
     ]
     coming = [each for each in missing if (each.sender.node, each.target) == (peer, point.node)]
-    found = list(_fates(graph, [each for each in coming if kind in ("", each.kind)], point.at))
+    found = list(fates(graph, [each for each in coming if kind in ("", each.kind)], point.at))
     for since, until, state in graph.bands(peer, point.service):
         if state in (DOWN, PAUSED) and since <= point.at and until > last.at:
             fault = stopped_by(graph, peer, since, state)
@@ -82,10 +82,10 @@ def _silence(graph: Graph, point: Point, peer: str, last: Point, kind: str = "")
             found.append(Absence(text, fault or last, fault))
             break
     going = [each for each in missing if (each.sender.node, each.target) == (point.node, peer)]
-    yield from found or (each for each in _fates(graph, going, point.at) if each.fault)
+    yield from found or (each for each in fates(graph, going, point.at) if each.fault)
 
 
-def _fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
+def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
     """One sentence for all messages with the same fate."""
     groups: dict[str, list[Flight]] = {}
     for each in flights:

@@ -47,7 +47,7 @@ class Case(NamedTuple):
 
 
 class Future(NamedTuple):
-    """The case up to and including the instant `at`, and from there with the dice of `luck`; 0 keeps the dice."""
+    """The case up to and including the instant `at`, and from there with the random streams `luck`; 0 keeps them."""
 
     case: Case
     at: int
@@ -97,7 +97,7 @@ def fails(future: Future) -> bool:
 
 
 def _commands(future: Future) -> Iterator[Line]:
-    """What is done after the moment. Other faults are those of a storm; the requests of clients stay."""
+    """What is done after the moment. Other faults are chosen at random; the requests of clients stay."""
     run, now = future.case.run, max(0, future.at)
     later = [At(each.at - now, (StepAction(parse(each.text)),)) for each in run.interventions if each.at > future.at]
     if future.other_faults:
@@ -158,7 +158,7 @@ def jump(found: Sequence[Odds]) -> tuple[Odds, Odds] | None:
 
 
 def causes(case: Case, play: Player) -> list[Intervention]:
-    """The commands without each of which, by itself and with the same dice, the check holds."""
+    """The commands without each of which, by itself and with the same seed, the check holds."""
     given = case.run.interventions
     others = (replace(case.run, interventions=given[:place] + given[place + 1 :]) for place in range(len(given)))
     stays = play([Future(case._replace(run=each), -1) for each in others])

@@ -29,13 +29,14 @@ from algorithms.machine import (
 from nodes.agenda import Arrival
 from nodes.faults import Fault
 from nodes.observation import Crashed, Injected, Observation, Turn, Watch
+from playground.debug.causes.sentences import contents_words, outcome_words, request_words
 from playground.debug.travel.keyframes import Keyframe
-from playground.io.escaping import brief
 from playground.io.job import checkpoint
 from playground.session.events.faults import fault_line
-from playground.session.plugin.registry import system_of
+from playground.session.plugin.registry import BUILT_IN, OWN_CODE, system_of
 from playground.session.recording import Recording
 from playground.session.session import Session
+from playground.session.spec import ServiceSpec
 
 TURNS_PER_STATE = 1_000
 """A machine's state is kept after this many of its turns, so that `evidence` need not repeat its whole life."""
@@ -79,16 +80,21 @@ class Point:
         return self.turn.event.name if self.turn and type(self.turn.event) is TimerFired else ""
 
     @property
+    def is_boot(self) -> bool:
+        return self.turn is not None and type(self.turn.event) is Started
+
+    @property
     def trigger(self) -> str:
         """The event in words."""
         match self.turn and self.turn.event:
             case Received(source, message):
                 what = f"{self.received.kind} #{self.received.number}" if self.received else type(message).__name__
-                return f"receives {what} from {source}"
+                contents = self.received.contents if self.received else ""
+                return f"receives {what} from {source}{contents}"
             case TimerFired(name):
                 return f'timer "{name}" runs out'
             case Asked(_, command):
-                return f"is asked: {self.command or brief(str(command), 80)}"
+                return f"is asked: {self.command or request_words(command)}"
             case Started():
                 return "starts"
             case _:
@@ -102,9 +108,9 @@ class Point:
             if type(each) is Note:
                 found.append(each.text)
             elif type(each) is Invoke:
-                found.append(f"begins {brief(str(each.command), 80)}")
+                found.append(f"begins {request_words(each.command)}")
             elif type(each) is Answer:
-                found.append(f"answers {brief(str(each.result), 80)}")
+                found.append(f"the request ends: {outcome_words(each.result)}")
         return found
 
     def __str__(self) -> str:
@@ -138,10 +144,18 @@ class Flight:
     loss: str = ""
     """Why it was lost, at `lost_at`."""
     lost_at: int = 0
+    is_own: bool = False
+    """Whether a user's code has sent it. That writes no notes as the built-in systems do, so `contents` are shown."""
+
+    @property
+    def contents(self) -> str:
+        """What a user's own message says, in parentheses after a space; empty for other messages."""
+        words = contents_words(self.message) if self.is_own else ""
+        return words and f" ({words})"
 
     def __str__(self) -> str:
         fate = f", lost: {self.loss}" if self.loss else "" if self.receiver else ", under way"
-        return f"{self.kind} #{self.number} from {self.sender.node} to {self.target}{fate}"
+        return f"{self.kind} #{self.number} from {self.sender.node} to {self.target}{self.contents}{fate}"
 
 
 class Graph:
@@ -165,6 +179,7 @@ class Graph:
         self.resets: dict[tuple[str, str], dict[str, None]] = {}
         """By service and first word of a timer: the kinds of message that have reset or cancelled it."""
         self._systems = {each.name: system_of(each.kind) for each in recording.spec.services}
+        self._own = [each.name for each in recording.spec.services if _is_own(each)]
         self._machines: dict[tuple[str, str], _Life] = {}
         self._requests: dict[int, str] = {}
         self._command, self._command_point = "", -1
@@ -283,8 +298,10 @@ class Graph:
         place = next((place for place, (send, _) in enumerate(unsent) if send is what), None)
         if place is not None:  # Otherwise its turn was before the keyframe.
             sender, kind = unsent.pop(place)[1], self._systems[packet.service].message_name(packet.message)
-            sender.sent.append(Flight(packet.number, sender, packet.target, kind, packet.message, packet.sent))
-            self.flights[packet.number] = sender.sent[-1]
+            flight = Flight(packet.number, sender, packet.target, kind, packet.message, packet.sent)
+            flight.is_own = packet.service in self._own
+            sender.sent.append(flight)
+            self.flights[packet.number] = flight
 
     def _keep_state(self, point: Point) -> None:
         with suppress(pickle.PicklingError, TypeError, AttributeError):  # Such a machine's decisions get no evidence.
@@ -350,6 +367,11 @@ class _Life:
     turns: int = 0
     timers: dict[str, Point] = field(default_factory=dict)
     unsent: list[tuple[Send, Point]] = field(default_factory=list)
+
+
+def _is_own(service: ServiceSpec) -> bool:
+    """Whether the service runs a user's code: a plug-in, a Maelstrom node or a program."""
+    return service.kind not in BUILT_IN or service.kind == OWN_CODE or any(system_of(service.kind).files(service))
 
 
 def clocks(points: list[Point]) -> Iterator[tuple[Point, int, dict[str, int]]]:

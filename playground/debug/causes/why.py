@@ -12,13 +12,16 @@ from typing import NamedTuple
 
 from algorithms.machine import Invoke, counted
 from nodes.faults import FireTimer
-from playground.checks.verdict import CheckResult
+from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.absence import absences, delayed_by, lost_by, setter
 from playground.debug.causes.evidence import evidence
 from playground.debug.causes.graph import Flight, Graph, Point
+from playground.debug.causes.missed import missed_write
+from playground.debug.causes.replicas import diverged
 from playground.io.amounts import duration
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
+from playground.io.wording import difference, value_words
 from playground.runs.predicates import evaluate, look_up, tell
 from playground.session.language import parse_condition
 from playground.session.language.conditions import Call, Constant, Sum, Word
@@ -30,6 +33,8 @@ LONGEST = 14
 """The most turns in a chain. One can ask again about the last."""
 RECENT = 2_000_000
 """A question is first asked after each turn of this last stretch only (us), because some take a millisecond."""
+WHOLE = 40
+"""Of a change between longer values than this, only the part that differs is shown (characters)."""
 
 MESSAGE = re.compile(r"#([0-9]{1,18})")
 FIELD = re.compile(r"[A-Za-z_]\w*(\.\w+)+")
@@ -160,16 +165,38 @@ def of_event(graph: Graph, at: int, nodes: tuple[str, ...], service: str = "") -
 
 
 def of_violation(graph: Graph, check: CheckResult) -> Explanation:
-    """The chain of the turn in which a check's first finding showed, and the last other faults before it."""
+    """The chain of the turn in which a check's first finding showed, or in which a replica diverged before that.
+
+    It is followed by what should have happened and did not, and by the last other faults.
+    """
     finding = check.violations[0]
     at = graph.recording.until if finding.at is None else finding.at
     nodes = tuple(each for each in finding.nodes if each in graph.nodes)
-    reasons = [] if finding.at is None else of_event(graph, at, nodes, check.service).reasons
+    if (origin := diverged(graph, finding, check.service)) is not None:
+        at, reasons = origin.point.at, [Reason(origin.point, origin.text), *chain(graph, origin.point)]
+    else:
+        reasons = [] if finding.at is None else of_event(graph, at, nodes, check.service).reasons
+    if omissions := _omissions(graph, finding, check.service):
+        both = [*reasons, *omissions]
+        faults = {each.point: each for each in both if each.point.turn is None and not each.aside}
+        reasons = [*(each for each in both if each.point.turn or each.aside), *faults.values()]
     told = [each.point for each in reasons]
     others = [each for each in graph.faults if each not in told]
     later = [Reason(each, f"later: {each}") for each in others if finding.lasting and each.at > at][:3]
     earlier = [Reason(each, f"earlier: {each}") for each in others if each.at <= at][-3:]
     return Explanation(graph, f"{check.name}: {finding}", [*later[::-1], *reasons, *earlier[::-1]])
+
+
+def _omissions(graph: Graph, finding: Finding, service: str) -> list[Reason]:
+    """The moments that the check points to, and the write that a read has missed with the faults that kept it away."""
+    reasons = []
+    for lead in finding.leads:
+        turns = [each for each in graph.between(lead.at, lead.at) if (each.node, each.service) == (lead.node, service)]
+        for point in turns[-1:]:
+            reasons += [Reason(point, lead.text), Reason(point, str(point), aside=True)]
+    missed = list(missed_write(graph, finding, service))
+    reasons += [Reason(each.point, each.text, "", place > 0, each.flights) for place, each in enumerate(missed)]
+    return reasons + [Reason(each.fault, str(each.fault)) for each in missed if each.fault]
 
 
 def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explanation:
@@ -179,11 +206,20 @@ def _last_change(graph: Graph, subject: str, probe: Probe, since: int) -> Explan
     for point in graph.play():
         if point.at >= since and [value := _tried(probe, graph.session)] != values[-1:]:
             values, change = [*values[-1:], value], point if values else None
-    now = f"{subject} is {_told(probe(graph.session))}"
+    now = probe(graph.session)
     if change is None:
-        return Explanation(graph, f"{now}, as it has been from the start", [])
-    heading = f"{now} since {change.at / 1e6:.6f} s; before, it was {_told(values[0])}"
-    return Explanation(graph, heading, chain(graph, change))
+        return Explanation(graph, f"{subject} is {_told(now)}, as it has been from the start", [])
+    return Explanation(graph, _change(subject, values[0], now, f"{change.at / 1e6:.6f} s"), chain(graph, change))
+
+
+def _change(subject: str, before: object, now: object, when: str) -> str:
+    if now is None:
+        return f"{subject} was {_told(before)} until {when}, and has had no value since"
+    old, new = _told(before), _told(now)
+    if before is not None and max(len(old), len(new)) > WHOLE:
+        place, old, new = difference(before, now)
+        subject += f", at {place}," if place else ""
+    return f"{subject} changed from {old} to {new} at {when}"
 
 
 def _tried(probe: Probe, session: Session) -> object:
@@ -194,7 +230,7 @@ def _tried(probe: Probe, session: Session) -> object:
 
 
 def _told(value: object) -> str:
-    return "nothing" if value is None else brief(str(value), 120)
+    return brief(value if isinstance(value, str) else value_words(value), 120)
 
 
 def _asks(subject: str) -> Probe:

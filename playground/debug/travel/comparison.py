@@ -13,9 +13,12 @@ from typing import NamedTuple
 
 import msgspec
 
-from algorithms.machine import Note, Received, Record, Send, Started, TimerFired
+from algorithms.machine import Answer, Asked, Invoke, Note, Received, Record, Send, SetTimer, TimerFired, type_name
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn
+from playground.debug.causes.sentences import outcome_words, request_words
+from playground.io.amounts import duration
 from playground.io.escaping import brief
+from playground.io.wording import difference, field_words, spaced
 from playground.runs.run import Run
 from playground.runs.scenario import Expectations, Scenario
 from playground.runs.statistics import latencies, percentile
@@ -81,7 +84,7 @@ def words_of(seen: Observation | None, instead: Observation | None) -> str:
         case Injected():
             what = " ".join(filter(None, fault_line(seen.fault)[1:]))
         case Lost():
-            what = f"{type(seen.message).__name__} from {seen.source} to {seen.target} is lost: {seen.reason}"
+            what = f"{type_name(seen.message)} from {seen.source} to {seen.target} is lost: {seen.reason}"
         case Crashed():
             what = f"{seen.node} crashes: {seen.reason}"
         case Booted():
@@ -91,32 +94,54 @@ def words_of(seen: Observation | None, instead: Observation | None) -> str:
 
 def _turn_words(turn: Turn, instead: Observation | None) -> str:
     """The event, and what the machine says of it; if it says the same in both runs, the first effect that differs."""
+    other = instead if type(instead) is Turn and (instead.node, instead.service) == (turn.node, turn.service) else None
     match turn.event:
         case Received(source, message):
-            event = f"{type(message).__name__} from {source}"
+            theirs = other.event.message if other and type(other.event) is Received else None
+            event = f"receives {type_name(message)} from {source}{_differing(message, theirs)}"
         case TimerFired(name):
-            event = f"timer {name}"
-        case Started():
-            event = "at its start"
-        case other:
-            event = brief(str(other), 100)
-    others = instead.effects if type(instead) is Turn else ()
+            event = f'times out ("{name}")'
+        case Asked(_, command):
+            event = f"is asked: {request_words(command)}"
+        case _:
+            event = "starts"
+    others = other.effects if other else ()
     own: list[Record] = [each for each in turn.effects if each not in others]
-    own = own or [each for each, other in zip(turn.effects, others, strict=False) if each != other]  # Another order.
+    own = own or [each for each, there in zip(turn.effects, others, strict=False) if each != there]  # Another order.
+    counterparts = (each for each in others if own and each != own[0] and _kind(each) == _kind(own[0]))
     notes = [each.text for each in own if type(each) is Note]
-    what = "; ".join(notes) or (_effect_words(own[0], others) if own else "nothing more")
-    return f"{turn.node}, {turn.service}, {event}: {what}"
+    what = "; ".join(notes) or (_effect_words(own[0], next(counterparts, None)) if own else "")
+    return f"{turn.node} ({turn.service}) {event}{what and f' → {what}'}"
 
 
-def _effect_words(effect: Record, others: Sequence[Record]) -> str:
-    """A message is told by the fields in which it differs from a message of its type in the other run."""
-    if type(effect) is not Send:
-        return brief(str(effect), 120)
-    kind, fields = type(effect.message), msgspec.structs.asdict(effect.message)
-    alike = (each.message for each in others if type(each) is Send and type(each.message) is kind and each != effect)
-    other = next(alike, None)
-    differing = (f"{name} {brief(str(it), 60)}" for name, it in fields.items() if other and getattr(other, name) != it)
-    return " with ".join(filter(None, (f"sends {kind.__name__} to {effect.target}", ", ".join(differing))))
+def _kind(effect: Record) -> type:
+    return type(effect.message if type(effect) is Send else effect)
+
+
+def _effect_words(effect: Record, instead: Record | None) -> str:
+    match effect:
+        case Send(target, message):
+            theirs = instead.message if type(instead) is Send else None
+            return f"sends {type_name(message)} to {target}{_differing(message, theirs)}"
+        case Invoke(_, command):
+            return f"begins {request_words(command)}"
+        case Answer(_, result):
+            return f"the request ends: {outcome_words(result)}"
+        case SetTimer(name, shortest, longest):
+            return f'sets the timer "{name}" to {" to ".join(dict.fromkeys(map(duration, (shortest, longest))))}'
+    verb, _, noun = spaced(type(effect).__name__).partition(" ")
+    if type(instead) is type(effect):
+        place, own, _ = difference(effect, instead)
+        return f"{verb}s {noun or 'a record'} with {spaced(place)} {own}"
+    return f"{verb}s {noun or 'a record'} ({brief(field_words(effect), 100)})"
+
+
+def _differing(message: Record, instead: Record | None) -> str:
+    """The first field in which a message differs from the other run's message of its type, as in ` with term 3`."""
+    if type(instead) is not type(message) or instead == message:
+        return ""
+    place, own, _ = difference(message, instead)
+    return f" with {spaced(place)} {own}"
 
 
 # ---------------------------------------------------------------- what a run came to

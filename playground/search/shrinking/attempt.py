@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from heapq import merge
@@ -10,7 +11,9 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import Invoke, Record, TimerFired
+from nodes.draws import Draw
 from nodes.observation import Observation, Turn, Watch
+from nodes.world import MachineFailed
 from playground.io.errors import BadInput
 from playground.runs.result import STEPS
 from playground.runs.run import Run
@@ -18,8 +21,14 @@ from playground.search.shrinking.edits import command_of, is_request, renamed, w
 from playground.session.failure import Crash
 from playground.session.language import write
 from playground.session.language.requests import request_of
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.plugin.registry import system_of
 from playground.session.recording import Intervention, Recording
+from playground.session.session import Session, play_again
 from playground.session.workload import NEXT, Workload
+
+PATIENCE = 3.0
+"""Seconds of processor time for checking one attempt. What is undecided by then does not fail."""
 
 Leaders = Mapping[tuple[int, str], str | None]
 """Who led when each fault came, by its distance from the run's end and its text. Neither changes with earlier cuts."""
@@ -35,74 +44,79 @@ class WorkloadOperation(NamedTuple):
     name: str
 
 
-class Attempt:
-    """A run that has been played, has had `settle` (us) to recover, and was judged until `expired()`.
+class Trial(NamedTuple):
+    """A run to play with a planted `bug`, and the time that it has to `settle` (us). It can be pickled.
 
     Leaving something out often makes another server win an election, and the later faults would miss it. Given the
     `leaders` of `service` in the larger run, the faults follow the leader instead.
     """
 
+    run: Recording
+    settle: int
+    bug: str | None = None
+    service: str = ""
+    leaders: Leaders | None = None
+    grace: int | None = None
+    """If given, only this much of the settle phase is played (us)."""
+    names_draws: bool = False
+    """Whether the result lists the run's random choices."""
+
+
+def play(trial: Trial) -> Attempt:
+    """Play and check one run. The shrinker plays only through this function, which may run in a fresh process.
+
+    Raises BadInput or MachineFailed if the cluster cannot boot.
+    """
+    deadline = 0.0
+
+    def expired() -> bool:
+        nonlocal deadline
+        deadline = deadline or time.process_time() + PATIENCE
+        return time.process_time() > deadline
+
+    with with_bug(trial.bug):
+        attempt = Attempt(trial.run, trial.settle, expired, trial.service, trial.leaders or {}, trial.grace)
+        if trial.names_draws:
+            drawn: list[Draw] = []
+            with suppress(MachineFailed):
+                play_again(Session(trial.run.spec, trial.run.seed, drawn=drawn), attempt.whole)
+            attempt.drawn = tuple(drawn)
+    return attempt
+
+
+class Attempt:
+    """What came of a run that was played as a `Trial` says, and checked until `expired()`. It can be pickled."""
+
     def __init__(
-        self, run: Recording, settle: int, expired: Callable[[], bool], service: str, leaders: Leaders
+        self,
+        run: Recording,
+        settle: int,
+        expired: Callable[[], bool],
+        service: str,
+        leaders: Leaders,
+        grace: int | None = None,
     ) -> None:
-        self.operations: list[WorkloadOperation] = []
-        self.leaders: dict[tuple[int, str], str | None] = {}
-        self._names: dict[str, str] = {}
-        self._service = next((each for each in run.spec.services if each.name == service), run.spec.services[0]).name
-        self._running = Run.of(run, settle=settle)
-        self._session = self._running.session
-        for name in workloads(run.spec):
-            self._session.world.add_observer(Watch(self._observe, name, run.spec.clients))
-        self._done = 0
+        running = Run.of(run, settle=settle)
+        player = _Player(running, service)
+        self.is_cut_short = False
+        """Whether the settle phase was broken off. Checks that need a settled cluster mean nothing then."""
         try:
-            with self._running.guard():
-                self._play(run, leaders)
-                checks = self._running.result(expired).checks
+            with running.guard():
+                player.play(run, leaders)
+                self.is_cut_short = any(grace is not None and now > run.until + grace for now in running.settle())
+                checks = [each for each in running.result(expired).checks if each.name != STEPS]
         except Crash as crash:
-            checks = (crash.as_check(),)
-        self.failed = {each.name: each for each in checks if each.verdict == "fail" and each.name != STEPS}
-        self.whole = replace(self._running.recording, spec=run.spec)
+            checks, self.is_cut_short = [crash.as_check()], False
+        self.failed = {each.name: each for each in checks if each.verdict == "fail"}
+        self.not_passed = tuple(each.name for each in checks if each.verdict != "pass")
+        self.whole = replace(running.recording, spec=run.spec)
         """The run with its settle phase."""
-        self.run = replace(run, interventions=self.whole.interventions[: self._done])
+        self.run = replace(run, interventions=self.whole.interventions[: player.done])
         """The run as it was played: without commands that were impossible, and with the nodes that were hit."""
-
-    @property
-    def has_swapped(self) -> bool:
+        self.operations, self.leaders = player.operations, player.leaders
+        self.has_swapped = bool(player.names)
         """Whether following the leader has made a difference."""
-        return bool(self._names)
-
-    def _play(self, run: Recording, leaders: Leaders) -> None:
-        for each in run.interventions:
-            self._running.replay((), each.at)
-            leader = None if is_request(each) else self._session.leader(self._service)
-            self._follow(leaders.get((run.until - each.at, each.text)), leader)
-            text = renamed(each.text, self._names) if self._names else each.text
-            self.leaders[run.until - each.at, text] = leader
-            self._done = len(self._session.interventions) + 1  # It counts even if it makes a machine raise.
-            with suppress(BadInput):
-                self._session.do(command_of(text))
-            self._done = len(self._session.interventions)
-        self._running.replay((), run.until)
-        self._running.finish()
-
-    def _follow(self, was: str | None, leader: str | None) -> None:
-        """Let two nodes swap their parts from now on, unless one of them still waits for the end of a fault."""
-        nodes = self._session.world.nodes
-        meant = nodes.get(self._names.get(was or "", was or ""))
-        if leader and meant and meant.name != leader and meant.up and not meant.paused:
-            swap = {meant.name: leader, leader: meant.name}
-            self._names = swap | {name: swap.get(now, now) for name, now in self._names.items()}
-
-    # ------------------------------------------------------------ operations
-
-    def _observe(self, seen: Observation) -> None:
-        if not (isinstance(seen, Turn) and isinstance(seen.event, TimerFired) and seen.event.name.startswith(NEXT)):
-            return
-        machine = self._session.world.machine(seen.node, seen.service)
-        if isinstance(machine, Workload) and seen.effects and isinstance(begun := seen.effects[0], Invoke):
-            self.operations.append(
-                WorkloadOperation(seen.at, seen.node, seen.service, begun.command, " ".join(machine.latest))
-            )
+        self.drawn: tuple[Draw, ...] = ()
 
     def spelled_out(self, run: Recording, as_commands: bool) -> Recording:
         """`run`, which is this one or the `whole`, with operations that no seed decides.
@@ -121,5 +135,52 @@ class Attempt:
         )
 
     def _text(self, made: WorkloadOperation) -> str:
-        ask = self._session.system(made.service).requests.as_request(made.command)
+        kind = next(each.kind for each in self.run.spec.services if each.name == made.service)
+        ask = system_of(kind).as_request(made.command)
         return write(replace(ask, client=made.client, service=made.service)) if request_of(type(ask.wish)) else ""
+
+
+class _Player:
+    """Gives a run its commands, and notes the leaders and the operations of its workloads."""
+
+    def __init__(self, running: Run, service: str) -> None:
+        self._running, self._session, spec = running, running.session, running.scenario.spec
+        self._service = next((each for each in spec.services if each.name == service), spec.services[0]).name
+        self.operations: list[WorkloadOperation] = []
+        self.leaders: dict[tuple[int, str], str | None] = {}
+        self.names: dict[str, str] = {}
+        """The nodes that have swapped their parts."""
+        self.done = 0
+        """How many commands have been carried out."""
+        for name in workloads(spec):
+            self._session.world.add_observer(Watch(self._observe, name, spec.clients))
+
+    def play(self, run: Recording, leaders: Leaders) -> None:
+        for each in run.interventions:
+            self._running.replay((), each.at)
+            leader = None if is_request(each) else self._session.leader(self._service)
+            self._follow(leaders.get((run.until - each.at, each.text)), leader)
+            text = renamed(each.text, self.names) if self.names else each.text
+            self.leaders[run.until - each.at, text] = leader
+            self.done = len(self._session.interventions) + 1  # It counts even if it makes a machine raise.
+            with suppress(BadInput):
+                self._session.do(command_of(text))
+            self.done = len(self._session.interventions)
+        self._running.replay((), run.until)
+
+    def _follow(self, was: str | None, leader: str | None) -> None:
+        """Let two nodes swap their parts from now on, unless one of them still waits for the end of a fault."""
+        nodes = self._session.world.nodes
+        meant = nodes.get(self.names.get(was or "", was or ""))
+        if leader and meant and meant.name != leader and meant.up and not meant.paused:
+            swap = {meant.name: leader, leader: meant.name}
+            self.names = swap | {name: swap.get(now, now) for name, now in self.names.items()}
+
+    def _observe(self, seen: Observation) -> None:
+        if not (isinstance(seen, Turn) and isinstance(seen.event, TimerFired) and seen.event.name.startswith(NEXT)):
+            return
+        machine = self._session.world.machine(seen.node, seen.service)
+        if isinstance(machine, Workload) and seen.effects and isinstance(begun := seen.effects[0], Invoke):
+            self.operations.append(
+                WorkloadOperation(seen.at, seen.node, seen.service, begun.command, " ".join(machine.latest))
+            )

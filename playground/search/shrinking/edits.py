@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 from msgspec.structs import asdict, replace
 
 from algorithms.machine import Record
+from algorithms.units import SECOND
 from nodes.draws import Draw, typical
 from nodes.faults import Constant, Exponential, Uniform
 from playground.io.errors import BadInput
@@ -24,6 +25,11 @@ CHANCES = ("lose", "duplicate", "reorder")
 """The faults of links whose first argument is a probability."""
 STRUCTURE = ("nodes", "clients", "services", "kind", "quiet", "draws", "only")
 """Keys of a scenario's tables that are no settings: without them a run would not be smaller."""
+LARGE_COUNT = 10
+SIZE_SETTING = re.compile("bytes|chunk|size")
+ENDED_BY = {"restart": "kill", "power-loss": "kill", "resume": "pause", "release": "hold"}
+KEY = re.compile(r"(?:\b|(?<=\ba))k[1-9][0-9]*\b")
+"""A key of a workload, also in `/k3` and in `ak3`, which is appended to."""
 
 
 @lru_cache(maxsize=20_000)
@@ -92,6 +98,22 @@ def with_command(run: Recording, place: int, text: str) -> Recording:
     return replace(run, interventions=tuple(commands))
 
 
+def with_one_key(run: Recording, places: Iterable[int], key: str) -> Recording:
+    """The run in which the requests in these places, and all listed operations, use one of a workload's keys."""
+    commands = list(run.interventions)
+    for place in places:
+        commands[place] = Intervention(commands[place].at, KEY.sub(key, commands[place].text))
+    for service, work in workloads(run.spec).items():
+        run = _with_workload(run, service, replace(work, only=tuple(KEY.sub(key, each) for each in work.only)))
+    return replace(run, interventions=tuple(commands))
+
+
+def kind_of(fault: Intervention) -> str:
+    """The word that a fault shares with the command that ends it, such as `kill` for a restart."""
+    verb = fault.text.partition(" ")[0]
+    return ENDED_BY.get(verb, verb)
+
+
 # ---------------------------------------------------------------- time
 
 
@@ -103,13 +125,37 @@ def ended(run: Recording, at: int) -> Recording:
 
 
 def without_time(run: Recording, since: int, until: int) -> Recording:
-    """Cut out a stretch of time (us). Its commands happen together where it was."""
-    return _retimed(run, lambda at: at if at <= since else max(since, at - (until - since)))
+    """Cut out a stretch of time (us). Its commands happen together where it was, and workloads skip it as well."""
+
+    def moved(at: int) -> int:
+        return at if at <= since else max(since, at - (until - since))
+
+    for service, work in workloads(run.spec).items():
+        only = dict(_moved_operation(each, work, moved) for each in work.only)
+        ends = work.until and max(moved(work.until), moved(work.start) + 1)
+        shorter = replace(work, start=moved(work.start), until=ends, only=tuple(map(" ".join, only.items())))
+        run = _with_workload(run, service, shorter)
+    return _retimed(run, moved)
+
+
+def _moved_operation(listed: str, work: WorkloadSpec, moved: Callable[[int], int]) -> tuple[str, str]:
+    """A listed operation has a number and no time, so it gets the number that comes up at about its new time."""
+    name, _, what = listed.partition(" ")
+    client, *life, number = name.split(".")
+    gap = SECOND // work.rate if work.kind == "open" else work.think
+    if life or not gap:
+        return name, what
+    return f"{client}.{max(1, (moved(work.start + int(number) * gap) - moved(work.start)) // gap)}", what
 
 
 def rounded(run: Recording, grid: int) -> Recording:
     """The run with its times rounded up to multiples of `grid` (us)."""
     return _retimed(run, lambda at: -(-at // grid) * grid)
+
+
+def stretched(run: Recording, factor: int) -> Recording:
+    """The run with all pauses this many times as long."""
+    return _retimed(run, lambda at: at * factor)
 
 
 def _retimed(run: Recording, time: Callable[[int], int]) -> Recording:
@@ -210,6 +256,21 @@ def _paths(table: dict[str, Any]) -> Iterator[tuple[str, ...]]:
             yield from ((key, *rest) for rest in _paths(value))
         elif key not in STRUCTURE:
             yield (key,)
+
+
+def with_lower_counts(run: Recording) -> Recording:
+    """The run with a tenth of each large count that its services state, such as the entries between two snapshots.
+
+    Quorums and other counts on which safety rests are small. The run is unchanged if its systems refuse the result.
+    """
+    tables = _tables(run.spec)
+    for service in run.spec.services:
+        table = tables["cluster"][service.name]
+        counts = (key for key, value in table.items() if type(value) is int and not SIZE_SETTING.search(key))
+        table |= {key: max(2, table[key] // 10) for key in counts if table[key] >= LARGE_COUNT}
+    with suppress(BadInput):
+        return replace(run, spec=spec_of(tables, ""))
+    return run
 
 
 def with_default(run: Recording, path: tuple[str, ...]) -> Recording:

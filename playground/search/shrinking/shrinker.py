@@ -1,46 +1,42 @@
 """Makes a failing run smaller while the same check fails (delta debugging: Zeller and Hildebrandt 2002).
 
-An attempt costs as much as its run is long, and two minutes buy only a hundred attempts at a whole storm. So time goes
-first, and each round cuts more finely than the one before. In the end the run is freed from its seed: every draw is
-named, and those that the failure does not need are left out like everything else.
+An attempt costs as much as its run is long and busy, and a minute buys only fifty attempts at a whole run with random
+faults. So time and operations go first, and each round cuts more finely than the one before. In the end the run is
+freed from its seed: every draw is named, and those that the failure does not need are left out like everything else.
 """
 
 from __future__ import annotations
 
-import time
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator
-from contextlib import suppress
-from hashlib import sha256
-from itertools import combinations, pairwise
+from itertools import chain, combinations, pairwise
 
-import msgspec
 from msgspec.structs import replace
 
 from algorithms.machine import counted
 from nodes.dice import Dice
 from nodes.draws import Draw
-from nodes.world import MachineFailed
-from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.debug.travel.sharing import settings_tables
-from playground.io.errors import BadInput, NothingFails
-from playground.io.escaping import brief
-from playground.search.shrinking import edits
+from playground.runs.scenario import Expectations
+from playground.search.shrinking import attempt, edits
 from playground.search.shrinking.attempt import Attempt
+from playground.search.shrinking.best import Best, Player
 from playground.search.shrinking.edits import COMMANDS, DRAWS, FAULTS, OPERATIONS, REQUESTS, Items, is_request, words
-from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording, spec_of
-from playground.session.session import Session, play_again
 
 FINEST = 20_000
 """No shorter stretch of time is cut out (us)."""
+SLACK = 200_000
+"""A large run ends this long after its violation (us), which comes a little later in many smaller runs."""
 SMALL = 16
 """Up to this many commands, a run is worth attempts that only make it easier to read."""
 MOST_DRAWS = 50
 """If the time is up while more draws are named, a run that needs its seed is the better result."""
-PATIENCE = 3.0
-"""Seconds of processor time for judging one attempt. What is undecided by then does not fail."""
+MOST_CHANCES = 8
+"""How many variants of one short stretch are tried in a round."""
+LARGE, PERSISTENCE = 100, 2
+"""While a run has more commands than the first and needs its seed, short stretches get this many times the variants."""
 
 Steps = Iterator[str]
 """One text for each attempt: what it has achieved, or nothing."""
@@ -57,36 +53,56 @@ FAMILIES: tuple[Callable[[Draw], Hashable], ...] = (
 class Shrinker:
     """`best` is the smallest run so far in which `check` fails, after it has had `settle` (us) to recover.
 
-    Without a `check`, it is the one that fails first. Raises BadInput if it does not fail. A `bug` is planted for every
-    attempt, and a smaller run counts only if the check holds without the bug.
+    Without a `check`, it is the first that fails against what the scenario `expect`s. Raises BadInput if there is none.
+    A `bug` is planted for every attempt, and a smaller run counts only if it passes without the bug. `play` plays one
+    attempt; a caller that needs a fresh process for each passes its own.
     """
 
-    def __init__(self, run: Recording, settle: int, check: str = "", bug: str | None = None) -> None:
-        self.settle, self._bug = settle, bug
+    def __init__(
+        self,
+        run: Recording,
+        settle: int,
+        check: str = "",
+        bug: str | None = None,
+        expect: Expectations | None = None,
+        play: Player = attempt.play,
+    ) -> None:
+        self.settle, self.expect = settle, replace(expect or Expectations(), settle=settle)
+        stated = replace(run, spec=spec_of(settings_tables(run.spec), "the run"))
+        self._best = Best(stated, self.expect, check, bug, play)
+        self.needs_bug = self._best.needs_bug
         self._follows_leader = False
-        self._service = ""
-        self._tried: set[bytes] = set()
         self._seeded: Attempt | None = None
         self._luck = 0
-        self._best = self._play(replace(run, spec=spec_of(settings_tables(run.spec), "the run")), bug)
-        anyway = self._play(self._run, None).failed if bug and self._best.failed else {}
-        chosen = _chosen(self._best, check, anyway)
-        self.needs_bug = bug is not None and chosen.name not in anyway
-        self._rule, self._service = _rule(chosen), chosen.service
         self._calm = next((each.at for each in run.interventions if not is_request(each)), 0)
         """Until the first fault, a scenario sets its cluster up."""
+        self._deliberate = _deliberate(run)
+
+    @property
+    def _latest(self) -> Attempt:
+        return self._best.attempt
 
     @property
     def _run(self) -> Recording:
-        return self._best.run
+        return self._latest.run
+
+    @property
+    def _size(self) -> int:
+        return len(self._run.interventions) + len(self._latest.operations)
+
+    @property
+    def _is_fragile(self) -> bool:
+        """Whether the failure has survived neither a quiet world nor the loss of most operations."""
+        return not self._run.spec.quiet and self._size > LARGE
 
     @property
     def _result(self) -> Attempt:
-        return self._seeded if self._seeded and len(self._run.spec.draws) > MOST_DRAWS else self._best
+        self._best.confirm()
+        return self._seeded if self._seeded and len(self._run.spec.draws) > MOST_DRAWS else self._latest
 
     @property
     def best(self) -> Recording:
-        """The result so far."""
+        """The result so far. Like `size` and `violation`, it may cost two attempts, which confirm the latest gains."""
         return self._result.run
 
     @property
@@ -97,103 +113,106 @@ class Shrinker:
     @property
     def violation(self) -> CheckResult:
         """How it fails."""
-        return self._violation(self._result)
+        return self._best.violation(self._result)
+
+    @property
+    def may_fail(self) -> tuple[str, ...]:
+        """Its other checks that the scenario has allowed or expected to fail."""
+        return tuple(each for each in self._best.may_fail(self.best.spec) if each != self.violation.name)
 
     @property
     def summary(self) -> str:
         """How much is left of the run that is being worked on."""
-        run, operations = self._run, len(REQUESTS.of(self._run)) + len(self._best.operations)
+        run, operations = self._run, len(REQUESTS.of(self._run)) + len(self._latest.operations)
         counts = {"fault": len(FAULTS.of(run)), "operation": operations, "draw": len(run.spec.draws)}
         counts |= {"node": len(run.spec.nodes), "client": len(run.spec.clients)}
-        return f"{', '.join(counted(count, noun) for noun, count in counts.items() if count)}, {run.until / 1e6:.3f} s"
+        return ", ".join(
+            (*(counted(count, noun) for noun, count in counts.items() if count), f"{run.until / 1e6:.3f} s")
+        )
 
     def fails_under(self, seed: int) -> bool:
         """Whether `best` also fails with another seed."""
-        return self._fails(self._play(replace(self.best, seed=seed), self._bug))
+        return self._best.fails(replace(self.best, seed=seed))
 
     def attempts(self, is_late: Callable[[], bool] = lambda: False) -> Steps:
-        """Try one smaller run after the other, until none is left.
+        """Try one smaller run after the other, until nothing helps.
 
-        Once `is_late()`, freeing the run from its seed comes before making it smaller.
+        Once `is_late()`, freeing a small run from its seed comes before making it smaller still.
         """
         yield from self._end_earlier()
         for step in self._rounds():
             yield step
-            if is_late() and not self._run.spec.quiet:
+            if is_late() and not self._run.spec.quiet and self._size <= SMALL:
                 break
         yield from self._quieten(len(self._run.spec.nodes))
-        yield from self._name_draws()
+        if not self._run.spec.quiet:
+            yield from self._name_draws()
         yield from self._rounds()
-        yield from self._round_times()
+        yield from self._default_settings()
+        yield from self._polish()
+        self._best.confirm()
         self._seeded = None
 
     def _rounds(self) -> Steps:
         parts, idle = 4, 0
-        while idle < 2 + min(self.size // 8, 4):
-            before = self._best
+        while idle < 2 + min(self._size // 8, 4):
+            before = self._run
             yield from self._round(parts, follows_leader=idle % 2 == 0, is_stuck=idle > 0)
-            idle = idle + 1 if self._best is before and parts >= self.size + len(self._run.spec.draws) else 0
+            if not self._best.confirm():
+                yield "back to a run that needs the bug" if self.needs_bug else "back to a larger run"
+            is_finest = parts >= self._size + len(self._run.spec.draws)
+            idle = idle + 1 if self._run == before and is_finest else 0
             parts *= 2
+
+    def _polish(self) -> Steps:
+        """Other settings may need less time and less luck. The commands stay, or a default might be to blame."""
+        before = None
+        while before != self._run:
+            before = self._run
+            yield from self._end_earlier()
+            yield from self._close_gaps(SMALL)
+            yield from self._leave_out(DRAWS, "fewer draws", 2 * MOST_DRAWS)
+        yield from self._round_times()
 
     def _round(self, parts: int, follows_leader: bool, is_stuck: bool) -> Steps:
         self._follows_leader = follows_leader
         yield from self._leave_out(DRAWS, "fewer draws", 4 * parts)
         yield from self._spell_out()
         yield from self._fewer_services()
-        yield from self._quieten(1)
-        yield from self._begin_later()
         yield from self._keep_to_the_point()
+        yield from self._quieten(1)
+        if self._size - len(FAULTS.of(self._run)) > SMALL // 2:  # They may only be there to reach a threshold.
+            yield self._try(edits.with_lower_counts(self._run), "lower thresholds")
+        if self._is_fragile or (parts > 8 and self._size > SMALL):
+            yield from self._use_one_key()
+        if self._is_fragile:  # With fewer kinds of fault, more operations succeed and can show the failure.
+            yield from self._fewer_kinds()
+            yield from self._quieten(1)
+        yield from self._begin_later()
+        yield from self._fewer_kinds()
         yield from self._leave_out(FAULTS, "fewer faults", parts)
-        yield from self._leave_out(REQUESTS, "fewer requests", parts)
         yield from self._leave_out(OPERATIONS, "fewer operations", parts)
+        yield from self._leave_out(REQUESTS, "fewer requests", parts)
         yield from self._end_earlier()
         yield from self._close_gaps(parts)
         yield from self._fewer_nodes()
-        yield from self._leave_out_words(parts)
-        if parts > 8 or self.size <= SMALL:
-            for path in edits.settings(self._run):
-                yield self._try(edits.with_default(self._run, path), f"the default of {path[-1]}")
+        if parts > 4 or self._size <= SMALL:
+            yield from self._leave_out_words(parts // 2)
+        if self.needs_bug and (parts > 8 or self._size <= SMALL):
+            yield from self._default_settings()
         if is_stuck:
             yield from self._narrow_faults()
             yield from self._shake()
 
     # ------------------------------------------------------------ one attempt
 
-    def _play(self, run: Recording, bug: str | None, follows_leader: bool = False) -> Attempt:
-        deadline = 0.0
-
-        def expired() -> bool:
-            nonlocal deadline
-            deadline = deadline or time.process_time() + PATIENCE
-            return time.process_time() > deadline
-
-        with with_bug(bug):
-            return Attempt(run, self.settle, expired, self._service, self._best.leaders if follows_leader else {})
-
-    def _violation(self, attempt: Attempt) -> CheckResult:
-        """The verdict on the same rule of the same service. A check's name changes with the number of services."""
-        same = (each for each in attempt.failed.values() if (_rule(each), each.service) == (self._rule, self._service))
-        return next(same, CheckResult("", "pass", ""))
-
-    def _fails(self, attempt: Attempt) -> bool:
-        return self._violation(attempt).verdict == "fail"
-
     def _try(self, run: Recording, gain: str) -> str:
         """Returns `gain` if the run has become the best one, and otherwise an empty text."""
-        follows = self._follows_leader and any(self._best.leaders.values()) and not run.spec.draws
-        key = _identity(run)
-        if key == _identity(self._run) or key + bytes(follows) in self._tried:
+        if not self._best.offer(run, self._follows_leader):
             return ""
-        self._tried.add(key + bytes(follows))
-        try:
-            attempt = self._play(run, self._bug, follows)
-            if follows and not attempt.has_swapped:
-                self._tried.add(key)
-            if not self._fails(attempt) or (self.needs_bug and self._fails(self._play(attempt.run, None))):
-                return ""
-        except (BadInput, MachineFailed):  # Such a cluster cannot even boot.
-            return ""
-        self._best = attempt
+        at = self._best.moment(self._latest)
+        if at is not None and at + SLACK < self._run.until * 0.7:  # It fails sooner now, so all attempts get cheaper.
+            self._best.offer(edits.ended(self._run, (at + SLACK) // 1_000 * 1_000))
         return gain
 
     def _first(self, runs: Iterable[Recording], gain: str) -> Steps:
@@ -217,25 +236,31 @@ class Shrinker:
 
     def _end_earlier(self) -> Steps:
         """End at the violation if it says when it was; else double the length from there, and bisect."""
-        too_early = self._violation(self._best).violations[0].at or 0
-        if too_early and too_early + 1_000 < self._run.until:
-            yield self._try(edits.ended(self._run, too_early // 1_000 * 1_000 + 1_000), "an earlier end")
-        while self._run.until - too_early > max(FINEST, self._run.until // 8):
+        too_early = self._best.violation(self._latest).violations[0].at or 0
+        end = too_early // 1_000 * 1_000 + 1_000 + SLACK * (self._size > SMALL)
+        if too_early and end < self._run.until:
+            yield self._try(edits.ended(self._run, end), "an earlier end")
+        while self._run.until - too_early > max(FINEST, self._run.until // 8, 2 * SLACK * (self._size > SMALL)):
             end = min((too_early + self._run.until) // 2, 2 * too_early + 2_000_000) // 1_000 * 1_000
             yield (step := self._try(edits.ended(self._run, end), "an earlier end"))
             too_early = too_early if step else end
 
     def _begin_later(self) -> Steps:
-        """Keep only the last moments, with or without the faults before them. Short runs get several chances."""
-        run, kept = self._run, 500_000
+        """Keep only the last moments. The shorter they are, the more variants they get for the price of one attempt.
+
+        A fragile failure is found again only by luck, and a short run buys more of that than a long one.
+        """
+        run, kept, effort = self._run, 500_000, PERSISTENCE if self._is_fragile else 1
         calm = min([self._calm, *(run.interventions[place].at for place in FAULTS.of(run))])
         while calm + kept < run.until * 0.8 and self._run is run:
             cut = run.until - kept
-            inside = [place for place, each in enumerate(run.interventions) if calm <= each.at < cut]
-            requests = [place for place in inside if is_request(run.interventions[place])]
-            bare, faulty = (edits.without_time(COMMANDS.without(run, each), calm, cut) for each in (inside, requests))
-            chances = min(4, run.until // (calm + kept))
-            yield from self._first([*self._with_luck(bare, chances), faulty], "a later beginning")
+            routine = [place for place in self._routine(run) if run.interventions[place].at < cut]
+            others = [place for place, each in enumerate(run.interventions) if calm <= each.at < cut]
+            lighter = (COMMANDS.without(run, each) for each in ([*routine, *others], routine))
+            endings = dict.fromkeys(edits.without_time(each, calm, cut) for each in lighter)
+            chances = max(1, effort * min(MOST_CHANCES, (run.until - calm) // kept) // len(endings))
+            variants = zip(*(self._with_luck(each, chances) for each in endings), strict=False)
+            yield from self._first(chain.from_iterable(variants), "a later beginning")
             kept *= 2
 
     def _close_gaps(self, most: int) -> Steps:
@@ -255,7 +280,7 @@ class Shrinker:
 
     def _spell_out(self) -> Steps:
         """Take the operations from the seed, so that each can be left out."""
-        best = self._best
+        best = self._latest
         works = edits.workloads(best.run.spec).values()
         forms = [(best.run, True)]
         if not all(each.only for each in works):
@@ -275,17 +300,40 @@ class Shrinker:
                 end -= size
             size = (size + 1) // 2 if size > 1 else 0
 
+    @property
+    def _finding(self) -> str:
+        return self._best.violation(self._latest).violations[0].sentence
+
+    def _routine(self, run: Recording) -> list[int]:
+        """The places of the requests that only keep the cluster busy."""
+        return [place for place in REQUESTS.of(run) if run.interventions[place].text not in self._deliberate]
+
     def _keep_to_the_point(self) -> Steps:
-        """Of frequent requests, keep only those with a word of the finding, such as its key."""
+        """Of routine requests keep none, those with a word of the finding such as its key, or the last ones."""
         run = self._run
-        requests = {place: words(run.interventions[place].text) for place in REQUESTS.of(run)}
+        requests = {place: words(run.interventions[place].text) for place in self._routine(run)}
         counts = Counter(word for each in requests.values() for word in each)
-        verbs = Counter(each[1] for each in requests.values())  # The first word is the service.
-        told = dict.fromkeys(words(self._violation(self._best).violations[0].sentence))
+        told = dict.fromkeys(words(self._finding))
         hints = sorted((each for each in told if 0 < counts[each] < len(requests) / 2), key=counts.__getitem__)
-        frequent = {place: each for place, each in requests.items() if verbs[each[1]] > 4}
-        others = ([place for place, each in frequent.items() if hint not in each] for hint in ("", *hints[:4]))
-        yield from self._first((COMMANDS.without(run, each) for each in others), "fewer requests")
+        hints = [each for each in hints if edits.KEY.search(each)][:1] or hints[:2]
+        others = [[place for place, each in requests.items() if hint not in each] for hint in ("", *hints)]
+        others.append([*requests][: len(requests) * 3 // 4])
+        idle = OPERATIONS.without(run, OPERATIONS.of(run))
+        runs = (COMMANDS.without(each, places) for places in others for each in dict.fromkeys((idle, run)))
+        yield from self._first(runs, "fewer requests")
+
+    def _use_one_key(self) -> Steps:
+        """This hardly moves any event, so the failure stays. A race that hits one key of twenty now hits more often."""
+        key = next(iter(edits.KEY.findall(self._finding)), "k1")
+        yield self._try(edits.with_one_key(self._run, self._routine(self._run), key), "one key")
+
+    def _fewer_kinds(self) -> Steps:
+        """Leave out all faults of one kind, the most frequent kind first. Ends of faults go only with their faults."""
+        kinds = Counter(edits.kind_of(self._run.interventions[place]) for place in FAULTS.of(self._run))
+        for kind, count in kinds.most_common():
+            places = [place for place in FAULTS.of(self._run) if edits.kind_of(self._run.interventions[place]) == kind]
+            if kind != "heal" and count > 1:
+                yield self._try(COMMANDS.without(self._run, places), f'no faults like "{kind}"')
 
     def _leave_out_words(self, most: int) -> Steps:
         """Leave out all commands with one verb, node or key. That takes a fault along with its end."""
@@ -296,7 +344,7 @@ class Shrinker:
 
     def _narrow_faults(self) -> Steps:
         """Take single nodes out of the faults that hit several."""
-        for place in reversed(FAULTS.of(self._run) if self.size <= SMALL else ()):
+        for place in reversed(FAULTS.of(self._run) if self._size <= SMALL else ()):
             for name in (*self._run.spec.nodes, *self._run.spec.clients):
                 for each in self._run.interventions[place : place + 1]:
                     if text := edits.renamed(each.text, {name: ""}):
@@ -313,7 +361,7 @@ class Shrinker:
     # ------------------------------------------------------------ the cluster
 
     def _fewer_services(self) -> Steps:
-        others = [each.name for each in self._run.spec.services if each.name != self._service]
+        others = [each.name for each in self._run.spec.services if each.name != self._best.service]
         for names in (others, *([each] for each in others)):
             yield self._try(edits.without_names(self._run, names), "fewer services")
 
@@ -322,11 +370,23 @@ class Shrinker:
         counts = Counter(word for each in self._run.interventions for word in words(each.text))
         spec = self._run.spec
         nodes, clients = (sorted(each, key=lambda name: -counts[name])[::-1] for each in (spec.nodes, spec.clients))
-        for names in (nodes[:2], *([each] for each in nodes if self.size <= SMALL)):
+        for names in (nodes[:2], *([each] for each in nodes if self._size <= SMALL)):
             yield self._try(edits.without_names(self._run, names), "fewer nodes")
         idle = [each for each in clients[:-1] if not counts[each]]
-        for names in (idle, *([each] for each in clients if self.size <= SMALL)):
+        for names in (idle, *([each] for each in clients if self._size <= SMALL)):
             yield self._try(edits.without_names(self._run, names), "fewer clients")
+
+    def _default_settings(self) -> Steps:
+        """A default may be less safe than the setting, and break the same rule for another reason.
+
+        A planted bug tells the two apart. Without one, settings go last, and only if the finding stays the same.
+        """
+        for path in edits.settings(self._run):
+            usual = edits.with_default(self._run, path)
+            # By then the pauses are just long enough for the timeouts that were set.
+            runs = [usual] if self.needs_bug or usual == self._run else [usual, edits.stretched(usual, 3)]
+            is_taken = any(self._best.offer(each, same_finding=not self.needs_bug) for each in runs)
+            yield f"the default of {path[-1]}" if is_taken else ""
 
     # ------------------------------------------------------------ draws
 
@@ -338,12 +398,9 @@ class Shrinker:
                 yield from self._first(runs, "a quiet world")
 
     def _name_draws(self) -> Steps:
-        if self._run.spec.quiet:
-            return
-        self._seeded, run, drawn = self._best, self._run, list[Draw]()
-        with with_bug(self._bug), suppress(MachineFailed):
-            play_again(Session(run.spec, run.seed, drawn=drawn), self._best.whole)
-        quiet = edits.quietened(run, drawn)
+        self._best.confirm()
+        self._seeded, run = self._latest, self._run
+        quiet = edits.quietened(run, self._best.draws())
         yield from self._first((quiet, edits.with_spec(quiet, shuffle_ties=run.spec.shuffle_ties)), "draws named")
         for family in FAMILIES:
             for name, _ in Counter(map(family, self._run.spec.draws)).most_common():
@@ -351,22 +408,10 @@ class Shrinker:
                 yield self._try(DRAWS.without(self._run, members), "fewer draws")
 
 
-def _rule(check: CheckResult) -> str:
-    """The lemmas are one check of many rules, and a finding ends with the source of its own."""
-    return check.violations[0].sentence.rpartition("[")[2] if check.name.endswith(INVARIANTS) else check.rule
-
-
-def _identity(run: Recording) -> bytes:
-    commands = [(each.at, each.text) for each in run.interventions]
-    return sha256(msgspec.json.encode((run.spec, run.seed, run.until, commands))).digest()
-
-
-def _chosen(first: Attempt, check: str, anyway: Iterable[str]) -> CheckResult:
-    """The check of this name or else the earliest, if possible not one that fails `anyway`. Raises BadInput."""
-    if not first.failed:
-        uncounted = "unmet steps do not count, nor does liveness while only a core is healthy"
-        raise NothingFails(f"no check fails in this run, so there is nothing to shrink; {uncounted}")
-    if check and check not in first.failed:
-        raise BadInput(f'"{brief(check)}" does not fail in this run; {", ".join(first.failed)} can be shrunk')
-    wanted = (each for each in first.failed.values() if check in ("", each.name))
-    return min(wanted, key=lambda each: (each.name in anyway, each.violations[0].at or first.whole.until))
+def _deliberate(run: Recording) -> frozenset[str]:
+    """The requests that set the cluster up or change it: those beside a workload, or else those with a rare verb."""
+    requests = [each.text for each in run.interventions if is_request(each)]
+    if edits.workloads(run.spec):
+        return frozenset(requests)
+    verbs = Counter(words(each)[1] for each in requests)  # The first word is the service.
+    return frozenset(each for each in requests if verbs[words(each)[1]] <= 4)

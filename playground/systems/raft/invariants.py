@@ -21,6 +21,7 @@ from algorithms.raft.state import State
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Observation, Turn
 from nodes.world import World
+from playground.io.wording import value_words
 from playground.systems.raft.checks import Rule, Violation
 from playground.systems.raft.durability import holders, lacking, votes_for
 
@@ -252,7 +253,7 @@ class RaftInvariants:
         others = [each.name for each in self._watched.values() if each.state.log.term_at(index) == entry.term]
         nodes = [name, *(other for other in others if other != name)]
         if known[1] != entry:
-            what = f"{known[1].payload} in one log and {entry.payload} in the other"
+            what = f"{value_words(known[1].payload)} in one log and {value_words(entry.payload)} in the other"
         else:
             what = f"behind an entry of term {known[0]} in one log and of term {before} in the other"
         self._tell(Rule.LOG_MATCHING, nodes, f"The entry {index} of term {entry.term} is {what} ({name}'s).")

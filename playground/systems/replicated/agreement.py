@@ -10,12 +10,10 @@ from algorithms import kv
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
+from playground.io.wording import difference
 from playground.systems.replicated.views import log_states
 
 SAME_STORE = "same-store"
-
-LONGEST = 40
-"""The maximum length of a value in a message about a difference."""
 
 
 class Agreement:
@@ -42,20 +40,11 @@ class Agreement:
             first, store = self._first.setdefault(applied, (name, ours))
             self._compared += first != name
             if store != ours:
-                sentence = (
-                    f"after entry {applied}, {first} had {_shown(store, ours)}, and {name} has {_shown(ours, store)}"
-                )
+                key, *values = difference(store, ours)
+                had, has = ("nothing there" if each == "nothing" else f"{key} = {each}" for each in values)
+                sentence = f"after entry {applied}, {first} had {had}, and {name} has {has}"
                 self._findings.add(SAME_STORE, sentence, (first, name), at=world.now)
 
     def result(self) -> CheckResult:
         """The verdict so far."""
         return self._findings.result(SAME_STORE, f"{self._compared:,} comparisons of two servers at the same entry")
-
-
-def _shown(store: kv.Pairs, other: kv.Pairs) -> str:
-    """The first pair that the other store does not have."""
-    pair = next((pair for pair in store.pairs if pair not in other.pairs), None)
-    if pair is None:
-        return "nothing there"
-    value = repr(pair.value)
-    return f"{pair.key} = {value if len(value) <= LONGEST else f'{value[:LONGEST]}… ({len(value)} characters)'}"

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import pickle
 from pathlib import Path
 
+import click
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -13,11 +15,14 @@ from nodes.draws import Draw, Occasion
 from nodes.observation import Observation, Turn
 from playground.cli.handlers.shrink import ShrinkResult, museum_lines, shrinker_of
 from playground.cli.main import _main
+from playground.cli.repeat_line import Seconds
 from playground.debug.travel.sharing import played
 from playground.debug.violations import fatal_moment
 from playground.io.errors import BadInput
-from playground.runs.scenario import Scenario, load, read_scenario
+from playground.runs.scenario import Expectations, Scenario, load, read_scenario
 from playground.search.shrinking import edits
+from playground.search.shrinking.attempt import play
+from playground.search.shrinking.best import Best
 from playground.search.shrinking.shrinker import Shrinker
 from playground.session import recording
 from playground.session.language.draws import read_draw, write_draw
@@ -131,7 +136,7 @@ def test_the_luck_that_a_failure_needs_is_named() -> None:
     shrinker = shrinker_of(scenario(f'seed = 17\n{steps}{cluster}network.latency = "exponential 100ms"'))
     list(shrinker.attempts())
     draws = [write_draw(each, "p") for each in shrinker.best.spec.draws]
-    assert (len(draws), draws[2]) == (8, "delay n1->n2 StateUpdate #3 by 238.165ms")
+    assert (len(draws), draws[2]) == (9, "delay n1->n2 StateUpdate #3 by 238.165ms")
     assert all(map(shrinker.fails_under, range(5)))
 
 
@@ -142,6 +147,110 @@ def test_the_result_of_a_planted_bug_fails_only_with_it(tmp_path: Path, capsys: 
     assert "small.toml --plant vote-not-saved --seed" in capsys.readouterr().out
 
 
+STALE_AND_BROKEN = """
+steps = '''
+at 100ms put x old on c1
+at 150ms get x on c2
+at 200ms partition n3 n5 c2 | c1 n1 n2 n4
+at 2.2s put x new on c1
+at 3.2s get x on c2
+at 3.5s heal
+at 3.6s put y 1 on c1
+at 3.7s delete y on c1
+at 3.8s get y on c1
+wait 100ms
+'''
+cluster = {services = ["ring"], clients = 2}
+expect = {may_fail = ["fresh-reads"], because = "Quorums are sloppy."}
+"""
+
+
+def test_a_check_that_may_fail_is_not_shrunk_unless_it_is_named():
+    sloppy = scenario(STALE_AND_BROKEN)
+    with pytest.raises(BadInput, match="but fresh-reads, which the scenario allows"):
+        shrinker_of(sloppy)
+    shrinker = shrinker_of(sloppy, "fresh-reads")
+    assert (shrinker.violation.name, shrinker.may_fail) == ("fresh-reads", ())
+
+
+def test_the_file_keeps_the_expectations_and_fails_only_before_the_fix(tmp_path, capsys):
+    large, file = tmp_path / "large.toml", str(tmp_path / "small.toml")
+    large.write_text(f'title = "t"\n{STALE_AND_BROKEN}')
+    assert _main(["run", str(large), "--plant", "context-ignored"]) == 1
+    report = capsys.readouterr().out
+    assert "fails, as it may here" in report
+    assert _main(["shrink", report.splitlines()[-1], "--limit", "1h", "--to", file]) == 0
+    small = load(file)
+    assert (small.expect.may_fail, small.expect.because) == (("fresh-reads", "steps"), "Quorums are sloppy.")
+    assert small.title == "A small run that breaks no-resurrection"
+    assert (_main(["run", file, "--plant", "context-ignored"]), _main(["run", file])) == (1, 0)
+
+
+def test_a_run_that_also_fails_without_the_bug_is_given_up():
+    def run(*commands):
+        spec = scenario(SPLIT.partition("[workload]")[0]).spec
+        return Recording(
+            spec, 1, tuple(Intervention(300_000 * place, each) for place, each in enumerate(commands, 1)), 1_500_000
+        )
+
+    lost = ("cut n1 -- n2 n3", "put x 1 on c1", "get x on c2")
+    seen = []
+
+    def pretend(trial):
+        """Only the shortest of the runs fails without the bug."""
+        seen.append(trial.bug)
+        is_broken = trial.bug or len(trial.run.interventions) == len(lost)
+        return play(trial._replace(bug=None, run=trial.run if is_broken else run()))
+
+    best = Best(run(*lost, "skew n2 +1s", "skew n3 +1s"), Expectations(), "linearizable", "a-bug", pretend)
+    assert best.offer(run(*lost, "skew n2 +1s"))
+    assert best.offer(run(*lost))
+    assert seen.count(None) == 1
+    assert not best.confirm()
+    assert len(best.attempt.run.interventions) == 4
+
+
+def test_time_and_operations_go_first_and_attempts_can_be_played_elsewhere():
+    def elsewhere(trial):
+        return pickle.loads(pickle.dumps(play(pickle.loads(pickle.dumps(trial)))))
+
+    long = scenario(SPLIT.replace("wait 700ms", "wait 4s").replace("keys = 1", "keys = 3\nrate = 40"))
+    shrinker = shrinker_of(long, "linearizable", play=elsewhere)
+    before, gains = shrinker.size, []
+    for gain in shrinker.attempts():
+        if "faults" in gain:
+            break
+        gains += [gain] * bool(gain)
+    assert gains[:3] == ["an earlier end", "operations spelled out", "fewer requests"]
+    assert shrinker.best.until < 1_500_000
+    assert shrinker.size < before / 10
+
+
+def test_listed_operations_move_with_the_time_that_is_cut_out():
+    spec = scenario('workload = {rate = 10, start = "1s", only = ["c1.2 put k1", "c1.30 get k1"]}').spec
+    shorter = edits.without_time(Recording(spec, 1, (), 5_000_000), 1_500_000, 3_500_000)
+    assert (shorter.spec.workload.only, shorter.until) == (("c1.2 put k1", "c1.10 get k1"), 3_000_000)
+
+
+def test_one_key_takes_the_place_of_all_keys_of_a_workload():
+    texts = ('put k3 "c1.1"', 'append ak12 "c1.2 "', "get /k4", "get link2")
+    run = edits.with_one_key(Recording(Spec(), 1, tuple(Intervention(0, each) for each in texts), 0), range(4), "k8")
+    assert [each.text for each in run.interventions] == ['put k8 "c1.1"', 'append ak8 "c1.2 "', "get /k8", "get link2"]
+
+
+def test_only_large_counts_are_lowered():
+    spec = scenario('cluster.raft = {snapshot_after = 100, max_batch = 4, snapshot_chunk = "256B"}').spec
+    lower = edits.with_lower_counts(Recording(spec, 1, (), 0)).spec.services[0].settings
+    assert (lower.snapshot_after, lower.max_batch, lower.snapshot_chunk) == (10, 4, 256)
+
+
+def test_a_limit_is_a_time_with_a_unit_or_a_number_of_seconds():
+    assert [Seconds().convert(each, None, None) for each in ("90", "90s", "1.5min", "90 s")] == [90] * 4
+    for wrong, sentence in (("2m", "with its unit"), ("0", "between 1s and 24h"), ("", "is not a time")):
+        with pytest.raises(click.BadParameter, match=sentence):
+            Seconds().convert(wrong, None, None)
+
+
 def test_a_sound_run_cannot_be_shrunk() -> None:
     with pytest.raises(BadInput, match="nothing to shrink"):
         Shrinker(Recording(Spec(), 1, (), 0), 5_000_000)
@@ -149,7 +258,8 @@ def test_a_sound_run_cannot_be_shrunk() -> None:
 
 def test_the_median_leaves_out_bugs_without_a_failure() -> None:
     results = [ShrinkResult(1, 900, 4, 0, [True] * 20, 10), None, ShrinkResult(2, 800, 8, 1, [True] * 19, 30)]
-    assert list(museum_lines("abc", iter(results)))[-2:] == [
+    assert list(museum_lines("abc", iter(results)))[-3:] == [
+        "2 of 2 end at 10 commands and operations or fewer",
         "median of 2 bugs: 6 commands and operations, 20 CPU seconds",
         "1 of 2 fail under all 20 other seeds",
     ]

@@ -24,6 +24,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append, Note, Received, Started, Trim
 from nodes.observation import Turn
 from playground.checks.findings import Findings
+from playground.io.wording import value_words
 
 COMMITTED_STAYS = "committed-stays"
 PROMISES = {COMMITTED_STAYS: "no log dropped or changed a committed record, except by deleting it on purpose"}
@@ -296,6 +297,7 @@ def cause(turn: Turn, partition: TopicPartition) -> str:
 
 def words(batch: RecordBatch) -> str:
     """The batch's first values, its producer if it is transactional, and its leader epoch."""
-    what = batch.control or " ".join(str(record.value) for record in batch.records[:2])
+    values = (each.value if isinstance(each.value, str) else value_words(each.value) for each in batch.records[:2])
+    what = batch.control or " ".join(values)
     who = f" of producer {batch.producer_id}, epoch {batch.producer_epoch}," if batch.is_transactional else ""
     return f"{what}{who} of leader epoch {batch.partition_leader_epoch}"

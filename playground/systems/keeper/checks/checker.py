@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from algorithms.keeper.messages import ClientRequest, ConnectRequest, ConnectResponse, Gone, Reply, WatchEvent
-from algorithms.machine import Record
+from algorithms.machine import Received, Record
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -43,7 +43,7 @@ class KeeperChecker:
         self.servers = ServerRules(world, service, self.findings)
         self.sessions = SessionRules(self.servers.sequence, self.findings)
         self.access = AccessRules(self.servers.sequence, self.findings)
-        self.watches = WatchRules(self.servers.sequence, self.findings, self.access)
+        self.watches = WatchRules(self.servers.sequence, self.findings, self.access, self.servers.origins.leads)
         self.locks = LockRules(world, service, clients, self.servers.sequence, self.findings)
         self.recipes = RecipeRules(world, service, clients, self.servers.sequence, self.findings)
         self.failures = FailureRules(self.servers.sequence, self.findings)
@@ -56,6 +56,8 @@ class KeeperChecker:
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
         if observation.__class__ is Turn and observation.node in self._clients:
+            if type(observation.event) is Received:
+                self.servers.origins.server = observation.event.source
             self._tapes.observe(observation)
             self._endings.observe(observation)
             self.locks.client_turn(observation)
@@ -97,6 +99,8 @@ class KeeperChecker:
             self.watches.forget(client)
 
     def _heard(self, client: str, session_id: int, payload: Record) -> None:
+        if isinstance(payload, ConnectResponse):
+            self.servers.origins.connected(client)
         match payload:
             case Reply():
                 request = self.sessions.answered(client, payload)

@@ -24,6 +24,7 @@ from algorithms.machine import Ok, Received, Record, Save, Send
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
+from playground.io.wording import value_words
 from playground.systems.keeper.checks.names import ELECTIONS, FENCING, LOCKS
 from playground.systems.keeper.checks.sequence import Sequence
 from playground.systems.keeper.overview import client_of
@@ -210,8 +211,9 @@ class LockRules:
         self.guarded += 1
         newest, whose = self._newest.get(request.name, (0, ""))
         if request.token < newest:
-            what = f"{request.name} accepted {request.value!r} of {request.client_id} with {zxid_of(request.token)}"
+            value = value_words(request.value)
+            what = f"{request.name} accepted {value} of {request.client_id} with {zxid_of(request.token)}"
             sentence = f"{what} after {whose} with {zxid_of(newest)}: an update is lost"
             self._findings.add(FENCING, sentence, (request.client_id,))
         else:
-            self._newest[request.name] = request.token, f"{request.value!r} of {request.client_id}"
+            self._newest[request.name] = request.token, f"{value_words(request.value)} of {request.client_id}"

@@ -18,7 +18,9 @@ from nodes.faults import WipeDisk
 from nodes.observation import Booted, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
+from playground.io.wording import value_words
 from playground.systems.keeper.checks.logs import LogRules
+from playground.systems.keeper.checks.missing_events import EventOrigins
 from playground.systems.keeper.checks.names import DURABLE, EPHEMERALS, EQUAL, LEADERS, TOTAL_ORDER, ZXIDS
 from playground.systems.keeper.checks.sequence import KEPT, Sequence
 from playground.systems.keeper.overview import servers
@@ -35,6 +37,7 @@ class ServerRules:
         system_znodes = any(each.settings.system_znodes for each in servers(world, service).values())
         self.sequence = Sequence(findings, histories, system_znodes)
         self.logs = LogRules(self.sequence, findings)
+        self.origins = EventOrigins(world)
         self._delivered: dict[str, int] = {}
         """By node: the zxid of the last transaction that it has delivered since it booted."""
         self._logs: dict[str, list[tuple[int, Transaction]]] = {}
@@ -96,12 +99,14 @@ class ServerRules:
             assert isinstance(each, Transaction), f"a keeper's log holds {each}"
             first = self._proposed.setdefault(each.zxid.number, each.txn)  # type: ignore[arg-type]
             if first is not each.txn and first != each.txn:
-                self._findings.add(ZXIDS, f"{node} logged {each.txn} as {each.zxid}, which was {first} before", (node,))
+                what = f"{node} logged {value_words(each.txn)} as {each.zxid}, which was {value_words(first)} before"
+                self._findings.add(ZXIDS, what, (node,))
             log.append((index, each))
 
     def _booted(self, node: str, state: State) -> None:
         zab = state.zab.state
         self._delivered[node] = zab.last_committed.number
+        self.origins.delivered(node, zab.last_committed.number)
         self._logs[node] = [*enumerate(zab.log.transactions, zab.log.first_index)]
         known = self._acknowledged.get(node, 0)
         if zab.current_epoch < known:
@@ -116,6 +121,7 @@ class ServerRules:
         """Take the transactions or the snapshot that the server has just delivered."""
         zab, before = state.zab.state, self._delivered[node]
         now = self._delivered[node] = zab.last_committed.number
+        self.origins.delivered(node, now)
         if now < before:
             self._findings.add(
                 TOTAL_ORDER, f"{node} had delivered {zxid_of(before)}, but went back to {zxid_of(now)}", (node,)
@@ -148,9 +154,8 @@ class ServerRules:
             return
         there = sequence.txns[place]
         if there is not txn and there != txn:
-            self._findings.add(
-                TOTAL_ORDER, f"{node} delivered {txn} as {each.zxid}, but others delivered {there}", (node,)
-            )
+            what = f"{node} delivered {value_words(txn)} as {each.zxid}, but others delivered {value_words(there)}"
+            self._findings.add(TOTAL_ORDER, what, (node,))
         previous = sequence.order[place - 1] if place else sequence.floor
         if previous != before:
             what = f"{node} delivered {each.zxid} right after {zxid_of(before)}"

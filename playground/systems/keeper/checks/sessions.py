@@ -49,6 +49,7 @@ from algorithms.keeper.txns import ErrorTxn
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Record
 from playground.checks.findings import Findings
+from playground.io.wording import value_words
 from playground.systems.keeper.checks.names import ACKNOWLEDGED, FIFO, LINEARIZABLE, MONOTONE, READS
 from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion, name_hash
 
@@ -178,7 +179,9 @@ class SessionRules:
                 held = self._sequence.held(path, reply.zxid.number)
                 if len(operations) == 1 and (held is None or held.stat != result.stat):
                     self._findings.add(
-                        READS, f"{client} got {result} at {reply.zxid}, but the tree had {held}", (client,)
+                        READS,
+                        f"{client} got {value_words(result)} at {reply.zxid}, but the tree had {value_words(held)}",
+                        (client,),
                     )
 
     def _in_real_time(self, client: str, newest: int, reply: Reply) -> None:
@@ -208,7 +211,7 @@ class SessionRules:
                 wrong = False
         if wrong:
             what = f"{client} got {reply.error.name} for {operation.path} at {reply.zxid}"
-            there = f"had {held.stat}" if held is not None else "did not have it"
+            there = f"had {value_words(held.stat)}" if held is not None else "did not have it"
             self._findings.add(READS, f"{what}, but the tree {there}", (client,))
 
     # ------------------------------------------------------------ reads
@@ -246,11 +249,11 @@ class SessionRules:
 def _difference(result: Record, held: ZnodeVersion) -> str:
     match result:
         case DataIs(data, stat) if data != held.data or stat != held.stat:
-            return f"it held {held.data!r} in version {held.stat.version}"
+            return f"it held {value_words(held.data)} in version {held.stat.version}"
         case AclIs(acl, _) if acl not in (held.acl, without_passwords(held.acl)):
-            return f"its ACL was {held.acl}"
+            return f"its ACL was {value_words(held.acl)}"
         case ChildrenAre(_, stat) | AclIs(_, stat) | StatIs(stat) if stat != held.stat:
-            return f"its stat was {held.stat}"
+            return f"its stat was {value_words(held.stat)}"
         case _:
             return ""
 
@@ -258,7 +261,7 @@ def _difference(result: Record, held: ZnodeVersion) -> str:
 def _described(reply: Reply) -> str:
     match reply.result:
         case DataIs(data, stat):
-            return f"{data!r} in version {stat.version}"
+            return f"{value_words(data)} in version {stat.version}"
         case ChildrenAre(children, _):
             return " ".join(children) or "childless"
         case NumberIs(number):

@@ -9,6 +9,7 @@ not read.
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Callable
 
 from algorithms.keeper.commands import (
     AddWatch,
@@ -25,6 +26,7 @@ from algorithms.keeper.tree.paths import is_below
 from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Record
 from playground.checks.findings import Findings
+from playground.checks.verdict import Lead
 from playground.systems.keeper.checks.access import AccessRules
 from playground.systems.keeper.checks.names import WATCHES
 from playground.systems.keeper.checks.sequence import Changes, Sequence
@@ -44,10 +46,19 @@ AWAY = -1
 
 
 class WatchRules:
-    """Checks the watches of one service's clients. `events` counts watch events."""
+    """Checks the watches of one service's clients. `events` counts watch events.
 
-    def __init__(self, sequence: Sequence, findings: Findings, access: AccessRules) -> None:
-        self._sequence, self._findings, self._access = sequence, findings, access
+    `leads` takes a client and the zxid of a change, and says where the event of that change should have been sent.
+    """
+
+    def __init__(
+        self,
+        sequence: Sequence,
+        findings: Findings,
+        access: AccessRules,
+        leads: Callable[[str, int], tuple[Lead, ...]] = lambda client, zxid: (),
+    ) -> None:
+        self._sequence, self._findings, self._access, self._leads = sequence, findings, access, leads
         self._watches: dict[str, dict[tuple[str, str], int]] = {}
         """By client: the kind and path of each watch, with the zxid since which it is active."""
         self._away: set[str] = set()
@@ -151,7 +162,11 @@ class WatchRules:
         event, at = changes.events[place], changes.zxids[place]
         if self._access.must_be_notified(client, event, path, at):
             what = f"{client} got a reply at {zxid_of(zxid)} before the event {event.value} of {path}"
-            self._findings.add(WATCHES, f"{what} at {zxid_of(at)}, which it watched ({kind})", (client,))
+            self._missing(what, client, kind, at)
+
+    def _missing(self, what: str, client: str, kind: str, zxid: int) -> None:
+        sentence = f"{what} at {zxid_of(zxid)}, which it watched ({kind})"
+        self._findings.add(WATCHES, sentence, (client,), leads=self._leads(client, zxid))
 
     def _first(self, key: tuple[str, str], since: int) -> int:
         """The zxid of the first change after `since` that fires this watch; a very large number if there is none."""
@@ -178,4 +193,4 @@ class WatchRules:
                 and self._access.must_be_notified(client, event, where, at)
             ):
                 what = f"{client} got a reply at {zxid_of(zxid)} before the event {event.value} of {where}"
-                self._findings.add(WATCHES, f"{what} at {zxid_of(at)}, which it watched ({kind})", (client,))
+                self._missing(what, client, kind, at)

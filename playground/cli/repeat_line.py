@@ -1,0 +1,73 @@
+"""Lets a command take the `repeat:` line of a report as it was printed, and time limits with units."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Callable
+from typing import Any
+
+import click
+
+from playground.cli.commands import PROFILE, unfair_option
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+
+EPILOG = 'The "repeat:" line of a report will do as well, with or without quotes around it.'
+
+_LABEL = "repeat:"
+_BEGINNINGS = (["playground", "run"], ["playground", "replay"], ["pytest"])
+_QUOTED = re.compile(r"\s*(repeat:\s|playground\s+(run|replay)\s|pytest\s)")
+
+
+class TakesRepeatLine(click.Command):
+    """A command whose argument RUN may be a command line that repeats the run. Its options become this command's."""
+
+    def parse_args(self, context: click.Context, arguments: list[str]) -> list[str]:
+        return super().parse_args(context, arguments if context.resilient_parsing else without_command(arguments))
+
+
+def without_command(arguments: list[str]) -> list[str]:
+    """The arguments, where `repeat: playground run NAME --seed 7` has become `NAME --seed 7`. Raises BadInput."""
+    words = [word for each in arguments for word in _split(each)]
+    for place in range(len(words)):
+        rest = words[place + (words[place] == _LABEL) :]
+        for beginning in _BEGINNINGS:
+            if rest[: len(beginning)] == beginning and rest[len(beginning) :]:
+                own = ["--seed" if each == "--chaos-seed" else each for each in rest[len(beginning) :]]
+                return [*words[:place], *own]
+    return words
+
+
+def _split(argument: str) -> list[str]:
+    if not _QUOTED.match(argument):
+        return [argument]
+    try:
+        return shlex.split(argument)
+    except ValueError:
+        raise BadInput(f'a quotation mark in "{brief(argument)}" is not closed; copy the whole line') from None
+
+
+def run_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """The options of `playground run` that such a line may have besides a seed, a bug and a user's code."""
+    profile = click.option("--profile", metavar="NAME", help=PROFILE)
+    given = click.option("--input", "given", metavar="PATH", help="The file that the scenario stores.")
+    return profile(unfair_option(given(command)))
+
+
+class Seconds(click.ParamType):
+    """A time limit such as `90s` or `2min`. A bare number counts seconds."""
+
+    name = "time"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
+        from playground.io.amounts import read_duration
+
+        text = str(value).replace(" ", "")
+        try:
+            seconds = read_duration(f"{text}s" if text[-1:].isdigit() else text) / 1e6
+        except BadInput as error:
+            self.fail(str(error), param, ctx)
+        if not 1 <= seconds <= 86_400:
+            self.fail(f"{brief(text)} is not between 1s and 24h", param, ctx)
+        return seconds

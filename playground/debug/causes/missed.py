@@ -1,0 +1,180 @@
+"""The write that a stale read has missed, and how far it came on its way to the server that answered.
+
+The write is followed by its value, which is looked for in the messages. So this works for every system that sends
+values as they are, and needs nothing from its code.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+import msgspec
+
+from playground.checks.histories.history import Compound, HistoryRecorder, Operation
+from playground.checks.verdict import Finding
+from playground.debug.causes.absence import Absence, fates, stopped_by
+from playground.debug.causes.graph import DOWN, Graph, Point
+from playground.io.escaping import brief
+from playground.io.wording import fields_of, json_text, listed, value_words
+from playground.session.plugin.registry import system_of
+
+READS = ("get", "read")
+COUNTER_FIELD = re.compile(
+    r"(^|_)(id|key|from|old|in_reply_to)$|term|index|seq|offset|ballot|round|epoch|version|count|time|clock|commit|slot"
+    r"|number|length|life|^[nrw]$"
+)
+"""Names of fields whose numbers belong to a protocol, and are not what a client has written."""
+DISTINCTIVE = 4
+"""A text of this many characters is taken for the write's value in any field."""
+
+
+def missed_write(graph: Graph, finding: Finding, service: str) -> Iterator[Absence]:
+    """If the finding is about a read that lacks an acknowledged write: what became of that write, newest first."""
+    proof = [each for each in finding.evidence if isinstance(each, Operation)]
+    operations = proof or _history(graph, finding, service)
+    read = next((each for each in operations if each.f in READS and each.ended_at == finding.at), None)
+    if read is None:
+        return
+    missed = [each for each in operations if _is_missed(each, read) and (proof or _is_named(each, finding))]
+    if not missed:
+        return
+    write = max(missed, key=lambda each: each.ended or 0)
+    begun, done = (_turn(graph, _client(write), service, at) for at in (write.invoked_at, write.ended_at))
+    answered = _turn(graph, _client(read), service, read.ended_at)
+    if begun is None or done is None or answered is None:  # The write is older than the graph.
+        return
+    acknowledger = done.received.sender if done.received else None
+    what = f"{_client(write)}'s write of {_written(write)}"
+    yield Absence(
+        f"the read missed {what}, which {acknowledger.node if acknowledger else 'was'} acknowledged here", done
+    )
+    if acknowledger is not None and answered.received is not None:
+        yield from _way(graph, write, begun, acknowledger, answered.received.sender)
+
+
+def _history(graph: Graph, finding: Finding, service: str) -> tuple[Operation, ...]:
+    spec = graph.recording.spec
+    kind = next((each.kind for each in spec.services if each.name == service), None)
+    if kind is None or not any(each in spec.clients for each in finding.nodes):
+        return ()
+    recorder = HistoryRecorder(service, spec.clients, system_of(kind).reading)
+    for each in graph.between(0, finding.at or 0):
+        if each.turn is not None:
+            recorder.observe(each.turn)
+    return recorder.operations
+
+
+def _turn(graph: Graph, client: str, service: str, at: int | None) -> Point | None:
+    points = graph.between(at, at) if at is not None else ()
+    return next((each for each in points if (each.node, each.service) == (client, service) and each.turn), None)
+
+
+# ---------------------------------------------------------------- operations
+
+
+def _client(operation: Operation) -> str:
+    return str(operation.process).partition("/")[0]
+
+
+def _plain(value: object) -> Any:
+    return msgspec.json.decode(value.text) if isinstance(value, Compound) else value
+
+
+def _value(write: Operation) -> Any:
+    """What it writes. The argument of a compare-and-set is the old value and the new one."""
+    return _plain(write.argument[-1] if isinstance(write.argument, tuple) else write.argument)
+
+
+def _written(write: Operation) -> str:
+    key = f" to {brief(str(write.key))}" if write.key != "" else ""
+    return f"{brief(value_words(_value(write)))}{key}"
+
+
+def _is_missed(write: Operation, read: Operation) -> bool:
+    """Whether it was acknowledged before the read began, and the read does not show it."""
+    value, result = _value(write), _plain(read.result)
+    if write.f in READS or write.outcome != "ok" or value is None or (write.ended or 0) > read.began:
+        return False
+    is_part = write.f == "append" and isinstance(result, str) and str(value) in result
+    is_shown = is_part or value == result or (isinstance(result, list) and value in result)
+    return not is_shown and (write.key == read.key or None in (write.key, read.key))
+
+
+def _is_named(write: Operation, finding: Finding) -> bool:
+    return re.search(rf"(?<![\w.]){re.escape(str(_value(write)))}(?![\w]|\.\d)", finding.sentence) is not None
+
+
+# ---------------------------------------------------------------- the way of a value
+
+
+def _way(graph: Graph, write: Operation, begun: Point, acknowledged: Point, answer: Point) -> Iterator[Absence]:
+    """Why the server that gave the `answer` did not have the write, or that it had it.
+
+    Of the client's tries only the one that succeeded counts. Another server may have got one, and refused it.
+    """
+    server, clients = answer.node, graph.recording.spec.clients
+    turns = [each for each in graph.points[begun.number : answer.number] if each.service == answer.service]
+    carrying = [each for turn in turns for each in turn.sent if _carries(each.message, write)]
+    tries = [each.receiver for each in carrying if each.sender.node in clients and each.target == acknowledged.node]
+    taken = [each for each in tries if each and each.number <= acknowledged.number]
+    if not taken:
+        return
+    passed_on = [each for each in carrying if each.sender.node not in (*clients, each.target)]
+    passed_on = [each for each in passed_on if each.target not in clients]
+    receipts = (each.receiver for each in passed_on if each.receiver and each.receiver.number <= answer.number)
+    holders: dict[str, Point] = {}
+    for each in (taken[-1], *sorted(receipts, key=lambda receipt: receipt.number)):
+        holders.setdefault(each.node, each)
+    if server in holders:
+        yield from _after_receiving(graph, holders[server], answer)
+        return
+    yield Absence(f"it had reached only {listed(sorted(holders))} when {server} answered", taken[-1])
+    coming = [each for each in passed_on if each.target == server]
+    yield from fates(graph, coming, answer.at)
+    if not coming:
+        sender = next((each.sender for each in passed_on if each.sender.node == acknowledged.node), taken[-1])
+        yield Absence(f"no server sent its value to {server}; {sender.node} could have done so in this turn:", sender)
+        yield Absence(str(sender), sender)
+        later = (
+            each for turn in turns if turn.node == sender.node and turn.number >= sender.number for each in turn.sent
+        )
+        yield from fates(graph, [each for each in later if each.target == server and each.loss], answer.at)
+
+
+def _after_receiving(graph: Graph, receipt: Point, answer: Point) -> Iterator[Absence]:
+    server = answer.node
+    starts = (each for each in graph.points[receipt.number : answer.number] if each.node == server and each.is_boot)
+    boot = next(starts, None)
+    if boot is None:
+        yield Absence(f"{server} had received it in {receipt.received}, and answered without it", receipt)
+    else:
+        yield Absence(f"{server} had received it in {receipt.received}", receipt)
+        yield Absence(f"{server} has restarted since then", boot, stopped_by(graph, server, boot.at - 1, DOWN))
+
+
+def _carries(message: object, write: Operation) -> bool:
+    """A number such as 2 is in most messages, so it counts only outside counters, and together with its key."""
+    value, leaves = _value(write), list(_leaves(message, ""))
+    names = [name for name, each in leaves if type(each) is type(value) and each == value]
+    if isinstance(value, str) and len(value) >= DISTINCTIVE:
+        return bool(names)
+    key = str(write.key)
+    has_key = not key or any(key in (name, str(each)) for name, each in leaves)
+    return has_key and any(name == key or not COUNTER_FIELD.search(name) for name in names)
+
+
+def _leaves(value: object, name: str) -> Iterator[tuple[str, object]]:
+    """The plain values inside a message, each with the name of the nearest field around it."""
+    if (text := json_text(value)) is not None:
+        value = msgspec.json.decode(text)
+    parts = value if isinstance(value, Mapping) else fields_of(value)
+    if parts:
+        for field, each in parts.items():
+            yield from _leaves(each, str(field))
+    elif isinstance(value, tuple | list):
+        for each in value:
+            yield from _leaves(each, name)
+    else:
+        yield name, value

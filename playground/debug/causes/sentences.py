@@ -1,0 +1,48 @@
+"""Requests, outcomes and the contents of messages, in words."""
+
+from __future__ import annotations
+
+from algorithms.machine import Failed, Ok, Record, Unknown
+from playground.io.escaping import brief
+from playground.io.wording import field_words, json_text, spaced, stated_fields, value_words
+from playground.session.language.requests import request_of
+
+LONGEST = 80
+"""The most characters of a request or an outcome."""
+LONGEST_MESSAGE = 160
+
+
+def request_words(command: Record) -> str:
+    """The request as a person would type it or, if no command makes it, its type and its fields."""
+    row = request_of(type(command))
+    return brief(row.write(command) if row is not None else _phrase(command), LONGEST)
+
+
+def outcome_words(outcome: Record) -> str:
+    """Such as `ok`, `ok, with 5` or `failed: no leader`."""
+    match outcome:
+        case Ok(value):
+            words = "ok" if value is None else f"ok, with {value_words(value)}"
+        case Failed(reason):
+            words = f"failed: {reason}"
+        case Unknown(reason):
+            words = f"outcome unknown: {reason}"
+        case _:
+            words = f"ok, with {text}" if (text := json_text(outcome)) else _phrase(outcome)
+    return brief(words, LONGEST)
+
+
+def contents_words(message: Record) -> str:
+    """What a message says. Of a packet with bytes only those are shown, and not its header."""
+    payloads = [value_words(each) for each in stated_fields(message).values() if isinstance(each, bytes)]
+    return brief(json_text(message) or ", ".join(payloads) or field_words(message), LONGEST_MESSAGE)
+
+
+def _phrase(record: Record) -> str:
+    """`write "k1", value "a"`: the first field is the object of the verb, and needs no name."""
+    fields = stated_fields(record)
+    first = record.__struct_fields__[:1]
+    told = (
+        value_words(each) if name in first else f"{spaced(name)} {value_words(each)}" for name, each in fields.items()
+    )
+    return f"{spaced(type(record).__name__)} {', '.join(told)}".rstrip()

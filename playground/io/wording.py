@@ -1,0 +1,135 @@
+"""Any value in words instead of Python's notation, and the place where two values differ."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import re
+from collections.abc import Mapping, Sequence
+from enum import Enum
+from typing import Any, NamedTuple
+
+import msgspec
+
+from playground.io.escaping import brief
+
+LONGEST = 60
+"""The most characters of each side of a difference."""
+CONTEXT = 12
+"""How many equal characters stand before the first one that differs."""
+
+_MISSING = object()
+
+
+def value_words(value: object) -> str:
+    """Texts, lists and maps as in JSON. A record is its type and those fields that do not have their default."""
+    match value:
+        case None:
+            return "nothing"
+        case Enum():
+            return value.name.lower().replace("_", " ")
+        case bool() | int() | float() | str():
+            return json.dumps(value, ensure_ascii=not str(value).isprintable())
+        case bytes() | bytearray():
+            text = value.decode(errors="replace")
+            is_text = "\ufffd" not in text and "".join(text.split()).isprintable()
+            return value_words(text) if is_text else f"0x{value.hex()}"
+        case Mapping():
+            return "{" + ", ".join(f"{value_words(key)}: {value_words(each)}" for key, each in value.items()) + "}"
+    if type(value).__str__ is not object.__str__:
+        return str(value)
+    if isinstance(value, set | frozenset):
+        return f"[{', '.join(sorted(map(value_words, value)))}]"
+    if isinstance(value, tuple | list) and not hasattr(value, "_fields"):
+        return f"[{', '.join(map(value_words, value))}]"
+    if (wrapped := json_text(value)) is not None:
+        return wrapped
+    fields = field_words(value)
+    return f"{type(value).__name__} ({fields})" if fields else type(value).__name__
+
+
+def json_text(value: object) -> str | None:
+    """The text of a record that only wraps a JSON list or object; None for other values."""
+    text = getattr(value, "text", None)
+    is_wrapper = isinstance(value, msgspec.Struct) and next(iter(value.__struct_fields__), "") in ("text", "type_name")
+    return text if is_wrapper and isinstance(text, str) and text.startswith(("{", "[")) else None
+
+
+def field_words(record: object) -> str:
+    """`term 3, leader "n1"`."""
+    return ", ".join(f"{spaced(name)} {value_words(each)}" for name, each in stated_fields(record).items())
+
+
+def listed(names: Sequence[str]) -> str:
+    """`n1, n2 and n3`."""
+    return f"{', '.join(names[:-1])} and {names[-1]}" if len(names) > 1 else "".join(names)
+
+
+def spaced(name: str) -> str:
+    """`CompareAndSet` and `compare_and_set` as `compare and set`."""
+    return re.sub(r"(?<=[a-z0-9])(?=[A-Z])|_", " ", name).strip().lower()
+
+
+def fields_of(record: Any) -> dict[str, Any]:
+    """The fields of a struct, a dataclass or a named tuple; empty for anything else."""
+    if dataclasses.is_dataclass(record):
+        return {each.name: getattr(record, each.name) for each in dataclasses.fields(record)}
+    return {
+        name: getattr(record, name) for name in getattr(record, "__struct_fields__", getattr(record, "_fields", ()))
+    }
+
+
+def stated_fields(record: object) -> dict[str, Any]:
+    """The fields that do not have their default."""
+    fields = fields_of(record)
+    defaults = dict(zip(reversed(fields), reversed(getattr(record, "__struct_defaults__", ())), strict=False))
+    return {name: each for name, each in fields.items() if each != defaults.get(name, _MISSING)}
+
+
+# ---------------------------------------------------------------- differences
+
+
+class Difference(NamedTuple):
+    """The first `place` at which two values differ, such as `entries.3.term`, and what each has there, in words.
+
+    The place is empty if the values differ as a whole.
+    """
+
+    place: str
+    one: str
+    other: str
+
+
+def difference(one: object, other: object) -> Difference:
+    """Where two unequal values differ first. Of long texts, the part around the first unequal character is shown."""
+    path: list[str] = []
+    while (ours := _parts(one)) is not None and (theirs := _parts(other)) is not None and type(one) is type(other):
+        names = [name for name in ours | theirs if ours.get(name, _MISSING) != theirs.get(name, _MISSING)]
+        if not names:
+            break
+        path.append(names[0])
+        one, other = ours.get(names[0]), theirs.get(names[0])
+    first, second = value_words(one), value_words(other)
+    unequal = (place for place, (a, b) in enumerate(zip(first, second, strict=False)) if a != b)
+    skipped = next(unequal, min(len(first), len(second))) - CONTEXT
+    if max(len(first), len(second)) > LONGEST and skipped > len("..."):
+        first, second = f"...{first[skipped:]}", f"...{second[skipped:]}"
+    return Difference(brief(".".join(path), LONGEST), brief(first, LONGEST), brief(second, LONGEST))
+
+
+def _parts(value: object) -> dict[str, Any] | None:
+    """The parts of a value by name; None if it is best shown whole. Pairs of a key and a value go by their keys."""
+    if (text := json_text(value)) is not None:
+        value = json.loads(text)
+    if isinstance(value, Mapping):
+        return {str(key): each for key, each in value.items()}
+    if type(value).__str__ is not object.__str__:
+        return None
+    if fields := fields_of(value):
+        first, *others = fields.values()
+        return _parts(first) if not others and isinstance(first, tuple) else fields
+    if not isinstance(value, tuple | list):
+        return None
+    if all(tuple(fields_of(each)) == ("key", "value") for each in value):
+        return {str(each.key): each.value for each in value}
+    return {str(place): each for place, each in enumerate(value)}
