@@ -51,7 +51,7 @@ def diverged(graph: Graph, finding: Finding, service: str) -> Diverged | None:
     others = [other for one, other in conflicts if one is first]
     agreeing = sorted({each.point.node for each in others if each.store == others[0].store})
     place, own, theirs = difference(first.store, others[0].store)
-    node, what = first.point.node, place or "its store"
+    node, what = first.point.node, f"key {place}" if place[:1].isdigit() else place or "its store"
     text = f"{node} diverged at entry {first.index}: {what} is {own} there, and {theirs} on {listed(agreeing)}"
     turns = (each for each in graph.between(first.point.at, first.point.at) if each.turn == first.point.turn)
     point = next(turns, None)

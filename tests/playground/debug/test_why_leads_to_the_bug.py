@@ -49,6 +49,28 @@ class Lazy(Node):
         self.reply(message, messages=self.seen)
 """
 
+MISCOPYING = """
+from algorithms.maelstrom import Node
+
+class Miscopying(Node):
+    workload = "lin-kv"
+
+    def on_start(self):
+        self.store, self.last_applied = {}, 0
+
+    def on_write(self, message):
+        for peer in self.peers:
+            self.send(peer, "copy", value=message["value"])
+        self.store["1"], self.last_applied = message["value"] + 1000, 1
+        self.reply(message)
+
+    def on_copy(self, message):
+        self.store["1"], self.last_applied = message["value"], 1
+
+    def on_read(self, message):
+        self.reply(message, value=self.store.get("1"))
+"""
+
 
 def scenario(text):
     return read_scenario(f'title = "t"\n{text}', "t", "t.toml")
@@ -141,6 +163,17 @@ def test_the_answer_starts_where_a_replica_diverged_and_shows_the_difference():
     assert first == 'n3 diverged at entry 18: ak1 is "c1.2 c1.5 " there, and "c1.2 c1.9 " on n2, n4 and n5'
     assert second.startswith("n3: receives AppendEntries")
     assert "commit index -> 18" in second
+
+
+def test_the_replica_that_diverged_need_not_be_the_one_at_which_the_check_noticed(tmp_path, capsys):
+    node, file = tmp_path / "miscopying.py", tmp_path / "s.toml"
+    node.write_text(MISCOPYING)
+    cluster = 'cluster = {services = ["maelstrom"], nodes = ["n0", "n1", "n2"], maelstrom.workload = "lin-kv"}'
+    file.write_text(f'title = "t"\nsteps = """at 100ms maelstrom: rpc n0 write 1 5\nwait 100ms"""\n{cluster}')
+    assert _main(["why", str(file), "same-store", "--node", str(node)]) == 0
+    _, first, second, *_ = capsys.readouterr().out.splitlines()
+    assert first.endswith("n0 diverged at entry 1: key 1 is 1005 there, and 5 on n1 and n2")
+    assert "n0: receives write #1 from c1" in second
 
 
 def test_a_stale_read_leads_to_the_write_that_it_missed_and_to_where_that_should_have_been_sent():

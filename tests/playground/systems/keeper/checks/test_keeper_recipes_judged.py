@@ -132,8 +132,8 @@ APART = ("reconnect n1 on c1", "reconnect n2 on c2")
         (opens_for_one, ENTER, BARRIERS, "c1 entered /b, a barrier for 2, when at most 1 had arrived"),
         (leaves_without_waiting, (*ENTER, *LEAVE), BARRIERS, "c1 finished leaving /b, but c2 had not left"),
         (misses_its_turn, (*ENTER, *LEAVE), BARRIERS, "c2 cannot leave /b, though no client is inside"),
-        (returns_an_item_without_removing_it, QUEUE, QUEUES, "got 'a' from the queue /q, but had not removed it"),
-        (removes_an_item_without_returning_it, QUEUE, QUEUES, "but had removed 'a'; cause: the queue is empty"),
+        (returns_an_item_without_removing_it, QUEUE, QUEUES, 'got "a" from the queue /q, but had not removed it'),
+        (removes_an_item_without_returning_it, QUEUE, QUEUES, 'but had removed "a"; cause: the queue is empty'),
     ],
 )
 def test_a_bug_in_a_recipe_is_found(
