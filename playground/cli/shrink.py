@@ -26,6 +26,7 @@ a_limit = partial(click.option, "--limit", type=Seconds(), default="2min", show_
 @a_limit(help="Stop after this time, such as 90s.")
 @click.option("--to", metavar="FILE", help="Write the scenario instead of printing it.")
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@click.option("--chaos-schedule", "schedule", hidden=True, help="As in the repeat line of a test.")
 @run_options
 @node_options
 def shrink(
@@ -39,6 +40,7 @@ def shrink(
     profile: str | None = None,
     unfair: bool = False,
     given: str | None = None,
+    schedule: str | None = None,
 ) -> int:
     """Reduce a failing run to a small scenario.
 
@@ -53,7 +55,9 @@ def shrink(
     if ".py::" in run:
         if check or plant or to or profile or unfair or given:
             raise BadInput("a test is shrunk to a schedule, not to a scenario; it takes only --seed and --limit")
-        return _shrink_test(run, seed, limit)
+        return _shrink_test(run, seed, limit, schedule)
+    if schedule is not None:
+        raise BadInput("--chaos-schedule is for a test, as in FILE.py::TEST")
     output = Output("--to", to, force, (run,)) if to is not None else None
     with with_bug(plant):
         found = opened(run, seed).varied(profile_of(profile, unfair), given)
@@ -61,7 +65,7 @@ def shrink(
         return shrink_run(found.run, check, limit, output, plant or found.plant, found.expect) or found.code
 
 
-def _shrink_test(test: str, seed: int | None, limit: float) -> int:
+def _shrink_test(test: str, seed: int | None, limit: float, schedule: str | None = None) -> int:
     """Only pytest can run a test with its fixtures, and the plugin shrinks whatever fails."""
     import subprocess
     from importlib.util import find_spec
@@ -69,6 +73,7 @@ def _shrink_test(test: str, seed: int | None, limit: float) -> int:
     if find_spec("pytest") is None:
         raise BadInput("shrinking a test needs pytest, which is not installed")
     options = [f"--chaos-shrink={round(limit)}", *([] if seed is None else [f"--chaos-seed={seed}"])]
+    options += [] if schedule is None else [f"--chaos-schedule={schedule}"]
     code = subprocess.call([sys.executable, "-m", "pytest", "-q", *options, test])
     if code != 1:
         raise BadInput("pytest could not run this test" if code else "the test passes, so there is nothing to shrink")

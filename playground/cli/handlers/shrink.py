@@ -28,6 +28,7 @@ from playground.search.shrinking.best import Player
 from playground.search.shrinking.edits import REQUESTS
 from playground.search.shrinking.shrinker import Shrinker
 from playground.session.failure import EXCEPTION, Crash, crash_handler
+from playground.session.own_code import hosting, is_hosted
 from playground.session.planted_bugs.catalogue import planted_bug, with_bug
 from playground.session.recording import Recording
 
@@ -107,7 +108,11 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
         output.write(text.encode())
     tell(seeds)
     if output is not None and check.name != EXCEPTION:
-        tell(f"To see why: playground open {as_argument(output.path)} --check {check.name}{planting}")
+        file, spec = as_argument(output.path), shrinker.best.spec
+        node = hosting().class_file(spec) if is_hosted(spec) else ""
+        # The screen cannot be opened with a user's class, and a scenario may not run one by itself.
+        command = f"why {file} {check.name} --node {as_argument(node)}" if node else f"open {file} --check {check.name}"
+        tell(f"To see why: playground {command}{planting}")
 
 
 def _expectations(shrinker: Shrinker) -> str:

@@ -38,6 +38,9 @@ def missed_write(graph: Graph, finding: Finding, service: str) -> Iterator[Absen
     if read is None:
         return
     missed = [each for each in operations if _is_missed(each, read) and (proof or _is_named(each, finding))]
+    seen = [each.began for each in operations if each.f not in READS and _shows(read, each)]
+    if not isinstance(_plain(read.result), list):  # A later write, which the read has seen, may have replaced it.
+        missed = [each for each in missed if each.f == "append" or (each.ended or 0) > max(seen, default=0)]
     if not missed:
         return
     write = max(missed, key=lambda each: each.ended or 0)
@@ -47,9 +50,8 @@ def missed_write(graph: Graph, finding: Finding, service: str) -> Iterator[Absen
         return
     acknowledger = done.received.sender if done.received else None
     what = f"{_client(write)}'s write of {_written(write)}"
-    yield Absence(
-        f"the read missed {what}, which {acknowledger.node if acknowledger else 'was'} acknowledged here", done
-    )
+    how = f"{acknowledger.node} acknowledged" if acknowledger else "was acknowledged"
+    yield Absence(f"the read missed {what}, which {how} here", done)
     if acknowledger is not None and answered.received is not None:
         yield from _way(graph, write, begun, acknowledger, answered.received.sender)
 
@@ -94,12 +96,15 @@ def _written(write: Operation) -> str:
 
 def _is_missed(write: Operation, read: Operation) -> bool:
     """Whether it was acknowledged before the read began, and the read does not show it."""
-    value, result = _value(write), _plain(read.result)
-    if write.f in READS or write.outcome != "ok" or value is None or (write.ended or 0) > read.began:
+    if write.f in READS or write.outcome != "ok" or _value(write) is None or (write.ended or 0) > read.began:
         return False
+    return write.key == read.key and not _shows(read, write)
+
+
+def _shows(read: Operation, write: Operation) -> bool:
+    value, result = _value(write), _plain(read.result)
     is_part = write.f == "append" and isinstance(result, str) and str(value) in result
-    is_shown = is_part or value == result or (isinstance(result, list) and value in result)
-    return not is_shown and (write.key == read.key or None in (write.key, read.key))
+    return write.key == read.key and (is_part or value == result or (isinstance(result, list) and value in result))
 
 
 def _is_named(write: Operation, finding: Finding) -> bool:

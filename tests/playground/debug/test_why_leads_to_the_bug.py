@@ -7,6 +7,7 @@ import shlex
 from enum import Enum
 
 import pytest
+from msgspec.structs import replace
 
 from algorithms import kv
 from algorithms.machine import Record
@@ -15,12 +16,13 @@ from playground.cli.handlers.causes import explain
 from playground.cli.main import _main
 from playground.cli.repeat_line import without_command
 from playground.debug.causes.graph import Graph
+from playground.debug.causes.missed import missed_write
 from playground.debug.causes.sentences import contents_words
 from playground.debug.travel.comparison import divergence
 from playground.debug.violations import choose
 from playground.io.errors import BadInput, NothingFails
 from playground.io.wording import difference, value_words
-from playground.runs.run import Run, run
+from playground.runs.run import Run, played, run
 from playground.runs.scenario import Expectations, load, read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Intervention, Recording
@@ -190,6 +192,16 @@ def test_a_missed_write_is_found_without_the_help_of_the_check():
     found = texts(load("ring-sloppy-quorum-stale-read"))
     assert 'the read missed c1\'s write of "new" to x, which n4 acknowledged here' in found
     assert "it had reached only n1, n2 and n4 when n3 answered" in found
+
+
+def test_a_write_that_the_read_has_seen_replaced_is_not_called_missed():
+    commands = (Intervention(300_000, "put x 1"), Intervention(400_000, "put x 2"), Intervention(500_000, "get x"))
+    running = played(Recording(Spec(), 1, commands, 600_000))
+    first, second, read = running.operations
+    graph = Graph.of(running.recording)
+    assert not list(missed_write(graph, Finding("", read.ended_at, evidence=(first, second, read)), "raft"))
+    stale = Finding("", read.ended_at, evidence=(first, second, replace(read, result=1)))
+    assert "write of 2 to x" in next(missed_write(graph, stale, "raft")).text
 
 
 def test_a_missing_watch_event_leads_to_the_turn_that_should_have_sent_it():
