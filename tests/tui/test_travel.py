@@ -61,6 +61,7 @@ def test_any_order_of_moments_shows_what_straight_play_shows(name: str) -> None:
     dice = Random(name)
     instants = [at + dice.randrange(SECOND // 4) for at in range(0, 4 * SECOND, SECOND // 2)]
     run, straight = staged(load(name), 1, Pace(1.0)), {}
+    run.keep = lambda: True  # Straight play needs no keyframes.
     try:
         for at in instants:
             run.run_to(at)

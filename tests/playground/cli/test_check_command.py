@@ -115,9 +115,14 @@ def test_a_history_that_takes_too_long_is_unknown_and_answered_with_3(simulate, 
     assert text.startswith("Unknown: 2,000 operations on 1 key could not be decided")
 
 
+@pytest.fixture(scope="module")
+def long_history(simulate) -> tuple:
+    return tuple(simulate(7, 100_000, keys=100, concurrency=10, fs="get put cas", unknown=0.01))
+
+
 @pytest.mark.parametrize("spoiled", [False, True])
-def test_a_hundred_thousand_operations_are_judged(simulate, tmp_path: Path, spoiled: bool) -> None:
-    history = simulate(7, 100_000, keys=100, concurrency=10, fs="get put cas", unknown=0.01)
+def test_a_hundred_thousand_operations_are_judged(long_history: tuple, tmp_path: Path, spoiled: bool) -> None:
+    history = list(long_history)
     if spoiled:
         place = max(place for place, each in enumerate(history) if each.f == "get" and each.outcome == "ok")
         history[place] = msgspec.structs.replace(history[place], result="nobody wrote this")

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 import msgspec
 import pytest
 from digests import DIGITS, OTHER_SEEDS, TABLE
+from helpers.catching import first_finding
 
 from algorithms.raft.settings import RaftSettings
 from algorithms.replicated.client_settings import LogClientSettings
@@ -86,4 +87,4 @@ def test_a_storm_passes_where_nothing_is_planted(seed: int) -> None:
     ids=["reads that ask nobody", "retries without sessions"],
 )
 def test_a_storm_finds_a_planted_weakness(service: ServiceSpec) -> None:
-    assert any("linearizable" in dict(failed(result_of(shortened(service), seed))) for seed in range(1, 6))
+    assert first_finding("linearizable", shortened(service), range(1, 6))

@@ -199,7 +199,8 @@ def test_another_seed_gives_another_digest() -> None:
 
 def test_a_machine_that_asks_a_set_is_found_out() -> None:
     """The check can fail: the planted machine sends its messages in the order of a set."""
-    assert len({elsewhere(seed, "planted") for seed in ("1", "2", "3", "4")}) > 1
+    first = elsewhere("1", "planted")
+    assert any(elsewhere(seed, "planted") != first for seed in ("2", "3", "4"))
 
 
 def test_other_processes_and_hash_seeds_give_the_same_digest() -> None:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import pytest
+from helpers.catching import finding
 from msgspec.structs import replace
 
-from playground.runs.run import run
 from playground.runs.scenario import load, read_scenario
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import Mutation, planted
@@ -13,7 +13,7 @@ from playground.session.planted_bugs.mutation import Mutation, planted
 
 def lemmas(bug: Mutation, scenario: str) -> str:
     with planted(bug):
-        return next(each.detail for each in run(load(scenario)).checks if each.name == "lemmas")
+        return finding("lemmas", load(scenario))
 
 
 @pytest.mark.parametrize(
@@ -58,7 +58,7 @@ def test_a_ring_node_must_come_back_with_its_keys() -> None:
     change = {"target": "algorithms.ring.state:State.join", "old": "self.save(PREFIX + key, after)", "new": "pass"}
     steps = 'title = "t"\nsteps = """put a 1\nwait 1s\nrestart all"""\n[cluster]\nservices = ["ring"]'
     with planted(replace(planted_bug("stray-erased-early").mutation, **change)):
-        assert any("as number of keys" in each.detail for each in run(read_scenario(steps, "t", "t")).checks)
+        assert "as number of keys" in finding("lemmas", read_scenario(steps, "t", "t"))
 
 
 @pytest.mark.parametrize(
@@ -70,22 +70,26 @@ def test_a_ring_node_must_come_back_with_its_keys() -> None:
         ("any-owner-is-source-enough", 2005, "without the writes of"),
         ("others-not-asked-about-tombstones", 2036, "may have an older value"),
         ("clients-zxid-not-compared", 2005, "which has seen"),
-        ("lock-outlives-its-session", 2010, "knows that its session has ended"),
     ],
 )
 def test_a_swarm_reaches_the_rules_that_no_scenario_does(bug: str, seed: int, sentence: str) -> None:
     """After a change of the swarm, `playground museum run BUG` finds a new seed."""
     with planted(planted_bug(bug).mutation):
-        assert any(
-            sentence in each.detail for each in run(load(planted_bug(bug).storm).with_profile("swarm"), seed).checks
-        )
+        assert sentence in finding("lemmas", load(planted_bug(bug).storm).with_profile("swarm"), seed)
+
+
+def test_a_client_must_give_up_its_lock_with_its_session() -> None:
+    bug = planted_bug("lock-outlives-its-session")
+    with planted(bug.mutation):
+        said = finding("mutual-exclusion", load(bug.storm).with_profile("swarm"), 2010)
+    assert "knows that its session has ended" in said
 
 
 def test_a_client_must_give_up_an_earlier_lock_too() -> None:
     steps = "lock /a\nwait 2s\nlock /b\nwait 1s\nunlock /b\nwait 1s\npause c1\nwait 20s\nresume c1\nwait 3s"
     text = f'title = "t"\nsteps = """{steps}"""\n[cluster]\nservices = ["keeper"]'
     with planted(planted_bug("lock-outlives-its-session").mutation):
-        assert any("still holds /a" in each.detail for each in run(read_scenario(text, "t", "t")).checks)
+        assert "still holds /a" in finding("mutual-exclusion", read_scenario(text, "t", "t"))
 
 
 CHANGES = {
@@ -150,4 +154,4 @@ def test_a_lemma_notices_a_bug_that_is_not_in_the_museum(function: str) -> None:
     old, new, seed, sentence = CHANGES[function]
     storm = load(f"{function.partition('.')[0]}-random-chaos").with_profile("swarm")
     with planted(replace(planted_bug("vote-not-saved").mutation, target=f"algorithms.{function}", old=old, new=new)):
-        assert any(sentence in each.detail for each in run(storm, seed).checks)
+        assert sentence in finding("lemmas", storm, seed)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from typing import Any
 
 import pytest
@@ -15,6 +16,7 @@ from playground.session.session import Session
 from playground.session.spec import Spec
 
 
+@cache
 def offered(text: str, start: str = "command") -> list[str]:
     return complete(text, len(text), Spec(), start=start)
 
@@ -149,6 +151,7 @@ def test_what_is_offered_follows_words_that_the_grammar_has(room: str) -> None:
     assert [word for words in behind for word in words.split() if word not in known and not word.startswith("--")] == []
 
 
+@cache
 def begins_a_sentence(text: str) -> bool:
     try:
         parse(text)

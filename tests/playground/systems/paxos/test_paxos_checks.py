@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 import msgspec
 import pytest
+from helpers.catching import first_finding
 
 from algorithms.ballots import Ballot
 from algorithms.kv import Put
@@ -51,13 +52,9 @@ without = ["lying-disk", "members"]
 """
 
 
-def found(seeds: range = range(8)) -> dict[str, str]:
-    """The findings under a storm, with the first seed that gives any."""
-    for seed in seeds:
-        failed = {each.name: each.detail for each in judged(seed) if each.verdict == "fail"}
-        if failed:
-            return failed
-    return {}
+def found(check: str, seeds: range = range(8)) -> str:
+    """What the check says under a storm, with the first seed that breaks it."""
+    return first_finding(check, read_scenario(STORM, "t", "t.toml"), seeds)
 
 
 def judged(seed: int) -> tuple[CheckResult, ...]:
@@ -73,7 +70,7 @@ def test_nothing_is_found_where_nothing_is_planted() -> None:
 
 def test_two_values_in_a_slot_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Preparation, "adopt", lambda self, proposal: None)
-    assert "one-value-a-slot" in found()
+    assert found("one-value-a-slot")
 
 
 def test_a_quorum_that_is_one_short_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -81,7 +78,7 @@ def test_a_quorum_that_is_one_short_is_caught(monkeypatch: pytest.MonkeyPatch) -
         return len(accepts) >= state.quorums_for(slot).phase_2 - 1
 
     monkeypatch.setattr(leader, "is_chosen", short)
-    sentence = found(range(1))["chosen-is-durable"]
+    sentence = found("chosen-is-durable", range(1))
     assert "and only" in sentence
     assert "a quorum is 2 of 3" in sentence
 
@@ -93,7 +90,7 @@ def test_an_acceptor_that_forgets_its_promise_in_a_crash_is_caught(monkeypatch: 
         boot(state, Saved(tuple(each for each in saved.cells if each.name != "acceptor"), saved.journals))
 
     monkeypatch.setattr(machine, "boot", forgetful)
-    assert "had promised" in found()["promises-kept"]
+    assert "had promised" in found("promises-kept")
 
 
 def test_two_values_in_one_ballot_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -106,13 +103,13 @@ def test_two_values_in_one_ballot_are_caught(monkeypatch: pytest.MonkeyPatch) ->
         offer_lost_again(state, leading, name, progress, round)
 
     monkeypatch.setattr(leader, "offer_lost_again", another)
-    assert "was proposed" in found()["ballots-unique"]
+    assert "was proposed" in found("ballots-unique")
 
 
 def test_a_value_that_no_client_has_asked_for_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     propose = PaxosServer.propose
     monkeypatch.setattr(PaxosServer, "propose", lambda self, payload: propose(self, invented(7)))
-    assert "no client has asked for it" in found(range(1))["validity"]
+    assert "no client has asked for it" in found("validity", range(1))
 
 
 def invented(sequence: int) -> ClientCommand:
@@ -125,7 +122,7 @@ def test_proposing_in_anothers_ballot_is_caught(monkeypatch: pytest.MonkeyPatch)
 
     monkeypatch.setattr(proposer, "Accept", stolen)
     monkeypatch.setattr(acceptor, "_follow", lambda state, source, ballot: True)
-    assert "which is n9's" in found(range(1))["ballots-unique"]
+    assert "which is n9's" in found("ballots-unique", range(1))
 
 
 def test_forgetting_what_is_chosen_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -156,7 +153,7 @@ def test_another_value_behind_a_choice_is_caught(monkeypatch: pytest.MonkeyPatch
                 proposer.assign(leading, invented(slot))
 
     monkeypatch.setattr(leader, "finish_predecessors", deaf)
-    assert "phase 1 should have told it what was chosen" in found()["chosen-is-kept"]
+    assert "phase 1 should have told it what was chosen" in found("chosen-is-kept")
 
 
 def test_what_an_acceptor_has_lost_from_its_disk_is_caught() -> None:
@@ -201,7 +198,7 @@ def test_an_acceptance_below_a_promise_is_caught(monkeypatch: pytest.MonkeyPatch
         return True
 
     monkeypatch.setattr(acceptor, "_follow", polite)
-    assert "having promised" in found()["promises-kept"]
+    assert "having promised" in found("promises-kept")
 
 
 def test_a_ballot_that_is_made_in_two_lives_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 import msgspec
 import pytest
+from helpers.catching import first_finding
 
 from algorithms.keeper.client.watches import ClientWatches
 from algorithms.keeper.messages import SetWatch
@@ -113,7 +114,7 @@ def test_a_storm_finds_each_planted_bug(
     plant: Callable[[pytest.MonkeyPatch], None], check: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     plant(monkeypatch)
-    assert any(check in broken(storm(), seed) for seed in range(1, 5))
+    assert first_finding(check, storm(), range(1, 5))
 
 
 def test_a_storm_finds_a_server_that_keeps_uncommitted_transactions() -> None:
@@ -121,4 +122,4 @@ def test_a_storm_finds_a_server_that_keeps_uncommitted_transactions() -> None:
     settings = WHOLE.spec.services[0].settings
     assert isinstance(settings, KeeperSettings)
     careless = msgspec.structs.replace(settings, truncate_on_sync=False)
-    assert any(TOTAL_ORDER in broken(storm(careless), seed) for seed in range(1, 5))
+    assert first_finding(TOTAL_ORDER, storm(careless), range(1, 5))
