@@ -18,7 +18,7 @@ VARY = "Keep the seeds that reach something new, and vary their draws and faults
 def museum(context: click.Context) -> None:
     """List bugs of distributed systems, and plant them.
 
-    Real systems have had them, or a paper warns of them. Each changes one rule of one system.
+    Some come from real systems, and others break a rule of a paper. Each changes one rule of one system.
     Without a command, lists them.
     """
     if context.invoked_subcommand is None:

@@ -43,7 +43,15 @@ def text_lines(lines: Iterable[Happening], services: int = 1, rules: bool = True
     Of several services each line names its own. Without `rules` it has the section, but neither the id of the rule
     nor the numbers of the messages.
     """
-    return (_text(each, services > 1, rules) for each in merged(lines))
+    return _with_author(_text(each, services > 1, rules) for each in merged(lines))
+
+
+def _with_author(texts: Iterator[str]) -> Iterator[str]:
+    """The first line that cites the dissertation says whose it is."""
+    for text in texts:
+        yield text.replace("[dissertation ", "[Ongaro's dissertation ")
+        if "[dissertation " in text:
+            yield from texts
 
 
 def _text(line: Happening, named: bool, rules: bool) -> str:

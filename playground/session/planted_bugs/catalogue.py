@@ -1,7 +1,7 @@
 """The museum of bugs: what each system's room has on show, found by name and described.
 
-The systems' rules are correct as far as their checks know. The museum tells how far that is: it plants bugs that real
-systems have had, one at a time, and `hunt` finds out whether a storm and the checks notice.
+The systems' rules are correct as far as their checks know. The museum tells how far that is: it plants bugs, one at a
+time, and `hunt` finds out whether random faults and the checks reveal them.
 """
 
 from __future__ import annotations

@@ -19,7 +19,7 @@ from algorithms.machine import Record, Rule
 
 
 class Mutation(Record, frozen=True):
-    """A bug that real systems have had.
+    """A bug that can be planted: one that a real system has had, or the breach of a rule from a paper.
 
     `old` stands once in the source of the function `target`, `new` replaces it.
     """

@@ -103,7 +103,9 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         if request.entries and log.configuration_index > max(request.prev_log_index, log.base_index):
             index = log.configuration_index
             if index > log.last_index or log.entry(index).payload != log.configuration:
-                self.broken(turn.node, f"keeps the voters of entry {index}, which was overwritten", "dissertation 4.1")
+                self.broken(
+                    turn.node, f"keeps the voters of entry {index}, which was overwritten", "Ongaro's dissertation 4.1"
+                )
         if state.commit_index > self.commit_indexes[turn.node]:
             known = min(request.leader_commit, request.prev_log_index + len(request.entries))
             if state.commit_index > known:
@@ -116,7 +118,7 @@ class RaftProtocolInvariants(ReadInvariants[State]):
             if answer.success:
                 self.broken(turn.node, f"follows a leader {terms}", "Raft 5.1")
             elif answer.round:
-                self.broken(turn.node, f"confirms heartbeat round {answer.round} {terms}", "dissertation 6.4")
+                self.broken(turn.node, f"confirms heartbeat round {answer.round} {terms}", "Ongaro's dissertation 6.4")
 
     def _hears(self, turn: Turn, state: State, response: AppendEntriesResponse) -> None:
         if response.term < state.current_term and turn.effects:

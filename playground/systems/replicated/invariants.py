@@ -88,4 +88,4 @@ class ReadInvariants(ProtocolInvariants[S]):
                 reads[identity] = copies
             if each.status == "ok" and state.commit_index < least:
                 what = f"answers a read at index {state.commit_index}, though {least} was committed when it arrived"
-                self.broken(turn.node, what, "dissertation 6.4")
+                self.broken(turn.node, what, "Ongaro's dissertation 6.4")

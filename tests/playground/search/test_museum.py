@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from functools import cache
 from importlib import import_module
 from pathlib import Path
@@ -241,3 +242,15 @@ def test_the_kill_matrix_can_be_kept(tmp_path: Path, capsys: pytest.CaptureFixtu
 
 def typed(row: dict[str, object]) -> dict[str, object]:
     return {"type": "Hunted", **row}
+
+
+def test_the_guide_counts_the_sources_of_the_bugs_truly() -> None:
+    sources = [each.mutation.source for each in planted_bugs().values()]
+    tracked = r"(?!compare)(\S+ #\d|[A-Z]+-\d|aphyr|Cassandra,)"
+    real, related, own = (
+        sum(bool(re.match(start, each)) for each in sources) for start in (tracked, "compare", "this playground")
+    )
+    guide = " ".join((Path(__file__).parents[3] / "docs/guide/museum.md").read_text(encoding="utf-8").split())
+    papers = len(sources) - real - related - own
+    counts = (f"{len(sources)} bugs", f"{real} cite a real", f"{papers} cite a paper", f"{related} cite only")
+    assert [each for each in counts if each not in guide] == []

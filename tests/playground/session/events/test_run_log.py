@@ -212,3 +212,10 @@ def test_a_line_has_time_node_words_section_and_rule() -> None:
 def test_links_that_suffer_the_same_are_told_in_few_words() -> None:
     ends = (("n1", "n3"), ("n1", "n4"), ("n2", "n3"), ("n2", "n4"), ("n4", "n5"), ("n5", "n4"))
     assert directions([Cut(*each) for each in ends]) == "n4 ⇄ n5 and n1 n2 → n3 n4"
+
+
+def test_the_first_line_that_cites_the_dissertation_says_whose_it_is() -> None:
+    sources = ("Raft 5.2", "dissertation 9.6", "dissertation 6.2")
+    lines = [Happening(at, at, Sort.NOTE, "n1", f"says {at}", source) for at, source in enumerate(sources)]
+    cited = [each.partition("[")[2] for each in text_lines(lines)]
+    assert cited == ["Raft 5.2]", "Ongaro's dissertation 9.6]", "dissertation 6.2]"]
