@@ -213,6 +213,7 @@ MOVED = {
     "playground.session.planted_bugs.catalogue:Exhibit": ":PlantedBug",
     "playground.session.planted_bugs.catalogue:exhibit": ":planted_bug",
     "playground.session.planted_bugs.catalogue:exhibits": ":planted_bugs",
+    "playground.teaching.lessons.sheet:exhibits": ":readings",
     "playground.session.plugin.registry:ROOMS": ":LANGUAGE_PACKAGES",
     "playground.session.plugin.registry:rooms": ":command_packages",
     "playground.session.plugin.system:Judge": ":Checker",

@@ -34,9 +34,10 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
 def _list() -> str:
     parts: dict[str, list[str]] = {}
     for language in LANGUAGES:
+        notice = Course(language=language).notice
         for each in _covers(language):
             line = f"- [{each.title}](lessons/{language}/{each.name}.html): {each.about}"
-            parts.setdefault(each.part, []).append(line)
+            parts.setdefault(each.part, [f"{notice}\n"] if notice else []).append(line)
     return "\n\n".join("\n".join((f"## {part}\n", *lines)) for part, lines in parts.items())
 
 

@@ -13,7 +13,12 @@ import click
 @click.option("--text", is_flag=True, help="Print it, without answers and solutions.")
 @click.option("--html", is_flag=True, help="Print it as a web page that plays recordings of its runs.")
 @click.option("--restart", is_flag=True, help="Begin again with no points, instead of where you left off.")
-@click.option("--lang", default="en", metavar="en|zh", help="The language, as far as there are translations.")
+@click.option(
+    "--lang",
+    default="en",
+    metavar="en|zh",
+    help="The language. The Chinese is by a model, and no native reader has reviewed it.",
+)
 @click.option("--speed", type=float, help="Virtual seconds per second.")
 @click.option("--glyphs", metavar="unicode|ascii", help="The characters that the screen uses.")
 @click.option("--progress", is_flag=True, help="Print your points, hints and time in each lesson.")

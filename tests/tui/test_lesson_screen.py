@@ -225,3 +225,24 @@ async def test_a_key_that_comes_too_late_to_hurry_a_run_skips_no_page(monkeypatc
         reader.screen.lesson._deaf_until = 0.0
         await reader.press("n", "n")
         assert len(player.attempt.moves) > moves
+
+
+@pytest.mark.parametrize("size", SIZES[:2])
+@pytest.mark.parametrize("line", ["kill n2", "after 5ms kill n2"])
+async def test_after_a_goal_the_first_key_goes_on(size, line, monkeypatch) -> None:
+    monkeypatch.setattr(LessonControl, "reaction_time", 600.0)
+    async with reading(written(f"{LONG}{AIM}The moral.\n"), size) as reader:
+        await reader.press("colon")
+        assert "[ ] n2 is down [✓] n3 is up" in reader.sees
+        await reader.type(line)
+        assert "Done: Stop n2. [✓] n2 is down [✓] n3 is up" in reader.sees
+        await reader.press("n")
+        assert reader.sees.startswith("The moral.")
+
+
+async def test_a_goal_does_not_close_the_console_under_a_line_that_is_being_typed() -> None:
+    async with reading(written(f"{AIM}The moral.\n")) as reader:
+        await reader.press("colon", "k")
+        await reader.type("kill n2")
+        await reader.press("n")
+        assert reader.screen.console.widget.prompt.value == "kn"

@@ -86,6 +86,10 @@ class ConsoleControl:
             self._views.mount(self._views.root, widget, lambda: widget.begin(text))
 
     def on_console_left(self, _: Console.Left) -> None:
+        """The user leaves the console."""
+        self.close()
+
+    def close(self) -> None:
         """Close the console."""
         self._screen.remove_class("typing")
         self._views.current.console_closed()

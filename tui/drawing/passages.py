@@ -19,6 +19,8 @@ from playground.io.escaping import visible_lines
 from playground.teaching.lessons.sheet import Passage
 from tui.drawing.glyphs import in_ascii
 
+BOXES = {"met": "✓", "unmet": " "}
+"""What the box before a condition of a goal holds."""
 SEAM = "\x1f"
 """Rich breaks lines at white space only, and Chinese has none. This is white space without width."""
 SEAMS = re.compile(r"(?<=[\u4e00-\u9fff，。、；：？！）”》])(?=[\u4e00-\u9fff（“《A-Za-z0-9`])")
@@ -95,12 +97,14 @@ def _sentence(passage: Passage, text: str, inks: Inks) -> tuple[Text, Text]:
     """What stands in the margin, and the rest."""
     content = Text(style={"muted": inks.muted, "chosen": "bold"}.get(passage.tone, ""))
     ink = {"good": inks.good, "bad": inks.bad, "plain": ""}.get(passage.tone, inks.accent)
+    if passage.tone in BOXES:
+        passage, ink = passage._replace(label=BOXES[passage.tone]), inks.good if passage.tone == "met" else ink
     is_listed = len(passage.label) == 1
     if passage.label and not is_listed:
         content.append(f"{passage.label} ", f"bold {ink}")
     for place, part in enumerate(re.split(r"`([^`]+)`", text)):
         content.append(part, inks.code if place % 2 else "")
-    margin = f"[{passage.label}] " if passage.tone == "chosen" else f" {passage.label}  "
+    margin = f"[{passage.label}] " if passage.tone in ("chosen", *BOXES) else f" {passage.label}  "
     return Text(margin if is_listed else "", f"bold {ink}"), content
 
 

@@ -29,7 +29,7 @@ QUICKENING = 0.5
 
 
 class Taught:
-    """A lesson as a story. It outlives its runs: each scene of the player has one."""
+    """A lesson as the script of a live run. It outlives its runs: each scene of the player has one."""
 
     def __init__(self, sitting: Sitting) -> None:
         self.sitting = sitting
@@ -38,13 +38,13 @@ class Taught:
         """The visit of a page in which the reader has started time."""
 
     def _open(self, spec: Spec, seed: int) -> Session:
-        """The log and the judges must see the earlier pages too, which are played before there is a run."""
+        """The log and the checkers must see the earlier pages too, which are played before there is a run."""
         self.log = ScreenLog(spec.services, spec.clients)
         session = Session(spec, seed, (self.log,))
         self.monitor = Monitor(session.world, spec)
         self.judges = [system_of(each.kind).checking.watcher(session.world, each.name) for each in spec.services]
-        for judge, service in zip(self.judges, spec.services, strict=True):
-            session.world.add_observer(Watch(judge.observe, service.name))
+        for checker, service in zip(self.judges, spec.services, strict=True):
+            session.world.add_observer(Watch(checker.observe, service.name))
         return session
 
     def release(self, time_passes: bool = True) -> None:
@@ -78,8 +78,8 @@ class LessonRun(LiveRun):
 
     def __init__(self, taught: Taught, pace: Pace) -> None:
         self.taught, self.scene = taught, taught.player.scene
-        for judge in taught.judges:
-            self.scene.session.world.remove_observer(judge.observe)  # A live run attaches them itself.
+        for checker in taught.judges:
+            self.scene.session.world.remove_observer(checker.observe)  # A live run attaches them itself.
         super().__init__(self.scene.session, taught.log, pace, judges=taught.judges, monitor=taught.monitor)
         self.story = taught
         self.own_pace = pace

@@ -12,10 +12,10 @@ from textual import events
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.teaching.lessons import Stage
-from playground.teaching.lessons.lesson import Demonstration
+from playground.teaching.lessons.lesson import ENGLISH, Demonstration
 from playground.teaching.lessons.player import is_step
 from playground.teaching.lessons.progress import Sitting
-from playground.teaching.lessons.sheet import GAP, Passage
+from playground.teaching.lessons.sheet import GAP, Passage, in_english
 from tui.control.controls import Controls
 from tui.input.keys import LESSON_KEYS
 from tui.live.lesson import LessonRun, Taught
@@ -62,7 +62,7 @@ class LessonControl:
         if self.player.scene is not self.run.scene:
             self._screen.call_later(self._move, lambda: None)  # A run has ended, and the next page needs a new cluster.
             return
-        if self.was_running and not self._is_running:
+        if self.was_running and not self._is_running and not self._is_reached:
             self._deaf_until = monotonic() + self.reaction_time
         self.was_running = self._is_running
         show()
@@ -77,9 +77,25 @@ class LessonControl:
         self.run.relax()
         self.sitting.save()
         self._voice.say(self.sitting.trouble, "$text-error")
-        if self.player.stage is Stage.OVER:
-            following = self.sitting.following()
-            self._following = (Passage("ask", following.title, self.words("next-lesson")),) if following else ()
+        if self.player.stage is Stage.OVER and (following := self.sitting.following()):
+            title = Passage("ask", following.title, self.words("next-lesson"))
+            is_translated = self.sitting.course.language_of(following.name) != ENGLISH
+            self._following = (title,) if is_translated else in_english(title, self.player)
+        elif self._is_reached:
+            self._clear_the_way()
+
+    @property
+    def _is_reached(self) -> bool:
+        return self.player.goal is not None and self.player.scene.is_reached
+
+    def _clear_the_way(self) -> None:
+        """Let the next key go on: it must neither scroll old text nor be typed. A line that was begun is left alone."""
+        self._deaf_until = 0.0
+        self.view.tutor.skip_to_task()
+        console = self._controls.console
+        if self._screen.has_class("typing") and not console.widget.prompt.value:
+            console.close()
+            self.view.is_reading = True
 
     def _closing_words(self) -> tuple[Passage, ...]:
         if self.player.stage is Stage.OVER:

@@ -239,6 +239,6 @@ def _fit(pane: Widget, rows: int | None) -> None:
 
 
 def _gist(task: tuple[Passage, ...]) -> tuple[Passage, ...]:
-    """What matters most while the reader watches: the bet and its question, or what is left to do."""
-    order = ("bad", "good", "chosen", "plain", "ask", "code")
-    return tuple(each for tone in order for each in task if each.tone == tone)
+    """What matters most while the reader watches: the bet and its question, or the conditions of the goal."""
+    order = (("bad",), ("good",), ("chosen",), ("met", "unmet"), ("plain",), ("ask",), ("code",))
+    return tuple(each for tones in order for each in task if each.tone in tones)

@@ -38,6 +38,7 @@ class Tutor(Widget, can_focus=True):
         self._room = self._top = 0
         self._is_read = False
         """Whether the end of this page has been in sight, so that it should stay there."""
+        self._skips_text = False
 
     @property
     def plain(self) -> str:
@@ -58,7 +59,7 @@ class Tutor(Widget, can_focus=True):
         if is_new or (sheet, strip) != (self._sheet, self._strip):
             self._sheet, self._strip = sheet, strip
             if is_new:
-                self._top, self._is_read = 0, False
+                self._top, self._is_read, self._skips_text = 0, False, False
             self._set()
 
     def offer(self, keys: list[tuple[str, str]]) -> None:
@@ -68,11 +69,17 @@ class Tutor(Widget, can_focus=True):
             self.refresh()
 
     def turn(self, pages: float) -> None:
-        """Scroll by this many times the room; one line stays in sight."""
+        """Scroll by this many times the visible height; one line stays in sight."""
         self._move(int(pages * max(1, self._room - 1)))
 
+    def skip_to_task(self) -> None:
+        """Scroll past the text, as soon as the sheet is in sight."""
+        self._skips_text = True
+        self._set()
+        self.post_message(self.Moved())
+
     def _move(self, rows: int) -> None:
-        self._top = max(0, min(self._last_top, self._top + rows))
+        self._top, self._skips_text = max(0, min(self._last_top, self._top + rows)), False
         self._is_read = self._top == self._last_top
         self.refresh()
         self.post_message(self.Moved())
@@ -92,6 +99,8 @@ class Tutor(Widget, can_focus=True):
             known = {line.text for line in before}
             below = range(self._top, len(self._flowing))
             self._top = next((at for at in below if self._flowing[at].text not in known), self._last_top)
+        if self._skips_text:
+            self._top = len(body)
         self._top = min(self._top, self._last_top)
         self._is_read = self._top == self._last_top
 

@@ -15,6 +15,7 @@ from nodes.world import World
 from playground.io.errors import BadInput
 from playground.io.release import RELEASE_0BE8155, Release, this_release
 from playground.teaching.lessons.lesson import Goal, Lesson
+from playground.teaching.lessons.prediction import NO_IDEA
 
 VERSION = 2
 """Of the format of a record. Those of version 1 name neither their version nor their release."""
@@ -49,6 +50,11 @@ class Mark(Struct, omit_defaults=True):
     faults: int = 0
     numbers: tuple[str, ...] = ()
     """The values with which the goal's numbers were reached."""
+
+    @property
+    def is_answered(self) -> bool:
+        """Whether the reader has placed a bet other than "I don't know"."""
+        return self.answer not in ("", NO_IDEA)
 
     @property
     def points(self) -> int:

@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 
-from msgspec import Struct
+from msgspec import Struct, field
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
@@ -54,10 +54,13 @@ class Proof(Struct):
     seeds: list[int]
     seen: list[str]
     flaws: list[Flaw]
+    advice: list[Flaw] = field(default_factory=list)
+    """What could be better, and does not make the lesson fail."""
 
     def report(self, whole: bool = True) -> str:
         """For people; unless `whole`, only the verdict and the flaws."""
         lines = [*(self.seen if whole else ()), *(f"UNTRUE: {each}" for each in self.flaws)]
+        lines += (f"advice: {each}" for each in self.advice)
         if whole and self.ok:
             lines.append(f"all of it is true under seed {', '.join(map(str, self.seeds))}")
         return "\n  ".join([f"{'✓' if self.ok else '✗'} {self.lesson}: {self.title}", *lines])

@@ -43,6 +43,8 @@ class Item(msgspec.Struct, frozen=True):
     most: int
     passed: bool
     remark: str
+    skipped: bool = False
+    """Whether it is a question that was not answered. That earns nothing, and is not wrong."""
 
 
 class Grade(msgspec.Struct, frozen=True):
@@ -70,7 +72,8 @@ class Grade(msgspec.Struct, frozen=True):
         """For people."""
         lines = []
         for each in self.items:
-            lines.append(f"{'✓' if each.passed else '✗'} {each.points}/{each.most}  page {each.page}: {each.text}")
+            sign = "✓" if each.passed else "-" if each.skipped else "✗"
+            lines.append(f"{sign} {each.points}/{each.most}  page {each.page}: {each.text}")
             lines += [f"       {each.remark}"] if each.remark else []
         if self.diverges and not self.verified:
             claim = f"the record claims {self.claimed} of {self.most} points, which this release cannot verify"
@@ -90,7 +93,7 @@ def grade(lesson: Lesson, path: str) -> Grade:
         examiner = _Examiner(player, where)
         if path.endswith(".py"):
             return examiner.try_code(text)
-        return examiner.verify(text) if text.lstrip().startswith("{") else examiner.judge(text)
+        return examiner.verify(text) if text.lstrip().startswith("{") else examiner.try_commands(text)
 
 
 class _Comparison:
@@ -101,7 +104,7 @@ class _Comparison:
         self._why = ""
         if any(each.random != this_release().random for each in self.others):
             self._why = "its random choices cannot be reproduced"
-        elif claimed.edition != lesson.edition:
+        elif not lesson.accepts(claimed.edition):
             self._why = "the lesson has changed since"
         self._where = ""
 
@@ -136,8 +139,9 @@ class _Examiner:
         for at in sorted(pages):
             page, mark = self.lesson.pages[at], self.player.attempt.mark(at)
             text, most = (page.question.text, 1) if page.question else (getattr(page.task, "text", ""), GOAL_POINTS)
-            remark = self.remarks.get(at, "the solution was shown" if mark.shown else "")
-            items.append(Item(at + 1, text, mark.points, most, mark.points > 0, remark))
+            skipped = page.question is not None and not mark.is_answered
+            remark = self.remarks.get(at, "the solution was shown" if mark.shown else "skipped" if skipped else "")
+            items.append(Item(at + 1, text, mark.points, most, mark.points > 0, remark, skipped))
         ok = all(each.passed for each in items) if verified is None else verified
         points, most = sum(each.points for each in items), sum(each.most for each in items)
         return Grade(self.lesson.name, ok, points, most, verified, items)
@@ -164,7 +168,7 @@ class _Examiner:
         except (msgspec.DecodeError, RecursionError) as error:
             raise BadInput(f'{self.where} is not a record of "playground learn --record": {error}') from None
         comparison = _Comparison(claimed, self.lesson)
-        if claimed.edition != self.lesson.edition and (claimed.lesson != self.lesson.name or not comparison.others):
+        if not self.lesson.accepts(claimed.edition) and (claimed.lesson != self.lesson.name or not comparison.others):
             other = brief(claimed.lesson) if claimed.lesson != self.lesson.name else "another edition of this lesson"
             raise BadInput(f"{self.where} is a record of {other}")
         with listening(comparison.corrected):
@@ -218,7 +222,7 @@ class _Examiner:
 
     # ------------------------------------------------------------ a file of commands
 
-    def judge(self, text: str) -> Grade:
+    def try_commands(self, text: str) -> Grade:
         """Every goal begins with the cluster as the lesson expects it, so one mistake costs one goal."""
         (commands, answers), player = self._read(text), self.player
         while player.stage is not Stage.OVER:

@@ -17,7 +17,7 @@ ENGLISH = "en"
 
 
 class Setup(Record, frozen=True):
-    """A cluster of a lesson. `bug` names an exhibit of the museum that is planted in it."""
+    """A cluster of a lesson. `bug` names the bug that is planted in it, if any."""
 
     spec: Spec
     seed: int
@@ -166,14 +166,22 @@ class Lesson(Record, frozen=True):
     seeds: tuple[int, ...]
     """Those under which it is proved, its own first."""
     edition: str
-    """A hash of its file. Marks and records are valid for one edition."""
+    """A hash of its file."""
     language: str = ENGLISH
     is_trusted: bool = False
     """Whether Python that is tried in it may run in this process, and not in a sandbox."""
+    replaces: tuple[str, ...] = ()
+    """Earlier editions that differ only in their words, so that their marks and records stay valid."""
+    notice: str = ""
+    """What the reader must know about the translation, in the language that the reader has asked for."""
 
     @property
     def name(self) -> str:
         return self.cover.name
+
+    def accepts(self, edition: str) -> bool:
+        """Whether an attempt at that edition counts for this one."""
+        return edition in (self.edition, *self.replaces)
 
     @property
     def spec(self) -> Spec:

@@ -13,7 +13,7 @@ from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief, visible, visible_lines
 from playground.io.input_file import read_text
 from playground.teaching.lessons.blocks import EDGE, front_matter
-from playground.teaching.lessons.catalogue import HOME, read_catalogue, translated
+from playground.teaching.lessons.catalogue import HOME, Phrases, read_catalogue, translated
 from playground.teaching.lessons.lesson import ENGLISH, Cover, Lesson
 from playground.teaching.lessons.parser import read_cover, read_lesson
 
@@ -79,13 +79,35 @@ class Course:
         return replace(lesson, is_trusted=path.parent == HOME)
 
     def load(self, name: str) -> Lesson:
-        """A lesson in the language of the course. Raises BadInput."""
-        return replace(translated(self.original(name), self.catalogue(name)), language=self.language)
+        """A lesson in the language of the course; without a translation, wholly as it is written. Raises BadInput."""
+        lesson, language = self.original(name), self.language_of(name)
+        if language != self.language:
+            return replace(lesson, notice=Phrases(self.language)("untranslated"))
+        notice = self.notice if lesson.is_trusted else ""
+        return replace(translated(lesson, self.catalogue(name)), language=language, notice=notice)
+
+    def language_of(self, name: str) -> str:
+        """The language in which a lesson is shown, with the sentences around it."""
+        return self.language if self.catalogue(name) else ENGLISH
+
+    @property
+    def notice(self) -> str:
+        """Who has translated the built-in lessons; empty for the original, and for a teacher's own course."""
+        is_ours = self.folder == HOME and self.language != ENGLISH
+        return Phrases(self.language)("translated-by") if is_ours else ""
 
     def catalogue(self, name: str) -> dict[str, str]:
         """The translation of a lesson, from LANGUAGE/NAME.toml beside it; empty if there is none."""
         path = self.path(name)
         return read_catalogue(path.parent / self.language / f"{path.stem}.toml")
+
+    def before(self, name: str) -> tuple[str, ...]:
+        """The names of the lessons that precede this one; none if it is not part of the course. Raises BadInput."""
+        if self.path(name).resolve().parent != self.folder.resolve():
+            return ()
+        order = [cover.name for cover in self.covers]
+        stem = self.path(name).stem
+        return tuple(order[: order.index(stem)]) if stem in order else ()
 
     def upcoming(self, done: Container[str], after: str = "") -> Cover | None:
         """The first lesson whose key is not `done`, and with `after` the first one after that key."""

@@ -36,10 +36,11 @@ def read_lesson(text: str, name: str, where: str) -> Lesson:
     """Parse a lesson; `where` is the name of its file in error messages. Raises BadInput."""
     front = front_matter(text, where)
     cover, seeds = read_cover(front, name), _seeds(front)
+    replaces = front.texts("replaces", ())
     pages = _Assembly(blocks(text, where), _setup(front, seeds[0]), where).assemble()
     if not pages:
         raise BadInput(f"{where}: there is no text after the front matter")
-    return Lesson(cover, pages, seeds, sha256(text.encode()).hexdigest()[:16])
+    return Lesson(cover, pages, seeds, sha256(text.encode()).hexdigest()[:16], replaces=replaces)
 
 
 def read_cover(front: Table, name: str) -> Cover:
@@ -64,9 +65,9 @@ def _setup(table: Table, seed: int) -> Setup:
     spec = read_spec(table.table("cluster"))
     if table.has("workload"):
         spec = with_workloads(spec, table.table("workload"))
-    storm = table.table("chaos")
-    chaos = read_chaos(storm, spec) if table.has("chaos") else None
-    storm.finish()
+    faults = table.table("chaos")
+    chaos = read_chaos(faults, spec) if table.has("chaos") else None
+    faults.finish()
     setup = Setup(spec, table.whole("seed", seed), chaos, table.text("plant", ""))
     if setup.bug:
         try:

@@ -125,8 +125,8 @@ class LessonPlayer:
             self.changes = changes
             return
         if self.asked is not None:
-            mark = self.attempt.mark(self.number)
-            mark.answer = mark.answer or self.bets.get(self.number, NO_IDEA)
+            mark, given = self.attempt.mark(self.number), self.bets.setdefault(self.number, NO_IDEA)
+            mark.answer = mark.answer or given
         if isinstance(self.page.task, Demonstration):
             self.stage = Stage.RUNNING
             self.scene.start(self.page.task.lines)
@@ -205,7 +205,7 @@ class LessonPlayer:
         self._refuse_help_for_code()
         session, command = self.scene.session, bind(parse(text), self.scene.names)
         if self.scene.goal is not None:
-            # Dice of its own, so that a refusal changes nothing.
+            # A random stream of its own, so that a refusal changes nothing.
             resolved = write(resolve(command, session.world, session.spec, Dice(session.seed, "trial")))
             if broken := breach(self.scene.goal, [*self.scene.commands, resolved]):
                 raise BadInput(self.say(*broken))

@@ -125,7 +125,7 @@ class Sitting:
 
     def _resume(self, earlier: Attempt | None) -> None:
         """A finished lesson opens at its first page and keeps its marks."""
-        if earlier is not None and earlier.edition == self.lesson.edition:
+        if earlier is not None and self.lesson.accepts(earlier.edition):
             self.attempt = earlier
             if earlier.done and earlier.page + 1 == len(self.lesson.pages):
                 earlier.page = 0

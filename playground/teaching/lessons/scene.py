@@ -1,4 +1,4 @@
-"""The cluster of a lesson, with everything that acts on it by itself: a run, a storm, the watch for a goal.
+"""The cluster of a lesson, with everything that acts on it by itself: a run, random faults, a watch for a goal.
 
 A scene is sans-IO. It acts only at instants that it has asked for (`wants_at`), so a lesson has the same history on the
 screen and headless. An earlier page is reached by playing a new scene up to it.
@@ -64,10 +64,10 @@ class Scene:
         with ExitStack() as planting:
             planting.enter_context(with_bug(setup.bug))
             self.session = opener(code.admit(setup.spec, planting) if code else setup.spec, setup.seed)
-            gusts = storm(setup.chaos, setup.seed, setup.spec, ()) if setup.chaos else ()
+            faults = storm(setup.chaos, setup.seed, setup.spec, ()) if setup.chaos else ()
             self._planting = planting.pop_all()
-        self._storm = Script(self.session, (), WHERE, gusts)
-        self._storm.advance()
+        self._chaos = Script(self.session, (), WHERE, faults)
+        self._chaos.advance()
         self.names: dict[str, Group] = {}
         """The names that the lesson has given to nodes, and `it`."""
         self.script: Script | None = None
@@ -79,7 +79,7 @@ class Scene:
         """The goal that is being watched for."""
         self.is_reached = False
         self.commands: list[str] = []
-        """What has been done for the goal, resolved. The storm's commands are not the reader's."""
+        """What has been done for the goal, resolved. The random faults are not the reader's."""
         self._counted = self._look_at = 0
         self._deadline: int | None = None
         self._patience: int | None = None
@@ -89,10 +89,10 @@ class Scene:
         self._planting.close()
 
     def fork(self) -> Scene:
-        """An idle scene's copy, without the rest of its storm. It has the bug for as long as this one is open."""
+        """An idle scene's copy, without the rest of its chaos. It has the bug for as long as this one is open."""
         other = copy(self)
         other.session, other.names, other.commands = self.session.fork(), dict(self.names), []
-        other._storm, other._planting = Script(other.session, (), WHERE), ExitStack()
+        other._chaos, other._planting = Script(other.session, (), WHERE), ExitStack()
         return other
 
     # ------------------------------------------------------------ questions
@@ -116,7 +116,7 @@ class Scene:
             return None
 
     def node(self, who: Who) -> str:
-        """The node that `who` denotes; empty if there is none. It has dice of its own, as looking changes nothing."""
+        """The node that `who` denotes; empty if there is none. Looking draws from no random stream of the run."""
         try:
             return resolve_node(bind_node(who, self.names), self.session.world, self.setup.spec, Dice(0, "shown"))
         except BadInput:
@@ -145,7 +145,7 @@ class Scene:
         """The instant at which to call `look` next; None if nothing runs and no goal is open."""
         own = [self.script.next_at()] if self.script else []
         own += [self._look_at] if self._is_watching else []
-        return min(at for at in (*own, self._storm.next_at()) if at is not None) if own else None
+        return min(at for at in (*own, self._chaos.next_at()) if at is not None) if own else None
 
     @property
     def _is_watching(self) -> bool:
@@ -160,7 +160,7 @@ class Scene:
                 self.failures, self.script = [each for each in self.script.judged() if not each.held], None
                 self._deadline = None if self._patience is None else self.now + self._patience
         self.commands += [each.text for each in self.session.interventions[self._counted :]]
-        self._storm.advance()
+        self._chaos.advance()
         self._counted = len(self.session.interventions)
         if self.goal is not None and self._is_watching:
             self._see(self.goal)

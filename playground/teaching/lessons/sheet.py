@@ -24,16 +24,18 @@ from playground.session.language.steps import Expect, ExpectFor, Show, Wait
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.session import Session
 from playground.teaching.lessons.catalogue import Phrases
-from playground.teaching.lessons.lesson import Demonstration, Goal, Predict, Quiz
+from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Predict, Quiz
 from playground.teaching.lessons.player import TYPED, LessonPlayer, Stage
 from playground.teaching.lessons.prediction import NO_IDEA, Bet, option_of, rounded
 from playground.teaching.lessons.scene import breach, faults_in
-from playground.teaching.lessons.wording import lacking, number_of
+from playground.teaching.lessons.wording import demands, number_of
 
 MOST_OPERATIONS = 8
 """In one drawing."""
 
-Tone = Literal["prose", "code", "drawing", "ask", "option", "chosen", "good", "bad", "plain", "muted", "gap"]
+Tone = Literal[
+    "prose", "code", "drawing", "ask", "option", "chosen", "good", "bad", "plain", "muted", "gap", "met", "unmet"
+]
 
 
 class Passage(NamedTuple):
@@ -60,7 +62,8 @@ def sheet(player: LessonPlayer) -> Sheet:
     if player.stage is Stage.OVER:
         return Sheet(_spaced(*verdicts, _ending(player)), _spaced(_changes(player)))
     text = [Passage("prose", player.page.text)] if player.page.text else []
-    body = _spaced(*verdicts, text, exhibits(player))
+    notice = [Passage("muted", player.lesson.notice)] if player.lesson.notice and not player.number else []
+    body = _spaced(notice, *verdicts, text, readings(player))
     task = _spaced(_commands(player), *_questions(player), _goal(player), _changes(player))
     return Sheet(body if body or task else (Passage("muted", player.say("look")),), task)
 
@@ -68,6 +71,13 @@ def sheet(player: LessonPlayer) -> Sheet:
 def _spaced(*groups: Iterable[Passage]) -> tuple[Passage, ...]:
     """The passages of all groups, with a gap between those that have any."""
     return tuple(each for group in map(list, groups) if group for each in (GAP, *group))[1:]
+
+
+def in_english(passage: Passage, player: LessonPlayer) -> tuple[Passage, ...]:
+    """A passage whose text has no translation. In a translated lesson, its label gets a line of its own."""
+    if player.lesson.language == ENGLISH:
+        return (passage,)
+    return passage._replace(text=""), passage._replace(label="")
 
 
 def code(lines: tuple[Line, ...]) -> str:
@@ -121,17 +131,17 @@ def _answer(asked: Predict | Quiz, answer: str, say: Phrases) -> str:
 
 
 def verdict(bet: Bet, say: Phrases) -> Iterator[Passage]:
-    """The question, what was right and why, and why a wrong bet was wrong."""
+    """The question, whether the bet was right, and only then the explanations. A skipped one is not wrong."""
     asked, right = bet.asked, [option_of(bet.asked, each) for each in bet.truths]
     label = say(f"{'predict' if isinstance(asked, Predict) else 'quiz'}-{'right' if bet.is_right else 'truth'}")
     yield Passage("muted", asked.text)
-    yield Passage("good" if bet.is_right else "plain", " / ".join(each.text for each in right) or say("none"), label)
-    yield from (Passage("plain", why) for why in (*(each.why for each in right), asked.why) if why)
     if not bet.is_right and bet.given != NO_IDEA:
         wrong = option_of(asked, bet.given)
-        yield Passage("bad", wrong.text, say("your-bet"))
+        yield Passage("bad", wrong.text, say("wrong"))
         if wrong.why:
             yield Passage("plain", wrong.why)
+    yield Passage("good" if bet.is_right else "plain", " / ".join(each.text for each in right) or say("none"), label)
+    yield from (Passage("plain", why) for why in (*(each.why for each in right), asked.why) if why)
 
 
 # ---------------------------------------------------------------- goals
@@ -142,6 +152,7 @@ def _goal(player: LessonPlayer) -> Iterator[Passage]:
     if goal is None:
         return
     yield Passage("good", goal.text, say("done")) if scene.is_reached else Passage("ask", goal.text, say("your-turn"))
+    yield from checklist(goal, player)
     if player.is_shown:
         yield from (Passage("muted", say("solution")), solution(goal))
     if scene.is_reached:
@@ -151,6 +162,17 @@ def _goal(player: LessonPlayer) -> Iterator[Passage]:
         yield from _standing(goal, player) if goal.exercise is None else _trial(goal, goal.exercise.file, player)
         for number, hint in enumerate(goal.hints[: player.hints], 1):
             yield Passage("plain", hint, say("hint", number, len(goal.hints)))
+
+
+def checklist(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
+    """Every condition of a goal, ticked while it holds. Those of a goal that was reached stay ticked."""
+    say, scene = player.say, player.scene
+    is_untried = goal.exercise is not None and (scene.code is None or player.stage is Stage.RUNNING)
+    for text, needs in demands(goal, say).items():
+        holds = not is_untried and all(scene.holds(need.condition) for need in needs)
+        number = "" if is_untried or (scene.is_reached and not holds) else number_of(needs[0], scene)
+        tone: Tone = "met" if holds or scene.is_reached else "unmet"
+        yield Passage(tone, say("now", text, number) if number else text, say(tone))
 
 
 def solution(goal: Goal) -> Passage:
@@ -170,12 +192,6 @@ def _trial(goal: Goal, file: str, player: LessonPlayer) -> Iterator[Passage]:
 
 def _standing(goal: Goal, player: LessonPlayer) -> Iterator[Passage]:
     say, scene = player.say, player.scene
-    for need in goal.needs:
-        number = number_of(need, scene) if need.text else ""
-        for each in lacking((need,), scene, say):
-            yield Passage(
-                "plain", say("now", each, number) if number else each, say("to-do" if need.text else "not-yet")
-            )
     yield from (Passage("bad", say("step-fails", one.text, one.detail)) for one in scene.failures if one.line == TYPED)
     yield from rules(goal, say, faults_in(scene.commands))
     if broken := breach(goal, scene.commands):
@@ -200,18 +216,23 @@ def _changes(player: LessonPlayer) -> Iterator[Passage]:
 def _ending(player: LessonPlayer) -> Iterator[Passage]:
     say, score = player.say, player.attempt.score(player.lesson)
     yield Passage("good", say("points", score.points, score.most), say("finished"))
-    yield Passage("plain", say("score-questions", score.right, score.questions))
+    answered = sum(mark.is_answered for mark in player.attempt.marks.values())
+    if answered:
+        yield Passage("plain", say("score-questions", score.right, answered))
+    if answered < score.questions:
+        yield Passage("plain", say("score-skipped", score.questions - answered))
     yield Passage("plain", say("score-goals", score.reached, score.goals))
     yield Passage("plain", say("score-help", score.hints, score.shown))
     for bug in dict.fromkeys(page.setup.bug for page in player.lesson.pages if page.setup and page.setup.bug):
-        yield from (GAP, Passage("plain", planted_bug(bug).mutation.forgets, say("bug")))
+        yield GAP
+        yield from in_english(Passage("plain", planted_bug(bug).mutation.forgets, say("bug")), player)
         yield Passage("code", f"playground museum show {bug}")
 
 
 # ---------------------------------------------------------------- what a page shows of the cluster
 
 
-def exhibits(player: LessonPlayer) -> Iterator[Passage]:
+def readings(player: LessonPlayer) -> Iterator[Passage]:
     """The values, operations and checks on the page. A failing check that a bet was about is among them."""
     focus, scene = player.page.focus, player.scene
     if focus.moment is not None and player.stage is not Stage.RUNNING:
@@ -255,14 +276,14 @@ def _check(name: str, player: LessonPlayer) -> Iterator[Passage]:
         yield Passage("plain", player.say(f"check-{result.verdict}", name))
         return
     first = result.violations[0]
-    yield Passage("bad", str(first), player.say("check-fail", name))
+    yield from in_english(Passage("bad", str(first), player.say("check-fail", name)), player)
     if operations := [each for each in first.evidence if isinstance(each, Operation)]:
         yield Passage("drawing", _bars(operations))
 
 
 @lru_cache(maxsize=1)
 def _results(session: Session, now: int, commands: int) -> dict[str, CheckResult]:
-    """Judging is costly, and a page is drawn many times in one state. The numbers tell the states apart."""
+    """Checking is costly, and a page is drawn many times in one state. The numbers tell the states apart."""
     return {each.name: each for each in judged(session).result().checks}
 
 

@@ -157,7 +157,7 @@ def counter(block: Block, setup: Setup, usual: tuple[Line, ...], place: Place) -
             else:
                 steps.append(line)
     if settings:
-        from playground.debug.travel.comparison import with_settings  # It loads all judges.
+        from playground.debug.travel.comparison import with_settings  # It loads all checkers.
 
         with place.at(block.line):
             setup = replace(setup, spec=with_settings(Recording(setup.spec, setup.seed, (), 0), settings).spec)

@@ -11,21 +11,24 @@ from playground.teaching.lessons.lesson import ENGLISH, Demonstration, Goal, Les
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.progress import AttemptSummary
 from playground.teaching.lessons.sheet import preview, rules
+from playground.teaching.lessons.wording import demands
 
 
 def list_text(course: Course, standings: Mapping[str, AttemptSummary]) -> str:
     """The course, with a line for each lesson, a tick at the finished ones, and the lesson to take next."""
-    say, lines, part = Phrases(course.language), [], ""
+    lines, part = [course.notice], ""
     width = max(len(cover.name) for cover in course.covers)
     for number, cover in enumerate(course.covers, 1):
         if cover.part not in ("", part):
             lines += ["", part := cover.part]
         at = standings.get(course.key(cover.name), AttemptSummary())
+        say = Phrases(course.language_of(cover.name))
         state = say("list-done", at.score.points, at.score.most) if at.done else say("list-page", at.page, at.pages)
         minutes = say("minutes", cover.minutes) if cover.minutes else ""
         line = f"{'✓' if at.done else ' '}{number:3}  {cover.name:{width}} {minutes}  {cover.title}"
         lines.append(f"{line} ({state})" if at.page else line)
     upcoming = course.upcoming({key for key, each in standings.items() if each.done})
+    say = Phrases(course.language)
     end = say("list-next", opening(course, upcoming.name)) if upcoming else say("list-end")
     return "\n".join([*lines, "", end]).lstrip("\n")
 
@@ -58,7 +61,7 @@ def table_text(records: list[dict[str, object]]) -> str:
 def text_of(lesson: Lesson) -> str:
     """The lesson as Markdown, without answers, hints and solutions."""
     parts = (part for page in lesson.pages for part in _parts(page, Phrases(lesson.language)))
-    return "\n\n".join([f"# {lesson.cover.title}", f"*{lesson.cover.about}*", *filter(None, parts)])
+    return "\n\n".join([f"# {lesson.cover.title}", f"*{lesson.cover.about}*", *filter(None, (lesson.notice, *parts))])
 
 
 def _parts(page: Page, say: Phrases) -> Iterator[str]:
@@ -71,5 +74,5 @@ def _parts(page: Page, say: Phrases) -> Iterator[str]:
         yield "\n".join(f"{number}. {option.text}" for number, option in enumerate(page.question.options, 1))
     if isinstance(page.task, Goal):
         yield f"**{say('your-turn')}** {page.task.text}"
-        demands = (*(need.text for need in page.task.needs), *(each.text for each in rules(page.task, say)))
-        yield "\n".join(f"- {each}" for each in demands if each)
+        listed = (*demands(page.task, say), *(each.text for each in rules(page.task, say)))
+        yield "\n".join(f"- {each}" for each in listed)

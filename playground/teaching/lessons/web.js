@@ -25,11 +25,28 @@
     new MutationObserver(pose).observe(player, { childList: true });
   }
 
+  // The same rule as in prediction.py: a number may be off by its tolerance, and a word may be in any case.
+  function agrees(given, { truth, tolerance }) {
+    const [number, wanted] = [given.replace(/[% ]+$/, ""), truth].map((text) => (text === "" ? NaN : Number(text)));
+    if (!Number.isNaN(number - wanted)) return Math.abs(number - wanted) <= tolerance * Math.abs(wanted);
+    return given.replace(/^"+|"+$/g, "").toLowerCase() === truth.toLowerCase();
+  }
+
+  // The name of the verdict that a typed answer gets.
+  function compare(question) {
+    const given = question.querySelector("input").value.trim();
+    const verdict = (name) => document.querySelector(`[data-of="${question.dataset.page}"][data-bet="${name}"]`);
+    verdict("wrong").querySelector(".bad").lastChild.textContent = ` ${given}`;
+    if (given === "" || given === "?") return "?";
+    return agrees(given, verdict("right").dataset) ? "right" : "wrong";
+  }
+
   function bet(question, button) {
+    const name = button.value === "typed" ? compare(question) : button.value;
     question.classList.add("answered");
     for (const each of all("button", question)) each.setAttribute("aria-pressed", each === button);
     for (const verdict of all(`[data-of="${question.dataset.page}"]`)) {
-      verdict.hidden = verdict.dataset.bet !== button.value;
+      verdict.hidden = verdict.dataset.bet !== name;
     }
     reveal();
     const result = question.parentElement.nextElementSibling;
@@ -39,6 +56,9 @@
 
   for (const question of all("fieldset[data-page]")) {
     for (const button of all("button", question)) button.addEventListener("click", () => bet(question, button));
+    question.querySelector("input")?.addEventListener("keydown", (event) => {
+      if (event.key === "Enter") bet(question, question.querySelector("button"));
+    });
   }
   for (const fold of all("aside > details")) fold.addEventListener("toggle", () => fold.open && play(fold));
   reveal();

@@ -25,10 +25,11 @@ from playground.teaching.lessons.prediction import NO_IDEA, Bet, truths
 from playground.teaching.lessons.scene import Scene, scene_at
 from playground.teaching.lessons.sheet import (
     Passage,
+    checklist,
     diagram_of,
-    exhibits,
     moment_of,
     preview,
+    readings,
     rules,
     solution,
     verdict,
@@ -36,6 +37,9 @@ from playground.teaching.lessons.sheet import (
 
 MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")
 PAGE = "teaching/lessons/web.html"
+BOXES = {"met": "☑", "unmet": "☐"}
+TYPED = "typed"
+"""The value of the button that hands in a typed answer."""
 
 
 def web_page(lesson: Lesson, links: Iterable[tuple[str, str]] = ()) -> str:
@@ -75,6 +79,8 @@ class _Author:
     def sections(self) -> Iterator[str]:
         """A section that asks something hides all later ones until it is answered."""
         player = self.player
+        if player.lesson.notice:
+            yield _html([Passage("muted", player.lesson.notice)])
         while player.stage is not Stage.OVER:
             page, scene, began = player.page, player.scene, player.scene.now
             parts = [*self._text()]
@@ -97,7 +103,7 @@ class _Author:
         if terms := terms_in(page.text, terms_of(player.scene.setup.spec)):
             meanings = (Passage("plain", meaning, f"{term}:") for term, meaning in terms.items())
             yield _folded(f"? {', '.join(terms)}", _html(meanings), "terms")
-        yield _html(exhibits(player))
+        yield _html(readings(player))
         if page.focus.moment is not None:
             yield _clip(player.scene, moment_of(player), page.focus.service, "Home")
         if page.focus.pane == "diagram":
@@ -106,6 +112,7 @@ class _Author:
     def _question(self, asked: Predict | Quiz) -> str:
         label = self.say("predict" if isinstance(asked, Predict) else "quiz")
         answers = {str(number): option.text for number, option in enumerate(asked.options, 1)}
+        answers |= {} if asked.options else {TYPED: self.say("web-check")}
         answers[NO_IDEA] = self.say("no-idea" if asked.options else "web-reveal")
         line = "" if asked.options else f'<input aria-label="{escape(self.say("your-bet"))}">'
         buttons = (f'<button value="{answer}">{_inline(text)}</button>' for answer, text in answers.items())
@@ -113,22 +120,28 @@ class _Author:
         return f'<fieldset data-page="{self.player.number}">{ask}{line}{"".join(buttons)}</fieldset>'
 
     def _verdicts(self, decided: Bet) -> Iterator[str]:
-        for given in (NO_IDEA, *map(str, range(1, len(decided.asked.options) + 1))):
-            bet = Bet(decided.page, decided.asked, given, decided.truths)
+        """One for each possible bet. The script compares a typed answer, and fills it in if it is wrong."""
+        asked = decided.asked
+        bets = {str(number): str(number) for number in range(1, len(asked.options) + 1)}
+        for name, given in ({NO_IDEA: NO_IDEA} | (bets or {"right": decided.truths[0], "wrong": "…"})).items():
+            bet = Bet(decided.page, asked, given, decided.truths)
             counter = "" if bet.is_right else self.counters.get((bet.page, given), "")
-            marks = f'data-of="{bet.page}" data-bet="{given}"{"" if given == NO_IDEA else " hidden"}'
+            marks = f'data-of="{bet.page}" data-bet="{name}"{"" if name == NO_IDEA else " hidden"}'
+            if name == "right" and isinstance(asked, Predict):
+                marks += f' data-truth="{escape(given)}" data-tolerance="{asked.tolerance}"'
             yield f"<aside {marks}>{_html(verdict(bet, self.say))}{counter}</aside>"
 
     def _goal(self, goal: Goal) -> Iterator[str]:
         player, say, began = self.player, self.say, self.player.scene.now
-        needs = (Passage("plain", need.text, say("to-do")) for need in goal.needs if need.text)
+        needs = checklist(goal, player)
         live = Passage("muted", say("web-try", f"playground learn {player.lesson.name}"))
         yield "<aside>" + _html([Passage("ask", goal.text, say("your-turn")), *needs, *rules(goal, say), live])
         for number, hint in enumerate(goal.hints, 1):
             yield _folded(say("hint", number, len(goal.hints)), _html([Passage("plain", hint)]))
         player.give_up()
         player.run_on()
-        yield _folded(say("solution"), _html([solution(goal)]) + _clip(player.scene, began)) + "</aside>"
+        shown = _html([solution(goal)]) + _clip(player.scene, began) + _html(checklist(goal, player))
+        yield _folded(say("solution"), shown) + "</aside>"
 
 
 def _clip(scene: Scene, since: int, service: str = "", rest: str = "End") -> str:
@@ -156,6 +169,9 @@ def _html(passages: Iterable[Passage]) -> str:
             parts.append(MARKDOWN.render(text))
         elif tone in ("code", "drawing"):
             parts.append(f'<pre class="{tone}">{escape(text)}</pre>')
+        elif tone in BOXES:
+            parts.append(f'<p class="{tone}"><b role="img" aria-label="{escape(label)}">{BOXES[tone]}</b> ')
+            parts.append(f"{_inline(text)}</p>")
         else:
             parts.append(f'<p class="{tone}"><b>{escape(label)}</b> {_inline(text)}</p>')
     return "".join(parts)

@@ -1,15 +1,54 @@
-"""Says in words which parts of a condition do not hold, and what is the case instead."""
+"""Puts conditions into words: what they demand, which parts do not hold, and what is the case instead."""
 
 from __future__ import annotations
 
 from playground.session.language import write_condition, write_term
-from playground.session.language.conditions import Both, Call, Condition, Either, Negation, Sum, Term, ValueComparison
+from playground.session.language.conditions import (
+    Both,
+    Call,
+    Condition,
+    Constant,
+    Either,
+    Negation,
+    Sum,
+    Term,
+    ValueComparison,
+)
 from playground.teaching.lessons.catalogue import Phrases
-from playground.teaching.lessons.lesson import Need
+from playground.teaching.lessons.lesson import Goal, Need
 from playground.teaching.lessons.prediction import rounded
 from playground.teaching.lessons.scene import Scene
 
 OPPOSITE = {"==": "!=", "!=": "==", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
+
+
+def demands(goal: Goal, say: Phrases) -> dict[str, list[Need]]:
+    """The conditions of a goal in words, each with its needs. The checks that code must pass share one line."""
+    found: dict[str, list[Need]] = {}
+    for need in goal.needs:
+        match need:
+            case Need("", Negation(Call("broken"))) if goal.exercise is not None:
+                text = say("all-checks")
+            case _:
+                text = need.text or _demanded(need.condition, say)
+        found.setdefault(text, []).append(need)
+    return found
+
+
+def _demanded(condition: Condition, say: Phrases, wanted: bool = True) -> str:
+    match condition:
+        case Negation(part):
+            return _demanded(part, say, not wanted)
+        case ValueComparison(operator, left, right):
+            return f"{_name(left)} {say(f'must{operator if wanted else OPPOSITE[operator]}', _name(right))}"
+        case Call(function, arguments) if (id := f"{'yes' if wanted else 'no'}-{function}") in say:
+            return say(id, *map(_name, arguments))
+        case _:
+            return f"`{write_condition(condition if wanted else Negation(condition))}`"
+
+
+def _name(term: Term) -> str:
+    return term.value if isinstance(term, Constant) and isinstance(term.value, str) else write_term(term)
 
 
 def unmet(condition: Condition, scene: Scene, say: Phrases, wanted: bool = True) -> list[str]:

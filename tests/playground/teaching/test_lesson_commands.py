@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import json
 import os
+import re
 import sys
 from collections.abc import Callable
 from pathlib import Path
@@ -15,6 +16,7 @@ from helpers.lesson_texts import AIM, ASK, COUNTER, ELECT, source
 from playground.cli.main import _main
 
 Shell = Callable[..., str]
+CHINESE = re.compile("[\u4e00-\u9fff]")
 
 
 @pytest.fixture
@@ -109,9 +111,10 @@ def test_a_learners_commands_are_graded(shell: Shell, name: str, commands: str, 
 
 
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="the sandbox needs fork")
-def test_a_learners_class_is_judged_by_the_checks_and_again_in_a_sandbox(shell: Shell) -> None:
+def test_a_learners_class_is_tested_by_the_checks_and_again_in_a_sandbox(shell: Shell) -> None:
     said = shell("learn your-own-server --plain", "\n\n")
     assert "Wrote ids.py" in said
+    assert ("Not met: Every check passes" in said, "Met: Every" in said) == (True, False)
     assert "The check consistency fails" in said
     mine = Path("ids.py").read_text()
     Path("ids.py").write_text("class (")
@@ -131,6 +134,41 @@ def test_a_translation_is_used_until_its_original_changes(shell: Shell) -> None:
     Path("two.md").write_text(Path("two.md").read_text().replace("Now you.", "Your go."))
     assert "Your go." in shell("learn two --course . --lang de --text")
     assert 'is not translated: "Your go."' in shell("learn two --course . --lang de --check", code=1)
+
+
+def test_a_grade_marks_a_wrong_answer_and_not_a_skipped_one(shell: Shell) -> None:
+    for answer, sign in (("1", "✗"), ("0", "-")):
+        Path("mine.txt").write_text(f"answer 1 {answer}")
+        assert shell("grade one.md mine.txt", code=1).startswith(f"{sign} 0/1  page 2")
+
+
+def test_progress_and_records_survive_an_edition_that_replaces_theirs(shell: Shell) -> None:
+    shell("learn one.md --plain", "\n2\n")
+    Path("record.json").write_text(record := shell("learn one.md --record"))
+    body = ELECT + ASK + AIM.replace("Now you.", "Your go.")
+    Path("one.md").write_text(source(body))
+    assert "You left off" not in shell("learn one.md --plain")
+    Path("one.md").write_text(source(body, f'replaces = ["{json.loads(record)["edition"]}"]\n'))
+    assert "You left off on page 3" in shell("learn one.md --plain")
+    assert "1 of 4 points; the record replays" in shell("grade one.md record.json")
+
+
+def test_check_advises_to_introduce_a_command_and_counts_earlier_lessons(shell: Shell) -> None:
+    assert "advice" not in shell("learn two --course . --check --seeds 1")
+    Path("one.md").write_text(source(ELECT))
+    assert "advice: line 17: the solution uses `kill`" in shell("learn two --course . --check --seeds 1")
+
+
+def test_an_untranslated_lesson_says_so_and_is_otherwise_english(shell: Shell) -> None:
+    said = shell("learn one.md --plain --lang zh", "\n1\nhint\nkill n2\n\n")
+    assert [line for line in said.splitlines() if CHINESE.search(line)] == ["本课还没有中文译文，以下用英文显示。"]
+    listed = shell("learn --lang zh").splitlines()
+    assert [bool(CHINESE.search(line)) for line in listed if " min " in line or "Paxos" in line].count(True) == 0
+
+
+@pytest.mark.parametrize("line", ["", "first-look --plain", "first-look --text"])
+def test_the_chinese_says_that_a_model_wrote_it(shell: Shell, line: str) -> None:
+    assert "由模型撰写，未经母语读者审校" in shell(f"learn {line} --lang zh")
 
 
 @pytest.mark.parametrize(

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 from helpers.browser import chromium
-from helpers.lesson_texts import ELECT, WRITE, lesson
+from helpers.lesson_texts import AIM, ELECT, WRITE, lesson
 
 from playground.teaching.lessons import load, names
 from playground.teaching.lessons.web import web_page
@@ -30,10 +31,33 @@ def test_a_bet_on_a_phone_reveals_its_verdict_and_plays_what_happens(tmp_path: P
         end, bet = browser.value(clock), """document.querySelector('button[value="2"]').click()"""
         assert browser.value(f"{bet}, {clock}") != end
         shown = browser.value("document.body.innerText")
-        assert all(each in shown for each in ("What happened: yes", "comes true if all die", "The moral."))
+        assert all(
+            each in shown
+            for each in ("Wrong. You answered: no", "What happened: yes", "comes true if all die", "The moral.")
+        )
         browser.until(lambda: browser.value(clock) == end)
         assert browser.value("document.documentElement.scrollWidth") == 390
         assert browser.reported("Runtime.exceptionThrown") == []
+
+
+def test_a_goal_lists_its_conditions_before_and_after_the_solution() -> None:
+    found = re.findall(r'aria-label="([^"]+)">(.)</b> (n\d is \w+)', web_page(lesson(AIM)))
+    down, up = ("Met:", "☑", "n2 is down"), ("Met:", "☑", "n3 is up")
+    assert found == [("Not met:", "☐", "n2 is down"), up, down, up]
+
+
+def test_a_typed_answer_is_called_right_or_wrong_and_an_empty_one_neither(tmp_path: Path) -> None:
+    ask = "```predict\nHow many?\nanswer {count(follower(raft))}\ntolerance 25%\n```\n```run\nkill n1\nwait 1ms\n```\n"
+    file = tmp_path / "lesson.html"
+    file.write_text(web_page(lesson(ask)), encoding="utf-8")
+    verdicts = {"4.9": "As you expected: 4", "<b>6": "Wrong. You answered: <b>6", "": "What happened: 4"}
+    with chromium(tmp_path / "profile") as browser:
+        browser.open(file.as_uri(), 390, 800)
+        browser.until(lambda: browser.texts(".player .timeline"))
+        for typed, verdict in verdicts.items():
+            browser.value(f"document.querySelector('fieldset input').value = '{typed}'")
+            browser.value("document.querySelector('button[value=typed]').click(), 0")
+            assert browser.value("document.querySelector('[data-of]:not([hidden])').children[1].innerText") == verdict
 
 
 @pytest.mark.long

@@ -47,8 +47,23 @@ def test_question_and_bet_stay_while_it_runs_and_each_option_has_its_reason() ->
     player.advance()
     assert on_the_page(player)[-2:] == ["Will n1 be up?", "Your bet: yes"]
     player.run_on()
-    told = ["Will n1 be up?", "What happened: no", "It was killed.", "Your bet: yes", "Nobody restarts it.", "End."]
-    assert on_the_page(player) == told
+    wrong, truth = ["Wrong. You answered: yes", "Nobody restarts it."], ["What happened: no", "It was killed."]
+    assert on_the_page(player) == ["Will n1 be up?", *wrong, *truth, "End."]
+
+
+def test_a_skipped_question_is_explained_and_not_called_wrong() -> None:
+    player = play(ASK, pages=1)
+    assert on_the_page(player)[:3] == ["Will n1 be up?", "What happened: no", "It was killed."]
+    assert on_the_page(player)[3:5] == ["Finished: 0 of 1 points", "Questions skipped: 1"]
+
+
+def test_a_question_that_is_skipped_on_a_second_visit_does_not_repeat_the_first_mistake() -> None:
+    player = play(ASK + "End.\n")
+    player.answer("yes")
+    go_on(player)
+    player.turn_to(0)
+    go_on(player)
+    assert on_the_page(player) == ["Will n1 be up?", "What happened: no", "It was killed.", "End."]
 
 
 @pytest.mark.parametrize(("typed", "meant"), [("2", "2"), ("Ye", "1"), ("?", "?"), ("0", "?")])
@@ -86,17 +101,34 @@ def test_only_the_first_bet_counts_even_if_its_run_is_broken_off() -> None:
 # ---------------------------------------------------------------- goals
 
 
-def test_only_what_is_unmet_is_said_and_any_way_to_the_goal_counts() -> None:
+def test_every_condition_is_ticked_while_it_holds_and_any_way_to_the_goal_counts() -> None:
     player = play(AIM)
-    assert on_the_page(player) == ["Now you.", "Your turn: Stop n2.", "Not yet: n2 is up"]
+    assert on_the_page(player) == ["Now you.", "Your turn: Stop n2.", "Not met: n2 is down", "Met: n3 is up"]
+    player.command("kill n3")
     player.command("power-loss n2")
-    assert (on_the_page(player)[-1], points(player)) == ("Done: Stop n2.", 3)
+    assert on_the_page(player)[2:] == ["Met: n2 is down", "Not met: n3 is up"]
+    player.command("restart n3")
+    player.command("restart n2")
+    assert (on_the_page(player)[1:], points(player)) == (["Done: Stop n2.", "Met: n2 is down", "Met: n3 is up"], 3)
+
+
+@pytest.mark.parametrize(
+    ("condition", "words"),
+    [
+        ("broken(linearizable)", "the check linearizable fails"),
+        ("faults() >= 2", "faults() should be at least 2 (now 0)"),
+        ("not faults() < 2", "faults() should be at least 2"),
+        ("paused(n1) or paused(n2)", "`paused(n1) or paused(n2)`"),
+    ],
+)
+def test_a_condition_without_words_says_what_is_wanted(condition: str, words: str) -> None:
+    assert on_the_page(play(AIM.replace("not up(n2) and up(n3)", condition)))[-1] == f"Not met: {words}"
 
 
 def test_a_number_to_reach_is_shown_and_recorded() -> None:
     player = play(AIM.replace("{not up(n2) and up(n3)}", "need Two faults {faults() >= 2}"))
     player.command("kill n1")
-    assert on_the_page(player)[-1] == "To do: Two faults (now 1)"
+    assert on_the_page(player)[-1] == "Not met: Two faults (now 1)"
     player.command("kill n2")
     assert player.attempt.marks[0].numbers == ("2",)
 
@@ -150,7 +182,7 @@ def test_faults_of_an_earlier_page_do_not_reach_a_goal(goal: str) -> None:
     player = play(ELECT + goal)
     player.command("kill n2")
     go_on(player)
-    assert "Not yet: n2 is up" in on_the_page(player)
+    assert "Not met: n2 is down" in on_the_page(player)
 
 
 def test_a_bug_is_planted_only_while_its_cluster_is_there() -> None:
@@ -211,7 +243,7 @@ def test_a_page_that_was_not_reached_cannot_be_turned_to() -> None:
 
 
 @pytest.mark.parametrize("frame", [700, 16_000])
-def test_a_storm_has_one_history_at_any_frame_rate_and_after_going_back(frame: int) -> None:
+def test_random_faults_have_one_history_at_any_frame_rate_and_after_going_back(frame: int) -> None:
     player = play("```run\nwait 1s\n```\n" * 2 + "End.\n", '[workload]\n[chaos]\nstart = "100ms"\ngap = "200ms"\n')
     while player.number < 2:
         player.advance()

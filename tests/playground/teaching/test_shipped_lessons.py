@@ -2,18 +2,36 @@
 
 from __future__ import annotations
 
+import json
 import re
+from functools import cache
+from pathlib import Path
 
 import pytest
 
-from playground.teaching.lessons import load, names
+from playground.teaching.lessons import library, names
 from playground.teaching.lessons.catalogue import drift, interface
 from playground.teaching.lessons.check import play_once, prove
 from playground.teaching.lessons.lesson import Goal
 from playground.teaching.lessons.library import Course
 from playground.teaching.lessons.text import text_of
+from playground.teaching.lessons.vocabulary import unintroduced
 
 SHIPPED = names()
+EDITIONS = Path(__file__).parents[2] / "released" / "0be8155" / "lesson-editions.json"
+
+load = cache(library.load)
+
+
+def test_no_solution_uses_a_command_before_the_course_has_introduced_it() -> None:
+    course = [load(name) for name in SHIPPED]
+    assert [(each.name, *found) for at, each in enumerate(course) for found in unintroduced(each, course[:at])] == []
+
+
+def test_progress_in_a_released_lesson_still_counts() -> None:
+    """If only the words of a lesson change, name its released edition in `replaces`."""
+    released = json.loads(EDITIONS.read_text())
+    assert {name: edition for name, edition in released.items() if not load(name).accepts(edition)} == {}
 
 
 def test_the_course_has_one_order_in_which_prerequisites_come_first() -> None:
