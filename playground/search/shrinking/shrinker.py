@@ -29,6 +29,8 @@ FINEST = 20_000
 """No shorter stretch of time is cut out (us)."""
 SLACK = 200_000
 """A large run ends this long after its violation (us), which comes a little later in many smaller runs."""
+WARM_UP = 1_000_000
+"""A workload is under way this long after its first operation (us)."""
 SMALL = 16
 """Up to this many commands, a run is worth attempts that only make it easier to read."""
 MOST_DRAWS = 50
@@ -75,7 +77,9 @@ class Shrinker:
         self._seeded: Attempt | None = None
         self._luck = 0
         self._calm = next((each.at for each in run.interventions if not is_request(each)), 0)
-        """Until the first fault, a scenario sets its cluster up."""
+        """Until the first fault, or until its workload is under way, a scenario sets its cluster up."""
+        if self._latest.operations:
+            self._calm = min(self._calm or run.until, self._latest.operations[0].at + WARM_UP)
         self._deliberate = _deliberate(run)
 
     @property
@@ -252,11 +256,13 @@ class Shrinker:
         """
         run, kept, effort = self._run, 500_000, PERSISTENCE if self._is_fragile else 1
         calm = min([self._calm, *(run.interventions[place].at for place in FAULTS.of(run))])
+        operations = self._latest.operations
         while calm + kept < run.until * 0.8 and self._run is run:
             cut = run.until - kept
             routine = [place for place in self._routine(run) if run.interventions[place].at < cut]
             others = [place for place, each in enumerate(run.interventions) if calm <= each.at < cut]
-            lighter = (COMMANDS.without(run, each) for each in ([*routine, *others], routine))
+            late = OPERATIONS.without(run, ((each.service, each.name) for each in operations if each.at < cut))
+            lighter = (COMMANDS.without(late, each) for each in ([*routine, *others], routine))
             endings = dict.fromkeys(edits.without_time(each, calm, cut) for each in lighter)
             chances = max(1, effort * min(MOST_CHANCES, (run.until - calm) // kept) // len(endings))
             variants = zip(*(self._with_luck(each, chances) for each in endings), strict=False)
