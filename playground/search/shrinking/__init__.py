@@ -1,1 +1,1 @@
-"""Shrinking: from a storm that breaks a check to a small scenario that does, whatever its seed."""
+"""Shrinking: from a long run that breaks a check to a small scenario that does, whatever its seed."""
