@@ -55,7 +55,7 @@ def run_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return profile(unfair_option(given(command)))
 
 
-class Seconds(click.ParamType):
+class Seconds(click.ParamType):  # type: ignore[type-arg]  # Only the newest releases of Click have one.
     """A time limit such as `90s` or `2min`. A bare number counts seconds."""
 
     name = "time"

@@ -371,7 +371,11 @@ class _Life:
 
 def _is_own(service: ServiceSpec) -> bool:
     """Whether the service runs a user's code: a plug-in, a Maelstrom node or a program."""
-    return service.kind not in BUILT_IN or service.kind == OWN_CODE or any(system_of(service.kind).files(service))
+    return (
+        service.kind not in BUILT_IN
+        or service.kind == OWN_CODE
+        or any(system_of(service.kind).user_code.files(service))
+    )
 
 
 def clocks(points: list[Point]) -> Iterator[tuple[Point, int, dict[str, int]]]:

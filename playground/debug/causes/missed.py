@@ -61,7 +61,7 @@ def _history(graph: Graph, finding: Finding, service: str) -> tuple[Operation, .
     kind = next((each.kind for each in spec.services if each.name == service), None)
     if kind is None or not any(each in spec.clients for each in finding.nodes):
         return ()
-    recorder = HistoryRecorder(service, spec.clients, system_of(kind).reading)
+    recorder = HistoryRecorder(service, spec.clients, system_of(kind).requests.reading)
     for each in graph.between(0, finding.at or 0):
         if each.turn is not None:
             recorder.observe(each.turn)

@@ -27,7 +27,7 @@ class Diverged(NamedTuple):
 
 
 class _Sample(NamedTuple):
-    index: int
+    entry: int
     store: object
     point: Point
 
@@ -47,12 +47,12 @@ def diverged(graph: Graph, finding: Finding, service: str) -> Diverged | None:
     if not early:
         return None
     # Where two disagree and nobody else has a say, the one that came to the entry later is named.
-    first = min(early, key=lambda each: (-opponents[each.point.node], each.index, -each.point.number))
+    first = min(early, key=lambda each: (-opponents[each.point.node], each.entry, -each.point.number))
     others = [other for one, other in conflicts if one is first]
     agreeing = sorted({each.point.node for each in others if each.store == others[0].store})
     place, own, theirs = difference(first.store, others[0].store)
     node, what = first.point.node, f"key {place}" if place[:1].isdigit() else place or "its store"
-    text = f"{node} diverged at entry {first.index}: {what} is {own} there, and {theirs} on {listed(agreeing)}"
+    text = f"{node} diverged at entry {first.entry}: {what} is {own} there, and {theirs} on {listed(agreeing)}"
     turns = (each for each in graph.between(first.point.at, first.point.at) if each.turn == first.point.turn)
     point = next(turns, None)
     return None if point is None else Diverged(point, text)
