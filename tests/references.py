@@ -337,7 +337,9 @@ def compare(name: str, histories: int) -> Counter[str]:
         ruling, expected = check(events, case.model, **case.terms), case.reference(calls)
         expected = None if expected and is_vacuous(case.model, calls) else expected
         may_be_incomplete = name == "rw-register" and ruling.holds is None and "never written" in ruling.text()
-        assert ruling.holds == expected or may_be_incomplete, "\n".join((*map(as_edn, events), ruling.text()))
+        assert ruling.holds == expected or may_be_incomplete, "\n".join(
+            (f"The reference says {expected} and the model {ruling.holds}.", *map(as_edn, events), ruling.text())
+        )
         assert (ruling.holds is False) == ("<- cannot be placed" in ruling.text())
         counts[{True: "valid", False: "not valid", None: "undecided"}[ruling.holds]] += 1
     return counts

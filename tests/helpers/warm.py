@@ -49,7 +49,7 @@ def _warm_parent():
     parent = subprocess.Popen(
         [sys.executable, "-P", __file__], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
     )
-    atexit.register(parent.communicate)
+    atexit.register(parent.communicate, "\n")  # Forks of this process may hold the pipe open.
     return parent
 
 
@@ -57,13 +57,13 @@ def _warm_parent():
 
 
 def _serve():
-    """Answer each line of the standard input with the exit code of a fork."""
+    """Answer each line of the standard input with the exit code of a fork, up to an empty line."""
     gc.disable()
     for package in PRELOADED:
         _import_all(package)
     gc.freeze()
     gc.enable()
-    for line in sys.stdin:
+    while line := sys.stdin.readline().strip():
         if (child := os.fork()) == 0:
             try:
                 os._exit(_become(*json.loads(line)))

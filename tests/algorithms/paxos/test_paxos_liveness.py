@@ -31,6 +31,5 @@ def test_after_all_that_can_happen_the_log_goes_on(first: int) -> None:
 
 
 @pytest.mark.parametrize("seed", [104, 124, 136])
-def test_those_who_count_find_out_though_those_who_decided_it_count_no_more(seed: int) -> None:
-    """Regression test: the last slot of the old acceptors was chosen, and the new ones never learned it."""
+def test_after_a_long_schedule_the_log_goes_on(seed: int) -> None:
     assert list(stuck(range(seed, seed + 1), 25_000)) == []

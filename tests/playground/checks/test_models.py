@@ -53,7 +53,7 @@ def test_the_references_notice_a_planted_bug(
     case: str, module: object, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, name, lambda _: ())
-    with pytest.raises(AssertionError):
+    with pytest.raises(AssertionError, match="The reference says False and the model"):
         compare(case, 2_000)
 
 
