@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Sequence
 from functools import partial
+from typing import Protocol
 
 from algorithms.machine import (
     Answer,
@@ -32,9 +33,20 @@ from nodes.agenda import Agenda, Arrival, Exit, Item, Question, Synced, TimerDue
 from nodes.dice import BatchedDice, Dice
 from nodes.disk import File
 from nodes.draws import Draws
+from nodes.faults import Fault
 from nodes.network import Link
 from nodes.node import Fence, Node, Timer
 from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
+
+
+class Wiring(Protocol):
+    """Connects the machines of different services on one node, which messages cannot. It is pickled with the world."""
+
+    def carry(self, node: str, message: Record) -> None:
+        """Take the result of an `Answer` that no request from outside waits for."""
+
+    def follow(self, fault: Fault | None) -> None:
+        """Called after each fault, and with None after a node has ended its own life."""
 
 
 class Environment:
@@ -58,6 +70,7 @@ class Environment:
         """Keys of wakes that are due and ids of requests that were answered, until the host takes them."""
         self.draws: Draws | None = None
         """Overrules the dice. Set it before the first boot."""
+        self.wiring: Wiring | None = None
         self._audience = Audience()
 
     # ------------------------------------------------------------ observers
@@ -161,6 +174,8 @@ class Environment:
             self._answer(effect.request_id, effect.result)
             if effect.request_id in node.terminating and type(effect.result) is Ok:
                 self.agenda.push(self.now, Exit(node.name, service, node.life))
+        elif self.wiring is not None:
+            self.wiring.carry(node.name, effect.result)
 
     def _answer(self, request_id: int, result: Record) -> None:
         self.outcomes[request_id], self.answered_at[request_id] = result, self.now
@@ -272,6 +287,8 @@ class Environment:
         """The node ends its own life."""
         self.end(node, reason)
         self._report(Crashed(self.now, node.name, reason))
+        if self.wiring is not None:
+            self.wiring.follow(None)
 
     def _stop(self, node: Node, service: str) -> None:
         """End the machine of one service. Its timers, its part of the inbox and its waiting effects are lost."""

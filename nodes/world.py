@@ -79,6 +79,10 @@ class MachineFailed(Exception):
     """Raised when a machine throws; always a bug in the playground. The message has seed, time and event."""
 
 
+class Unsimulable(Exception):
+    """Raised by a machine whose user's code cannot be simulated. That is no bug, so the world lets it through."""
+
+
 class World(Traffic):
     """Everything below the host. `now` is the last instant whose items were all done."""
 
@@ -310,6 +314,8 @@ class World(Traffic):
                 machine.wall_offset = node.clock.wall_offset
         try:
             effects = machine.handle(event, now)
+        except Unsimulable:
+            raise
         except Exception as error:
             raise MachineFailed(self._failure(node, service, event, error)) from error
         self.turns += 1
@@ -380,6 +386,8 @@ class World(Traffic):
             self._calm()
         else:
             self._change_network(fault)
+        if self.wiring is not None:
+            self.wiring.follow(fault)
 
     def _move_timer(self, node: Node, fault: TimerFault) -> None:
         timer = node.timers.get((fault.service, fault.timer))

@@ -129,7 +129,8 @@ def test_the_layers_are_kept() -> None:
 
 # ---------------------------------------------------------------- systems and those who do not know them
 
-SYSTEMS = tuple(path.parent.name for path in sorted((ROOT / "tui" / "systems").glob("*/__init__.py")))
+SYSTEMS = {path.parent.name for path in (ROOT / "tui" / "systems").glob("*/__init__.py")} - {"program"}
+"""Their names, except for the one that is an everyday word."""
 WORDS = re.compile(r"[A-Z]?[a-z]+|[A-Z]+")
 VOCABULARY = ("tui/drawing/glyphs.py", "playground/search/placement/", "playground/__init__.py")
 """Files in which these words have another meaning: shapes that all systems share, and ways to place keys, one of them a

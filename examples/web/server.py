@@ -40,7 +40,7 @@ async def app(scope, receive, send):
 
 async def main():
     async with trio.open_nursery() as nursery:
-        nursery.start_soon(serve, app, Config.from_mapping(bind="127.0.0.1:8000"))
+        nursery.start_soon(serve, app, Config.from_mapping(bind="0.0.0.0:8000"))
         while True:
             await trio.sleep(0.5)
             save()

@@ -182,6 +182,8 @@ def build_world(
         machines = {each.name: _client(spec, each, client, seed) for each in spec.services}
         world.add_node(client, machines, spec.disk.sync, spec.service_time)
     _preset(spec, world)
+    for each in spec.services:
+        system_of(each.kind).user_code.connect(world, each, spec)
     world.start()
     return world
 
@@ -264,6 +266,8 @@ def read_spec(table: Table) -> Spec:
         raise table.wrong("gateways", f"{clients[0]} cannot be a gateway: the first client carries out the commands")
     for each in (network, disk, table):
         each.finish()
+    for place, service in enumerate(services):
+        spec = system_of(service.kind).user_code.complete(table, spec.services[place], spec)
     return spec
 
 

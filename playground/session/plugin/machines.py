@@ -87,6 +87,13 @@ class UserCode:
         """The command lines that the settings start. A scenario announces them, and a lesson asks first."""
         return ()
 
+    def complete(self, table: Table, service: ServiceSpec, spec: Spec) -> Spec:
+        """The cluster that was read from `table`, with whatever else this service needs in it. Raises BadInput."""
+        return spec
+
+    def connect(self, world: World, service: ServiceSpec, spec: Spec) -> None:
+        """Give a new world the `wiring` that the programs need, before its nodes boot."""
+
     def recorded(self, world: World, service: ServiceSpec) -> ServiceSpec | None:
         """The service as a recording has it, if a replay needs more than its settings."""
         return None

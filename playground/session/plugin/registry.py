@@ -42,7 +42,7 @@ LANGUAGE_PACKAGES = (
     "balancer",
 )
 """The packages that add commands or questions to the command language, in the order of help texts."""
-HOSTS = ("trio_program",)
+HOSTS = ("trio_program", "program")
 """The systems that have no algorithm, and run the programs that a scenario names. Lists of systems leave them out."""
 OWN_CODE = "maelstrom"
 """The system whose servers are a person's own code."""

@@ -1,5 +1,6 @@
-"""Runs programs that were written for Trio, as they are, on the nodes and links of a simulated cluster.
+"""The system `program` under its first name, `trio_program`, with what that has promised.
 
-`machine` presents one program to the world as a machine. `process` runs it in step with virtual time, `surroundings` is
-what it sees of its computer, `sockets` are its sockets, and `transport` is the TCP and UDP below them.
+A scenario's programs get a process each, and keep their `real_files`. Stored runs need the first runtime, which runs
+Trio programs in the playground's own process: `machine` presents one to the world, `process` runs it in step with
+virtual time, and `surroundings` is what it sees of its computer. Sockets, TCP, settings and checks are `program`'s.
 """

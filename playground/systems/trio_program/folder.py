@@ -12,6 +12,9 @@ from tempfile import mkdtemp
 
 from algorithms.machine import Erase, Record, Save, Saved
 
+FOLDER = "{folder}"
+"""What stands for the folder in a command line."""
+
 
 class File(Record, frozen=True):
     """A cell that holds a file. Its name is the file's path in the folder, after a slash."""

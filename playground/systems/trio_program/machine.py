@@ -24,7 +24,6 @@ from algorithms.machine import (
     Failed,
     Ok,
     Received,
-    Record,
     Save,
     Saved,
     SetTimer,
@@ -34,9 +33,10 @@ from algorithms.machine import (
     WallClock,
 )
 from nodes.dice import Dice
-from playground.systems.trio_program.packets import Datagram, Segment
-from playground.systems.trio_program.program import FUNCTIONS, Program
-from playground.systems.trio_program.sockets import Interface
+from playground.systems.program.packets import Datagram, Segment
+from playground.systems.program.trio_sockets import Interface
+from playground.systems.program.views import FUNCTIONS, ClientView, Flush, ProgramView
+from playground.systems.trio_program.program import Program
 
 SLEEP, RETRANSMIT = "sleep", "retransmit"
 LONGEST_SLEEP = 1 << 52
@@ -51,30 +51,6 @@ class Launch(NamedTuple):
     patience: int
     hosts: Mapping[str, str] = {}
     seed: str = ""
-
-
-class Flush(Record, frozen=True):
-    """The command that gives the machine a turn, because a task of a test has used its sockets."""
-
-
-class ProgramView(Record, frozen=True):
-    """`role` is `running`, `ended`, `failed`, or `idle` without a program."""
-
-    role: str = "idle"
-    streams: int = 0
-    ports: tuple[str, ...] = ()
-    program: str = ""
-    failure: str = ""
-
-
-class ClientView(ProgramView, frozen=True):
-    """With the commands that its script has functions for, and how its requests have ended."""
-
-    commands: tuple[str, ...] = ()
-    done: int = 0
-    outstanding: int = 0
-    failed: int = 0
-    unknown: int = 0
 
 
 class ProgramMachine(WallClock):

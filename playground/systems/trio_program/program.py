@@ -6,9 +6,9 @@ import inspect
 import sys
 import traceback
 from collections.abc import Iterable
-from functools import lru_cache, partial
+from functools import partial
 from pathlib import Path
-from types import CodeType, FrameType
+from types import FrameType
 
 import trio
 from msgspec.structs import astuple
@@ -16,28 +16,17 @@ from msgspec.structs import astuple
 from algorithms import kv
 from algorithms.machine import Answer, Effect, Failed, Note, Ok, Record, Saved, Unknown
 from playground.io.escaping import brief
-from playground.io.input_file import MB, read_bytes
-from playground.systems.trio_program.folder import Folder
+from playground.systems.program.failures import first_of, sentence
+from playground.systems.program.settings import compiled
+from playground.systems.program.trio_sockets import Interface
+from playground.systems.program.views import FUNCTIONS
+from playground.systems.trio_program.folder import FOLDER, Folder
 from playground.systems.trio_program.process import Killed, Process
-from playground.systems.trio_program.sockets import Interface
 from playground.systems.trio_program.surroundings import Surroundings
 
-FUNCTIONS: dict[type[Record], str] = {kv.Get: "get", kv.Put: "put", kv.CompareAndSet: "cas", kv.Append: "append"}
-"""The async function of a client's script that carries out each command. It gets the command's fields."""
-FOLDER = "{folder}"
 LONGEST_LINE = 300
 FRAMES = 6
 """How much of a traceback goes into the event log."""
-
-
-def compiled(path: str) -> CodeType:
-    """The script as it is now. Raises BadInput or SyntaxError."""
-    return _compile(read_bytes(path, 10 * MB), path)
-
-
-@lru_cache(maxsize=64)
-def _compile(source: bytes, path: str) -> CodeType:
-    return compile(source, path, "exec", dont_inherit=True)
 
 
 class Program:
@@ -93,11 +82,11 @@ class Program:
         except Killed:
             raise
         except BaseException as error:
-            first = _first(error)
+            first = first_of(error)
             if not isinstance(first, SystemExit) or first.code:
                 for frame in traceback.extract_tb(first.__traceback__)[1:][-FRAMES:]:
                     print(f"{'/'.join(Path(frame.filename).parts[-2:])}, line {frame.lineno}: {frame.line}")
-                self.failure = f"{_sentence(first)}{self._place(traceback.walk_tb(first.__traceback__))}"
+                self.failure = f"{sentence(first)}{self._place(traceback.walk_tb(first.__traceback__))}"
 
     def _place(self, frames: Iterable[tuple[FrameType, int]]) -> str:
         """The last of the frames that is in the program's own code."""
@@ -120,8 +109,8 @@ class Program:
                     outcome = _outcome(command, await getattr(self._surroundings.main, name)(*astuple(command)))
             except Exception as error:
                 # The message may have an address in memory, so it goes into a note, which is no part of the digest.
-                first = _first(error)
-                print(f"{name} has raised {_sentence(first)}{self._place(traceback.walk_tb(first.__traceback__))}")
+                first = first_of(error)
+                print(f"{name} has raised {sentence(first)}{self._place(traceback.walk_tb(first.__traceback__))}")
                 outcome = Unknown(type(first).__name__)
         self._answers.append(Answer(request_id, outcome))
 
@@ -134,11 +123,3 @@ def _outcome(command: Record, result: object) -> Record:
     if not isinstance(result, kv.Value):
         raise TypeError(f"the result must be a text, a number, a truth value or None, not {type(result).__name__}")
     return Ok(result)
-
-
-def _first(error: BaseException) -> BaseException:
-    return _first(error.exceptions[0]) if isinstance(error, BaseExceptionGroup) else error
-
-
-def _sentence(error: BaseException) -> str:
-    return f"{type(error).__name__}: {error}".partition("\n")[0].removesuffix(": ")

@@ -28,11 +28,9 @@ import trio
 from cluster_playground.clashes import PACKAGES, namesakes_in
 from nodes.dice import Dice
 from nodes.host.batches import seeded_batches
+from playground.systems.program.calls import EPOCH
+from playground.systems.program.trio_sockets import ANY, Interface, Socket
 from playground.systems.trio_program.process import Process
-from playground.systems.trio_program.sockets import ANY, Interface, Socket
-
-EPOCH = 1_767_225_600_000_000
-"""What a correct wall clock shows when a run begins: the start of 2026, in microseconds."""
 
 OURS = frozenset((*PACKAGES, "cluster_playground"))
 """These packages are shared even if a script is beside them."""
@@ -107,7 +105,8 @@ class Surroundings:
 
     def _neighbours(self) -> dict[str, ModuleType]:
         """The loaded modules that come from the script's folder."""
-        found = [(name, each) for name, each in list(sys.modules.items()) if name.partition(".")[0] in self.beside]
+        # Listing the items makes tuples, so the collector may run a finalizer that imports. A copy makes no objects.
+        found = [(name, each) for name, each in sys.modules.copy().items() if name.partition(".")[0] in self.beside]
         return {name: each for name, each in found if self._is_beside(name, each)}
 
     def _is_beside(self, name: str, module: ModuleType) -> bool:

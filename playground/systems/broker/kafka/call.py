@@ -88,7 +88,8 @@ class Context(NamedTuple):
 
     def address(self, broker: str) -> Fields:
         """Where this client finds a broker."""
-        return {"node_id": self.brokers.id_of(broker), "host": self.host, "port": self.brokers.ports[broker]}
+        host = broker if self.host in self.brokers.ports else self.host  # A simulated program knows nodes by name.
+        return {"node_id": self.brokers.id_of(broker), "host": host, "port": self.brokers.ports[broker]}
 
     def leader(self, leader: str, epoch: int) -> Fields:
         """The leader that a refused client should try, without waiting for new metadata (KIP-951); empty if unknown."""

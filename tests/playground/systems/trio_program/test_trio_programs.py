@@ -21,7 +21,7 @@ from playground.session.cluster import run as run_trio
 from playground.session.digest import Digest
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
-from playground.systems.trio_program.settings import CONSENT
+from playground.systems.program.settings import CONSENT
 
 ECHO = """
 async def echo(stream):
@@ -144,11 +144,11 @@ def test_the_tasks_of_a_test_use_the_same_network_and_come_back_after_a_crash() 
 
 def test_time_is_the_nodes_own() -> None:
     server = """
-    began = time.time()
+    began, booted = time.time(), time.monotonic()
     await trio.to_thread.run_sync(sum, range(100_000))
     await trio.sleep(1)
     time.sleep(100)
-    print(round(time.monotonic()), round(time.time() - began))
+    print(round(time.monotonic() - booted), round(time.time() - began))
     """
     assert printed(scenario(server, steps="pause n1\nskew n1 7s\nat 5s resume n1\nwait 200s")) == ["105 112"]
 

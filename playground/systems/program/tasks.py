@@ -17,8 +17,9 @@ import trio
 
 from nodes.host import Host
 from nodes.observation import Observation, Turn, Watch
-from playground.systems.trio_program.machine import Flush, ProgramMachine
-from playground.systems.trio_program.sockets import Interface, Socket
+from playground.systems.program.machine import ProgramMachine
+from playground.systems.program.trio_sockets import Interface, Socket
+from playground.systems.program.views import Flush
 
 
 class TaskSockets(trio.abc.SocketFactory, trio.abc.HostnameResolver):

@@ -53,4 +53,20 @@ class Datagram(Record, frozen=True):
     data: bytes
 
 
+class Dial(Record, frozen=True):
+    """A program of the service `caller` connects to a simulated system. This never leaves the program's node."""
+
+    call: int
+    caller: str
+    service: str
+    server: str
+
+
+class Dialled(Record, frozen=True):
+    """The answer to a `Dial`: the gateway's number for the connection, or 0 if it was refused."""
+
+    call: int
+    connection: int
+
+
 PACKETS = (Syn, Data, Fin, Ack, Reset, Datagram)

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from nodes.dice import Dice
-from playground.systems.trio_program.transport import BUFFER, GIVE_UP, LARGEST, Endpoint, Transport
+from playground.systems.program.transport import BUFFER, GIVE_UP, LARGEST, Endpoint, Transport
 
 STEP = 50_000
 

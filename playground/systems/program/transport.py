@@ -9,11 +9,12 @@ from __future__ import annotations
 
 import errno
 from collections import deque
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from algorithms.machine import Send
 from nodes.dice import Dice
-from playground.systems.trio_program.packets import Ack, Data, Datagram, Fin, Reset, Segment, Syn
+from playground.systems.program.packets import Ack, Data, Datagram, Fin, Reset, Segment, Syn
 
 LARGEST = 1_400
 """Bytes in one segment."""
@@ -215,11 +216,12 @@ class Transport:
         for connection in self.connections.values():
             connection.check_timeout(now)
 
-    def output(self, now: int) -> list[Send]:
-        """The packets to send now. Connections that are over are forgotten."""
+    def output(self, now: int, only: Iterable[Connection] | None = None) -> list[Send]:
+        """The packets to send now, of all connections or `only` of some. Connections that are over are forgotten."""
         sends, self._outbox = self._outbox, []
-        for key, connection in list(self.connections.items()):
-            sends += [Send(connection.peer.node, segment) for segment in connection.output(now)]
+        for connection in list(self.connections.values()) if only is None else only:
+            for segment in connection.output(now):
+                sends.append(Send(connection.peer.node, segment))
             if connection.is_over:
-                del self.connections[key]
+                self.connections.pop((connection.peer.node, connection.port, connection.number), None)
         return sends

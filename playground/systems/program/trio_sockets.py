@@ -1,6 +1,7 @@
 """Trio's sockets and name resolution on a simulated node, through Trio's hooks for virtual networks.
 
-Every node has its name and one IPv4 address. Errors are the `OSError`s that Linux raises in the same situation.
+The tasks of a test use them, and the programs of stored runs that share the playground's process. Every node has its
+name and one IPv4 address. Errors are the `OSError`s that Linux raises in the same situation.
 """
 
 from __future__ import annotations
@@ -9,9 +10,8 @@ import errno
 import os
 import socket
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from copy import copy
-from ipaddress import IPv4Address
 from itertools import chain, count
 from typing import Any, Self
 
@@ -19,7 +19,7 @@ import trio
 from trio.lowlevel import Abort, Task
 
 from nodes.dice import Dice
-from playground.systems.trio_program.transport import BUFFER, Connection, Endpoint, Transport
+from playground.systems.program.transport import BUFFER, Connection, Endpoint, Transport
 
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
 EPHEMERAL = range(32_768, 61_000)
@@ -30,12 +30,6 @@ FIRST_DESCRIPTOR = 1 << 30
 Address = tuple[str, int]
 
 
-def addresses(nodes: Iterable[str], clients: Iterable[str]) -> dict[str, str]:
-    """By name: servers have 10.0.0.1 and those after it, clients 10.1.0.1 and those after it."""
-    ranges = (nodes, IPv4Address("10.0.0.1")), (clients, IPv4Address("10.1.0.1"))
-    return {name: str(first + number) for names, first in ranges for number, name in enumerate(names)}
-
-
 def _error(number: int) -> OSError:
     return OSError(number, os.strerror(number))
 
@@ -43,9 +37,9 @@ def _error(number: int) -> OSError:
 class Interface(trio.abc.SocketFactory, trio.abc.HostnameResolver):
     """The network as one life of the node `name` sees it. `hosts` has the address of each node."""
 
-    def __init__(self, name: str, hosts: Mapping[str, str], dice: Dice) -> None:
+    def __init__(self, name: str, hosts: Mapping[str, str], dice: Dice, transport: Transport | None = None) -> None:
         self.name, self.hosts, self._dice = name, hosts, dice
-        self.transport = Transport(dice)
+        self.transport = transport or Transport(dice)
         self.bound: dict[tuple[int, int], Socket] = {}
         """By type and port."""
         self.descriptors = count(FIRST_DESCRIPTOR)

@@ -1,0 +1,274 @@
+"""What a program and its machine tell each other. Both sides import this module, so it imports little.
+
+A stream is a TCP connection to another node. Those that the program opens have odd numbers, and those that it accepts
+have even ones. Times are microseconds.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from typing import Literal, NamedTuple
+
+import msgspec
+
+from algorithms.machine import Record
+
+STDOUT, STDERR = "program.stdout", "program.stderr"
+"""The `rule` of the notes that hold a program's output."""
+
+WINDOW = 65_536
+"""Bytes of a stream that one side may pass on before the other has made `Room`."""
+
+EPOCH = 1_767_225_600_000_000
+"""What a correct wall clock shows when a run begins: the start of 2026."""
+
+FOLDER, NOTHING = 0, -1
+"""In place of the number of a file: a folder, and a name that has been removed."""
+
+Value = str | int | float | bool | None
+
+
+class Launch(NamedTuple):
+    """What a node runs at each boot; without `arguments`, nothing."""
+
+    node: str
+    arguments: tuple[str, ...]
+    timeout: int = 0
+    """After this time a request is cancelled. It is 0 on servers, which get no requests."""
+    variables: tuple[str, ...] = ()
+    """As in `NAME=value`."""
+    service: str = ""
+    seed: str = ""
+    folder: str = ""
+    """Where `-m` looks for a module first."""
+    addresses: Mapping[str, str] = {}
+    """By node: its IP address."""
+    aliases: Mapping[str, str] = {}
+    """By a further host name: its node."""
+    served: Mapping[int, str] = {}
+    """By port: the simulated system that `servers` offer there."""
+    servers: tuple[str, ...] = ()
+    libraries: tuple[str, ...] = ()
+    """The modules that are imported ahead of the program."""
+    start: int = 0
+    restart: int = 0
+    shuffle_tasks: bool = False
+    compute_limit: int = 0
+    is_for_trio: bool = False
+    """Whether the service is a `trio_program`. Its requests run under Trio, whose clock starts at 0; it starts in the
+    turn of the boot; and its packets wait for its disk."""
+
+
+def script_of(arguments: tuple[str, ...]) -> str:
+    """What messages call the program with this command line: `server.py`, or the name of a module."""
+    return arguments[1] if arguments[0] == "-m" else os.path.basename(arguments[0])
+
+
+class Files(NamedTuple):
+    """What programs have written on a node. A path is relative if it is inside the folder in which they start."""
+
+    names: dict[str, int]
+    """By path: the number of its file, `FOLDER` or `NOTHING`."""
+    contents: dict[int, bytearray]
+
+
+# ---------------------------------------------------------------- changes of files, which the disk keeps
+
+
+class Renamed(Record, frozen=True):
+    """These paths change at once, as in `Files.names`."""
+
+    names: tuple[tuple[str, int], ...]
+
+
+class Wrote(Record, frozen=True):
+    """Bytes were written to a file."""
+
+    file: int
+    offset: int
+    data: bytes
+
+
+class Resized(Record, frozen=True):
+    """A file was cut off, or filled up with zeros."""
+
+    file: int
+    size: int
+
+
+class Flushed(Record, frozen=True):
+    """The earlier changes of this file's content survive a power loss."""
+
+    file: int
+
+
+Change = Renamed | Wrote | Resized | Flushed
+
+
+def change_content(content: bytearray, change: Wrote | Resized) -> None:
+    """Carry out a change. A gap before new bytes is filled with zeros."""
+    start = change.offset if isinstance(change, Wrote) else change.size
+    content += bytes(max(0, start - len(content)))
+    if isinstance(change, Wrote):
+        content[start : start + len(change.data)] = change.data
+    else:
+        del content[start:]
+
+
+# ---------------------------------------------------------------- in both directions
+
+
+class Message(msgspec.Struct, tag=True, array_like=True, gc=False):
+    """A call of the program, or news for it."""
+
+
+class Bytes(Message):
+    """The next bytes of a stream."""
+
+    stream: int
+    data: bytes
+
+
+class End(Message):
+    """No more bytes follow in this direction."""
+
+    stream: int
+
+
+class Room(Message):
+    """So many more bytes may be passed on."""
+
+    stream: int
+    size: int
+
+
+class Packet(Message):
+    """A datagram between the own `port` and a port of another node."""
+
+    port: int
+    node: str
+    peer_port: int
+    data: bytes
+
+
+class Sync(Message):
+    """Asks to make the changes so far durable. It comes back when they are."""
+
+    number: int
+
+
+# ---------------------------------------------------------------- calls of the program
+
+
+class Port(Message):
+    """Opens a port to other nodes, or closes it."""
+
+    port: int
+    is_tcp: bool
+    is_open: bool
+
+
+class Connect(Message):
+    """Opens a stream from the own `port`."""
+
+    stream: int
+    port: int
+    node: str
+    peer_port: int
+
+
+class Close(Message):
+    """Closes a stream, in an orderly way or with a reset."""
+
+    stream: int
+    is_reset: bool
+
+
+class Store(Message):
+    """Passes a change to the disk."""
+
+    change: Change
+
+
+class Print(Message):
+    """One line of output."""
+
+    rule: str
+    line: str
+
+
+class Offer(Message):
+    """The commands for which a client's script has functions."""
+
+    functions: tuple[str, ...]
+
+
+class Reply(Message):
+    """Ends a request. `value` is the result, or the reason why there is none."""
+
+    request_id: int
+    outcome: Literal["Ok", "Failed", "Unknown"]
+    value: Value
+
+
+class Exit(Message):
+    """The program has ended. `failure` says what ended it, unless all went well."""
+
+    failure: str
+
+
+class Refuse(Message):
+    """The program has tried something that cannot be simulated, which ends the run."""
+
+    sentence: str
+
+
+# ---------------------------------------------------------------- news for the program
+
+
+class Accepted(Message):
+    """Another node has opened a stream to a listening port."""
+
+    stream: int
+    port: int
+    node: str
+    peer_port: int
+
+
+class Connected(Message):
+    """The stream that the program has asked for is open."""
+
+    stream: int
+
+
+class Broken(Message):
+    """A stream has failed with this `errno`."""
+
+    stream: int
+    error: int
+
+
+class Request(Message):
+    """Asks to call a function of a client's script."""
+
+    request_id: int
+    function: str
+    arguments: tuple[Value, ...]
+
+
+class Terminated(Message):
+    """The program gets SIGTERM."""
+
+
+Call = Bytes | End | Room | Packet | Sync | Port | Connect | Close | Store | Print | Offer | Reply | Exit | Refuse
+News = Bytes | End | Room | Packet | Sync | Accepted | Connected | Broken | Request | Terminated
+
+Question = tuple[int, int, list[News]]
+"""The time since the node's boot, its wall clock, and what has happened."""
+Result = tuple[int | None, list[Call]]
+"""When the program's next timeout runs out, in the time since the boot, and what it has done."""
+
+encode = msgspec.msgpack.Encoder().encode
+decode_question = msgspec.msgpack.Decoder(Question).decode
+decode_result = msgspec.msgpack.Decoder(Result).decode

@@ -1,0 +1,120 @@
+"""How programs fit into a cluster: their nodes' gateways, and the addresses and variables that they are given."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from ipaddress import IPv4Address
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from playground.io.escaping import brief
+from playground.io.fresh.libraries import HARMLESS, libraries_of
+from playground.io.tables import Table
+from playground.session.plugin.registry import system_of
+from playground.session.spec import ClientSpec
+from playground.systems.program.calls import Launch
+from playground.systems.program.settings import ClientSettings, ServerSettings, programs, scripts
+
+if TYPE_CHECKING:
+    from playground.session.plugin.adapter import Adapter
+    from playground.session.spec import ServiceSpec, Spec
+
+ADMIN = "admin"
+
+
+def addresses(nodes: Iterable[str], clients: Iterable[str]) -> dict[str, str]:
+    """By name: servers have 10.0.0.1 and those after it, clients 10.1.0.1 and those after it."""
+    ranges = (nodes, IPv4Address("10.0.0.1")), (clients, IPv4Address("10.1.0.1"))
+    return {name: str(first + number) for names, first in ranges for number, name in enumerate(names)}
+
+
+def served(spec: Spec) -> dict[int, tuple[str, Adapter]]:
+    """By port: the service that programs find there on every server. A second one of a protocol gets the next port."""
+    found: dict[int, tuple[str, Adapter]] = {}
+    for service in spec.services if spec.gateways else ():
+        if (system := system_of(service.kind)).adapter:
+            adapter = system.load_adapter()
+            port = next(each for each in range(adapter.port, 1 << 16) if each not in found)
+            found[port] = service.name, adapter
+    return found
+
+
+def complete(table: Table, service: ServiceSpec, spec: Spec) -> Spec:
+    """Give a gateway to each client that has a program, if the cluster has a system that real clients can reach."""
+    assert isinstance(service.settings, ServerSettings), "These are the system's settings."
+    for each in service.settings.hosts:
+        if not all(alias := _alias(each)) or alias[1] not in (*spec.nodes, *spec.clients):
+            sentence = f'each of "hosts" is a name and its node, like "db: {spec.nodes[0]}", not "{brief(each)}"'
+            raise table.table(service.name).wrong("hosts", sentence)
+    running = [each for each in spec.clients if getattr(service.client_settings(each), "program", "")]
+    if set(running) <= set(spec.gateways) or not any(system_of(each.kind).adapter for each in spec.services):
+        return spec
+    if spec.clients[0] in running:
+        spec = _with_admin(spec)
+    gateways = tuple(each for each in spec.clients if each in (*running, *spec.gateways))
+    return replace(spec, gateways=gateways, services=tuple(_for_real_clients(table, each) for each in spec.services))
+
+
+def _alias(text: str) -> tuple[str, str]:
+    name, _, node = text.partition(":")
+    return name.strip(), node.strip()
+
+
+def _with_admin(spec: Spec) -> Spec:
+    """The first client carries out the scenario's commands, which a gateway cannot. So a new one takes that place."""
+    name = next(each for number in range(1_000) if (each := f"{ADMIN}{number or ''}") not in spec.nodes + spec.clients)
+    services = [
+        replace(each, special=(ClientSpec(name, replace(each.client, program="")), *each.special))
+        if isinstance(each.client, ClientSettings) and each.client.program
+        else each
+        for each in spec.services
+    ]
+    return replace(spec, clients=(name, *spec.clients), services=tuple(services))
+
+
+def _for_real_clients(table: Table, service: ServiceSpec) -> ServiceSpec:
+    """The service with the limits of the real system, such as its longest session, unless the scenario states them."""
+    if not (system := system_of(service.kind)).adapter:
+        return service
+    stated = table.values.get(service.name, {})
+    usual = {name: value for name, value in system.load_adapter().settings.items() if name not in stated}
+    return replace(service, settings=replace(service.settings, **usual))
+
+
+def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Launch:
+    """The launch with all that follows from the cluster."""
+    settings, ports = service.settings, served(spec) if launch.node in spec.gateways else {}
+    assert isinstance(settings, ServerSettings), "These are the system's settings."
+    aliases = {name: spec.nodes[0] for own, adapter in ports.values() for name in (own, adapter.protocol)}
+    return launch._replace(
+        variables=(*_variables(launch.node, spec, ports), *settings.env, *launch.variables),
+        service=service.name,
+        seed=seed,
+        addresses=addresses(spec.nodes, spec.clients),
+        aliases=aliases | dict(map(_alias, settings.hosts)),
+        served={port: name for port, (name, _) in ports.items()},
+        servers=spec.nodes,
+        libraries=_libraries(service) if launch.arguments else (),
+        start=settings.start,
+        restart=settings.restart,
+        shuffle_tasks=settings.shuffle_tasks,
+        compute_limit=settings.compute_limit,
+    )
+
+
+def _variables(node: str, spec: Spec, ports: dict[int, tuple[str, Adapter]]) -> list[str]:
+    """The addresses have the names that `playground serve` gives them."""
+    found = {"PLAYGROUND_SIMULATED": "1", "PLAYGROUND_NODE": node, "PLAYGROUND_NODES": ",".join(spec.nodes)}
+    for port, (service, adapter) in ports.items():
+        hosts = [f"{each}:{port}" for each in spec.nodes]
+        found = adapter.environment(hosts) | found
+        found[f"PLAYGROUND_{service.upper()}_HOSTS"] = ",".join(hosts)
+    return [f"{name}={value}" for name, value in found.items()]
+
+
+def _libraries(service: ServiceSpec) -> tuple[str, ...]:
+    """Those of all its programs, which then share one warm parent."""
+    modules = (each.split()[1] for each in programs(service) if each.startswith("-m "))
+    imported = (name for each in dict.fromkeys(scripts(service)) for name in libraries_of(str(each)))
+    return tuple(sorted({*imported, *(each for each in modules if each in HARMLESS)}))

@@ -1,0 +1,56 @@
+"""Sentences about what has ended a program, with the place in its own code."""
+
+from __future__ import annotations
+
+import os
+import sysconfig
+from collections.abc import Iterable
+from functools import cache
+
+Frame = tuple[str, int]
+"""A file and a line."""
+
+ALTERNATIVE = 'to test it in real time, use "playground serve"'
+
+
+def first_of(error: BaseException) -> BaseException:
+    """The exception itself, or the first one in a group."""
+    return first_of(error.exceptions[0]) if isinstance(error, BaseExceptionGroup) else error
+
+
+def sentence(error: BaseException) -> str:
+    """The exception's type, and the first line of its message."""
+    return f"{type(error).__name__}: {error}".partition("\n")[0].removesuffix(": ")
+
+
+def place(frames: Iterable[Frame]) -> str:
+    """The innermost (last) frame of the program's own code, as ` (server.py, line 5)`.
+
+    A library's thread has no such frame, so for that it is the innermost one of the library.
+    """
+    outside = [each for each in frames if not _is_ours(each[0])]
+    if own := [each for each in outside if is_own(each[0])]:
+        return f" ({os.path.basename(own[-1][0])}, line {own[-1][1]})"
+    if installed := [each for each in outside if _is_installed(each[0])] or outside:
+        file, line = installed[-1]
+        return f" ({os.path.basename(os.path.dirname(file))}/{os.path.basename(file)}, line {line})"
+    return ""
+
+
+def is_own(file: str) -> bool:
+    """Whether the file is the program's, and not part of Python, of an installed library or of the playground."""
+    return not (_is_ours(file) or _is_installed(file) or file.startswith(_standard_library()))
+
+
+def _is_installed(file: str) -> bool:
+    return "site-packages" in file or "dist-packages" in file
+
+
+def _is_ours(file: str) -> bool:
+    package = __file__.removesuffix(os.path.join("systems", "program", "failures.py"))
+    return file.startswith(("<", package, os.path.join(os.path.dirname(package[:-1]), "cluster_playground", "")))
+
+
+@cache
+def _standard_library() -> str:
+    return os.path.join(sysconfig.get_path("stdlib"), "")

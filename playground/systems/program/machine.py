@@ -1,0 +1,278 @@
+"""A node's kernel as a machine: packets, timers and requests in, effects out, and a program in between."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any
+
+from msgspec.structs import astuple
+
+from algorithms.lives import Life, Uptime, next_life
+from algorithms.machine import (
+    Answer,
+    Asked,
+    CancelTimer,
+    Effect,
+    Event,
+    Failed,
+    Note,
+    Ok,
+    Received,
+    Record,
+    Save,
+    Saved,
+    Send,
+    SetTimer,
+    Terminate,
+    TimerFired,
+    Unknown,
+    WallClock,
+)
+from nodes.dice import Dice
+from playground.systems.program import calls
+from playground.systems.program.calls import EPOCH, Launch, News, script_of
+from playground.systems.program.disk import Journal
+from playground.systems.program.network import Network
+from playground.systems.program.packets import Datagram, Segment
+from playground.systems.program.process import Process
+from playground.systems.program.views import FUNCTIONS, ClientView, Flush, ProgramView
+
+if TYPE_CHECKING:
+    from playground.systems.program.trio_sockets import Interface
+
+SLEEP, RETRANSMIT, START, REQUEST = "sleep", "retransmit", "start", "request "
+"""The timers. That of a request ends with its id."""
+
+
+class Durable(Record, frozen=True):
+    """A message of the machine to itself, which waits for the disk. It answers the `Sync` of this number in the run
+    `start` of the program; 0 stands for the boot."""
+
+    start: int
+    number: int
+
+
+class ProgramMachine(WallClock):
+    """The machine of one life of a node. Its times are microseconds since the boot."""
+
+    def __init__(self, launch: Launch) -> None:
+        self.failure = ""
+        """What has ended the program, if that was an exception or an exit code other than 0."""
+        self._launch = launch
+        self._role = "running" if launch.arguments else "idle"
+        self._uptime, self._now, self._wall = Uptime(), 0, EPOCH
+        self._news: list[News] = []
+        self._effects: list[Effect] = []
+        self._timers: dict[str, int] = {}
+        self._process: Process | None = None
+        self._starts = 0
+        self._due: int | None = None
+        """When the program's next timeout runs out."""
+        self._functions: tuple[str, ...] = ()
+        self._asked: dict[int, Record] = {}
+        """By request that has no answer yet: its command."""
+        self._outcomes: Counter[type] = Counter()
+
+    def handle(self, event: Event, now: int) -> Sequence[Effect]:
+        """Take one turn. Raises Refused."""
+        self._now, self._wall = max(self._now, self._uptime.read(now)), EPOCH + now + self.wall_offset
+        if type(event) is Received:
+            self._receive(event.source, event.message)
+        elif type(event) is TimerFired:
+            self._on_timer(event.name)
+        elif type(event) is Asked:
+            self._on_request(event.request_id, event.command)
+        else:
+            self._boot(event.saved, now)
+        self._run()
+        effects = self._effects.copy()
+        self._effects.clear()
+        return effects
+
+    # ------------------------------------------------------------ events
+
+    def _boot(self, saved: Saved, now: int) -> None:
+        life = next_life(saved, now)
+        self._seed = f"{self._launch.seed} {self._launch.node} {life}"
+        self._network = Network(self._launch, Dice(self._seed, "network"), self._news, self._effects)
+        self._journal = Journal(saved)
+        self._effects += [Save("life", Life(life)), *self._journal.recover()]
+        if not self._launch.arguments:
+            return
+        if now < self._launch.start:
+            self._set(START, self._launch.start - now)
+        elif self._launch.is_for_trio:
+            self._start()
+        else:  # Checkers are appointed after the first boot, and must see all of its output.
+            self._effects.append(Send(self._launch.node, Durable(0, 0)))
+
+    def _start(self) -> None:
+        self._starts += 1
+        self._process = self._new_process(f"{self._seed} {self._starts}")
+        self._role, self._due = "running", self._now
+        self._exchange(self._process)  # The script defines its functions before it is asked for any.
+        for request_id, command in self._asked.items():
+            self._pass_on(request_id, command)
+
+    def _new_process(self, seed: str) -> Process:
+        return Process(self._launch, seed, self._journal.files())
+
+    def _receive(self, source: str, message: Record) -> None:
+        if isinstance(message, Segment):
+            self._network.receive(source, message, self._now)
+        elif type(message) is Datagram:
+            self._network.receive_datagram(source, message, self._now)
+        elif type(message) is not Durable:
+            self._network.hear(message)
+        elif not message.start:
+            self._start()
+        elif message.start == self._starts:
+            self._news.append(calls.Sync(message.number))
+
+    def _on_timer(self, name: str) -> None:
+        self._now = max(self._now, self._timers.pop(name))  # A clock that drifts may round down.
+        if name == RETRANSMIT:
+            self._network.transport.check_timeouts(self._now)
+            self._network.touch_all()
+        elif name == START:
+            self._start()
+        elif name != SLEEP:
+            self._answer(int(name.removeprefix(REQUEST)), Unknown("no answer in time"))
+
+    def _on_request(self, request_id: int, command: Record) -> None:
+        if type(command) is Flush:
+            self._network.touch_all()
+            self._effects.append(Answer(request_id, command))
+            return
+        self._asked[request_id] = command
+        if self._role != "running":
+            is_done = type(command) is Terminate
+            self._answer(request_id, Ok() if is_done else Failed(f"no program is running on {self._launch.node}"))
+            return
+        if type(command) is not Terminate:
+            self._set(f"{REQUEST}{request_id}", self._now + self._launch.timeout)
+        if self._process is not None:
+            self._pass_on(request_id, command)
+
+    def _pass_on(self, request_id: int, command: Record) -> None:
+        if type(command) is Terminate:
+            self._news.append(calls.Terminated())
+        else:
+            self._news.append(calls.Request(request_id, FUNCTIONS[type(command)], astuple(command)))
+
+    # ------------------------------------------------------------ the program
+
+    def _run(self) -> None:
+        """Let the program continue for as long as there is news, which sending its bytes may make."""
+        while True:
+            if self._process is not None and (self._news or (self._due is not None and self._due <= self._now)):
+                self._exchange(self._process)
+            retry_at = self._network.flush(self._now)
+            if retry_at is not None and retry_at < self._timers.get(RETRANSMIT, retry_at + 1):
+                self._set(RETRANSMIT, retry_at)  # A timer that comes too early costs less than moving it in each turn.
+            if self._process is None or not self._news:
+                break
+        self._news.clear()
+        if self._due != self._timers.get(SLEEP):
+            self._set(SLEEP, self._due)
+
+    def _exchange(self, process: Process) -> None:
+        self._due, made = process.ask((self._now, self._wall, self._news))
+        self._news.clear()
+        for call in made:
+            if (handler := NETWORK.get(type(call))) is not None:
+                handler(self._network, call)
+            else:
+                self._carry_out(process, call)
+        if self._journal.has_news:
+            self._effects.append(self._journal.write(sync=False))
+
+    def _carry_out(self, process: Process, call: calls.Call) -> None:
+        match call:
+            case calls.Print(rule, line):
+                self._effects.append(Note(line, rule=rule))
+            case calls.Store(change):
+                self._journal.add(change)
+            case calls.Sync(number):
+                self._effects += [
+                    self._journal.write(sync=True),
+                    Send(self._launch.node, Durable(self._starts, number)),
+                ]
+            case calls.Offer(functions):
+                self._functions = functions
+            case calls.Reply(request_id, outcome, value):
+                kind = Failed if outcome == "Failed" else Unknown
+                self._answer(request_id, Ok(value) if outcome == "Ok" else kind(str(value)))
+            case calls.Exit(failure):
+                self._end(failure)
+            case calls.Refuse(sentence):
+                raise process.refusal(sentence)
+
+    def _end(self, failure: str) -> None:
+        """A supervisor makes up for a crash, but not for a failed `assert`, which is a check of the program's own."""
+        self._process, self._due = None, None
+        self._role = "failed" if failure else "ended"
+        self._network.close_all()
+        self._effects.append(Note(f"the program has failed: {failure}" if failure else "the program has ended"))
+        is_stopped = any(type(each) is Terminate for each in self._asked.values())
+        if failure and self._launch.restart and not is_stopped and not failure.startswith(AssertionError.__name__):
+            self._set(START, self._now + self._launch.restart)
+        else:
+            self.failure = failure
+        for request_id, command in list(self._asked.items()):
+            self._answer(request_id, Ok() if type(command) is Terminate else Unknown("the program has ended"))
+
+    def _answer(self, request_id: int, outcome: Record) -> None:
+        if self._asked.pop(request_id, None) is not None:
+            self._outcomes[type(outcome)] += 1
+            self._set(f"{REQUEST}{request_id}", None)
+            self._effects.append(Answer(request_id, outcome))
+
+    def _set(self, timer: str, due: int | None) -> None:
+        if due is not None:
+            self._timers[timer], wait = due, max(0, due - self._now)
+            self._effects.append(SetTimer(timer, wait, wait))
+        elif self._timers.pop(timer, None) is not None:
+            self._effects.append(CancelTimer(timer))
+
+    # ------------------------------------------------------------ looking
+
+    @property
+    def is_starting(self) -> bool:
+        """Whether it has a program that has not run yet."""
+        return self._role == "running" and self._process is None
+
+    @property
+    def interface(self) -> Interface:
+        """The node's network for the tasks of a test."""
+        from playground.systems.program.trio_sockets import Interface  # It loads Trio, which only tests need.
+
+        launch = self._launch
+        return Interface(launch.node, launch.addresses, Dice(self._seed, "tasks"), self._network.transport)
+
+    def view(self) -> ProgramView:
+        """The state of the program and its sockets."""
+        launch = self._launch
+        if not hasattr(self, "_network"):  # Another service of the node is booting first.
+            return ProgramView()
+        transport = self._network.transport
+        ports = (*(f"tcp/{each}" for each in transport.backlogs), *(f"udp/{each}" for each in transport.mailboxes))
+        if not launch.arguments:
+            return ProgramView(self._role, self._network.count, ports)
+        facts = self._role, self._network.count, ports, script_of(launch.arguments), self.failure
+        if not launch.timeout:
+            return ProgramView(*facts)
+        ended = self._outcomes
+        return ClientView(*facts, self._functions, ended[Ok], len(self._asked), ended[Failed], ended[Unknown])
+
+
+NETWORK: dict[type, Callable[[Network, Any], None]] = {
+    calls.Bytes: Network.write,
+    calls.Room: Network.make_room,
+    calls.End: Network.end,
+    calls.Close: Network.close,
+    calls.Connect: Network.connect,
+    calls.Port: Network.open_port,
+    calls.Packet: Network.post,
+}

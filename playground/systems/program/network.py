@@ -1,0 +1,234 @@
+"""The network of a node's kernel: it turns a program's calls into packets, and packets into news for the program.
+
+A stream to another program is a connection of `transport`. One to a simulated system is a line to the node's gateway.
+"""
+
+from __future__ import annotations
+
+import errno
+from collections import deque
+
+from algorithms.machine import Answer, Effect, Record, Send
+from nodes.dice import Dice
+from playground.serving.gateway import OUTSIDE, HungUp, Written
+from playground.session.language.sockets import SocketData, SocketEnded, SocketReset
+from playground.systems.program.calls import (
+    WINDOW,
+    Accepted,
+    Broken,
+    Bytes,
+    Close,
+    Connect,
+    Connected,
+    End,
+    Launch,
+    News,
+    Packet,
+    Port,
+    Room,
+)
+from playground.systems.program.packets import Datagram, Dial, Dialled, Segment
+from playground.systems.program.transport import Connection, Endpoint, Transport
+
+
+class Stream:
+    """What the program knows of a connection of the transport."""
+
+    def __init__(self, number: int, connection: Connection) -> None:
+        self.number, self.connection = number, connection
+        self.room = WINDOW
+        """Bytes that the program may still be given."""
+        self.unpaid = 0
+        """Bytes that it has written, and for which it has not got new room."""
+        self.is_open, self.has_ended, self.is_broken = connection.is_established, False, False
+
+    def report(self, news: list[News]) -> None:
+        """Add what has changed."""
+        connection = self.connection
+        if not self.is_open and connection.is_established:
+            self.is_open = True
+            news.append(Connected(self.number))
+        if connection.unread and self.room > 0:
+            data = bytes(connection.unread[: self.room])
+            del connection.unread[: self.room]
+            self.room -= len(data)
+            news.append(Bytes(self.number, data))
+        if connection.has_peer_ended and not connection.unread and not self.has_ended:
+            self.has_ended = True
+            news.append(End(self.number))
+        if connection.error and not self.is_broken:
+            self.is_broken = True
+            news.append(Broken(self.number, connection.error))
+        if (sent := self.unpaid - len(connection.unsent)) >= WINDOW // 4:
+            self.unpaid -= sent
+            news.append(Room(self.number, sent))
+
+
+class Line:
+    """A stream to a simulated system. `connection` is 0 until the switchboard has answered."""
+
+    def __init__(self, stream: int) -> None:
+        self.stream, self.connection, self.unpaid = stream, 0, 0
+
+
+class Network:
+    """It adds to the lists `news` and `effects`, which the machine empties. Times are microseconds since the boot."""
+
+    def __init__(self, launch: Launch, dice: Dice, news: list[News], effects: list[Effect]) -> None:
+        self.transport = Transport(dice)
+        self._launch, self._news, self._effects = launch, news, effects
+        self._ports: dict[tuple[bool, int], None] = {}
+        """The program's open ports, each after whether it is for TCP. The tasks of a test may have others."""
+        self._streams: dict[int, Stream] = {}
+        self._by_connection: dict[Connection, Stream] = {}
+        self._touched: dict[Connection, None] = {}
+        """The connections that may have something to send. Looking at all of them in each turn would take long."""
+        self._lines: dict[int, Line] = {}
+        """By stream."""
+        self._dialling: dict[int, Line] = {}
+        self._connected: dict[int, Line] = {}
+        """By the gateway's number."""
+        self._accepted = self._dialled = 0
+
+    @property
+    def count(self) -> int:
+        """How many connections there are."""
+        return len(self.transport.connections) + len(self._connected)
+
+    # ------------------------------------------------------------ calls of the program
+
+    def open_port(self, call: Port) -> None:
+        table = self.transport.backlogs if call.is_tcp else self.transport.mailboxes
+        if call.is_open:
+            self._ports[call.is_tcp, call.port], table[call.port] = None, deque()
+        else:
+            self._ports.pop((call.is_tcp, call.port), None)
+            table.pop(call.port, None)
+
+    def connect(self, call: Connect) -> None:
+        launch = self._launch
+        if call.peer_port in launch.served and call.node in launch.servers:
+            self._dialled += 1
+            self._lines[call.stream] = self._dialling[self._dialled] = Line(call.stream)
+            self._to_gateway(Dial(self._dialled, launch.service, launch.served[call.peer_port], call.node))
+        else:
+            self._add(call.stream, self.transport.connect(call.port, Endpoint(call.node, call.peer_port)))
+
+    def _add(self, number: int, connection: Connection) -> None:
+        self._streams[number] = self._by_connection[connection] = Stream(number, connection)
+        self._touched[connection] = None
+
+    def write(self, call: Bytes) -> None:
+        if (stream := self._streams.get(call.stream)) is not None:
+            stream.connection.unsent += call.data
+            stream.unpaid += len(call.data)
+            self._touched[stream.connection] = None
+        elif (line := self._lines.get(call.stream)) is not None:
+            self._to_gateway(SocketData(line.connection, call.data))
+            line.unpaid += len(call.data)
+            if line.unpaid >= WINDOW // 4:
+                self._news.append(Room(line.stream, line.unpaid))
+                line.unpaid = 0
+
+    def make_room(self, call: Room) -> None:
+        if (stream := self._streams.get(call.stream)) is not None:
+            stream.room += call.size
+            self._touched[stream.connection] = None
+
+    def end(self, call: End) -> None:
+        if (stream := self._streams.get(call.stream)) is not None:
+            stream.connection.is_ending = True
+            self._touched[stream.connection] = None
+        elif (line := self._lines.get(call.stream)) is not None:
+            self._to_gateway(SocketEnded(line.connection))
+
+    def close(self, call: Close) -> None:
+        if (stream := self._streams.pop(call.stream, None)) is not None:
+            connection = stream.connection
+            del self._by_connection[connection]
+            if not connection.is_over:
+                connection.close()
+                connection.error = errno.ECONNABORTED if call.is_reset else connection.error
+                self._touched[connection] = None
+        elif (line := self._lines.pop(call.stream, None)) is not None and line.connection in self._connected:
+            del self._connected[line.connection]
+            self._to_gateway((SocketReset if call.is_reset else SocketEnded)(line.connection))
+
+    def post(self, call: Packet) -> None:
+        self.transport.post(call.port, Endpoint(call.node, call.peer_port), call.data)
+
+    def close_all(self) -> None:
+        """Do what the operating system does when a program ends."""
+        for is_tcp, port in list(self._ports):
+            self.open_port(Port(port, is_tcp, False))
+        for number in (*self._streams, *self._lines):
+            self.close(Close(number, False))
+
+    def _to_gateway(self, message: Record) -> None:
+        self._effects.append(Answer(OUTSIDE, message))
+
+    # ------------------------------------------------------------ what arrives
+
+    def receive(self, source: str, segment: Segment, now: int) -> None:
+        """Take a segment from another node."""
+        transport, port = self.transport, segment.target_port
+        transport.receive(source, segment, now)
+        if (connection := transport.connections.get((source, port, segment.connection))) is None:
+            return
+        self._touched[connection] = None
+        if connection not in self._by_connection and (True, port) in self._ports and transport.backlogs[port]:
+            self._accepted += 2
+            self._add(self._accepted, transport.backlogs[port].popleft())
+            self._news.append(Accepted(self._accepted, port, source, segment.source_port))
+        if (stream := self._by_connection.get(connection)) is not None:
+            stream.report(self._news)
+
+    def receive_datagram(self, source: str, packet: Datagram, now: int) -> None:
+        if (False, packet.target_port) in self._ports:
+            self._news.append(Packet(packet.target_port, source, packet.source_port, packet.data))
+        else:
+            self.transport.receive(source, packet, now)
+
+    def hear(self, message: Record) -> None:
+        """Take a message of the switchboard."""
+        if type(message) is Dialled:
+            self._on_dialled(message)
+        elif (line := self._connected.get(getattr(message, "connection", 0))) is None:
+            return
+        elif type(message) is Written:
+            self._news.append(Bytes(line.stream, message.data))
+        else:  # The gateway has hung up or aborted, or the switchboard has reset the connection.
+            del self._connected[line.connection]
+            self._news.append(End(line.stream) if type(message) is HungUp else Broken(line.stream, errno.ECONNRESET))
+
+    def _on_dialled(self, answer: Dialled) -> None:
+        if (line := self._dialling.pop(answer.call, None)) is None:
+            return
+        if self._lines.get(line.stream) is not line:  # The program has given up meanwhile.
+            self._to_gateway(SocketReset(answer.connection))
+        elif answer.connection:
+            line.connection, self._connected[answer.connection] = answer.connection, line
+            self._news.append(Connected(line.stream))
+        else:
+            self._news.append(Broken(line.stream, errno.ECONNREFUSED))
+
+    # ------------------------------------------------------------ what leaves
+
+    def touch_all(self) -> None:
+        """Have the next `flush` look at every connection."""
+        self._touched = dict.fromkeys(self.transport.connections.values())
+
+    def flush(self, now: int) -> int | None:
+        """Send what can be sent. Returns the first time at which something of that may have to be sent again."""
+        touched, self._touched, retry_at = self._touched, {}, None
+        for each in self.transport.output(now, touched):
+            self._effects.append(each if self._launch.is_for_trio else Send(each.target, each.message, at_once=True))
+        for connection in touched:
+            if (stream := self._by_connection.get(connection)) is not None:
+                before = len(connection.unread)
+                stream.report(self._news)
+                if len(connection.unread) < before and not connection.is_over:
+                    self._touched[connection] = None  # The peer must learn of the room.
+            if connection.retry_at is not None and (retry_at is None or connection.retry_at < retry_at):
+                retry_at = connection.retry_at
+        return retry_at

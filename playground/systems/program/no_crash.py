@@ -1,0 +1,98 @@
+"""The checks that hold for any program: it does not fail, and its clients are served again once all is healed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from algorithms.machine import Failed, Ok, Unknown
+from nodes.observation import Observation, Turn
+from nodes.world import World
+from playground.checks.findings import Findings
+from playground.checks.verdict import CheckResult
+from playground.session.plugin.system import AllUp
+from playground.systems.program.views import ProgramView
+
+if TYPE_CHECKING:
+    from playground.session.session import Session
+
+NO_CRASH = "no-crash"
+RETRY = 250_000
+"""Virtual time between two reads that look whether the service is back, microseconds."""
+
+
+class NoCrash:
+    """Checks that no program ends with an exception, or with an exit code other than 0. It is also the watcher."""
+
+    names = (NO_CRASH,)
+    rules = 1
+
+    def __init__(self, world: World, service: str) -> None:
+        self._world, self._service, self._findings = world, service, Findings(world)
+        self._reported: dict[str, int] = {}
+        """By node: the last life whose failure was reported."""
+        for node in world.names:
+            self._examine(node)  # Judges are appointed after the first boot.
+
+    @property
+    def violations(self) -> tuple[str, ...]:
+        return self._findings.sentences()
+
+    def observe(self, observation: Observation) -> None:
+        if type(observation) is Turn and observation.service == self._service:
+            machine = self._world.machine(observation.node, self._service)
+            if getattr(machine, "failure", True):  # Making a view at each turn would take long.
+                self._examine(observation.node)
+
+    def _examine(self, node: str) -> None:
+        view, life = self._world.view(node, self._service), self._world.node(node).life
+        if isinstance(view, ProgramView) and view.failure and self._reported.get(node) != life:
+            self._reported[node] = life
+            self._findings.add(NO_CRASH, f"{view.program} has failed: {view.failure}", (node,))
+
+    def look(self, world: World) -> None:
+        """Nothing to do: a program fails in a turn."""
+
+    def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
+        return (self._findings.result(NO_CRASH, "no program ends with an exception"),)
+
+
+class Settling(AllUp):
+    """Waits until a `get` succeeds, if the first client has that function or a workload needs it.
+
+    Without this, clients that only ever fail would pass, because their history is linearizable.
+    """
+
+    def __init__(self, session: Session, service: str) -> None:
+        super().__init__(session, service)
+        self._session, self._service = session, service
+        self._request_id: int | None = None
+        self._asked_at, self._reason = -RETRY, "no answer"
+
+    @property
+    def _must_read(self) -> bool:
+        spec = self._session.spec
+        commands = getattr(self._world.view(spec.clients[0], self._service), "commands", ())
+        return "get" in commands or spec.work(self._service) is not None
+
+    def _starting(self) -> list[str]:
+        machines = ((name, self._world.machine(name, self._service)) for name in self._world.names)
+        return [name for name, machine in machines if getattr(machine, "is_starting", False)]
+
+    def look(self) -> str | None:
+        if self._starting():
+            return None
+        if not self._must_read:
+            return super().look()
+        if self._request_id is None and self._world.now >= self._asked_at + RETRY:
+            done = self._session.do(f"{self._service}: get k1", "the settle phase")
+            self._request_id, self._asked_at = done.request_id, self._world.now
+        outcome = self._session.outcome(self._request_id) if self._request_id is not None else None
+        if isinstance(outcome, Failed | Unknown):
+            self._request_id, self._reason = None, outcome.reason
+        return "a get succeeded" if isinstance(outcome, Ok) else None
+
+    def why_not(self) -> str:
+        if starting := self._starting():
+            return f"the program on {starting[0]} has not started"
+        return f"no get has succeeded: {self._reason}" if self._must_read else super().why_not()

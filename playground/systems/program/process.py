@@ -1,0 +1,72 @@
+"""The real process of a program, seen from its machine.
+
+A process cannot be pickled, and keyframes and forks pickle the world. So a copy holds only the questions that the
+program was asked, and asks a new process all of them again when it is first needed.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from nodes.world import Unsimulable
+from playground.io import fresh
+from playground.io.errors import BadInput
+from playground.systems.program.calls import Files, Launch, Question, Result, decode_result, encode, script_of
+from playground.systems.program.failures import ALTERNATIVE, place
+
+START = "playground.systems.program.runtime.start"
+FRAMES = 8
+"""How much of its stack is shown of a program that never waits."""
+
+
+class Refused(BadInput, Unsimulable):
+    """Raised when a program does something that cannot be simulated. It ends the run."""
+
+
+class Process:
+    """It starts with the first question, and is killed when this object is dropped."""
+
+    prepare = "prepare"
+    """The function of `runtime.start` that installs the stand-ins."""
+
+    def __init__(self, launch: Launch, seed: str, files: Files) -> None:
+        self._launch, self._seed, self._files = launch, seed, files
+        self._questions: list[bytes] = []
+        self._child: fresh.Child | None = None
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {**vars(self), "_child": None}
+
+    def ask(self, question: Question) -> Result:
+        """Let the program run until all its threads wait. Raises Refused."""
+        try:
+            self._child = child = self._child or self.start(self._launch)
+            self._questions.append(encoded := encode(question))
+            result: Result = decode_result(child.ask(encoded))
+        except fresh.Stuck as stuck:
+            raise self.refusal(self._why_stuck(stuck)) from None
+        except fresh.Ended as ended:
+            raise self.refusal(f"has ended in code that Python does not control ({ended}); {ALTERNATIVE}") from None
+        return result
+
+    def refusal(self, predicate: str) -> Refused:
+        """The error whose sentence goes on with `predicate` after the program's name."""
+        return Refused(f"{script_of(self._launch.arguments)} on {self._launch.node} {predicate}")
+
+    def start(self, launch: Launch) -> fresh.Child:
+        """A new real process that has been asked all questions so far."""
+        argument, patience = (launch, self._seed, self._files), launch.compute_limit / 1e6
+        child = fresh.start(f"{START}:main", argument, f"{START}:{self.prepare}", launch.libraries, patience)
+        for each in self._questions:
+            child.ask(each)
+        return child
+
+    def _why_stuck(self, stuck: fresh.Stuck) -> str:
+        where = place((file, line) for file, line, _ in stuck.stack)
+        frames = [each for each in stuck.stack if place([each[:2]])][-FRAMES:]
+        stack = "".join(f"\n  {file}, line {line}, in {function}" for file, line, function in frames)
+        limit = self._launch.compute_limit / 1e6
+        return (
+            f"has run for {limit:g} s without waiting{where}, so virtual time cannot pass; "
+            f'if it needs longer, raise "compute_limit"{stack}'
+        )

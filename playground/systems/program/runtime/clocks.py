@@ -1,0 +1,97 @@
+"""The node's clocks in the modules `time` and `datetime`."""
+
+from __future__ import annotations
+
+import ctypes
+import datetime
+import gc
+import time
+from collections.abc import Callable
+from itertools import count
+from typing import Any
+
+from playground.systems.program.runtime.scheduler import SCHEDULER, never
+from playground.systems.program.runtime.stand_ins import remove, replace
+
+UPTIME = 100_000_000_000
+"""What the monotonic clock shows at a boot (us). Libraries take 0 for "long ago", which it is on a real computer."""
+FREE_READINGS = 5_000
+"""A thread that reads a clock so often at one instant is waiting for it to move, and has to pause."""
+
+_readings, _read_at = count(), 0
+
+
+def _count_reading() -> None:
+    global _readings, _read_at
+    if _read_at != SCHEDULER.now:
+        _readings, _read_at = count(), SCHEDULER.now
+    elif next(_readings) >= FREE_READINGS:
+        SCHEDULER.pause()
+
+
+def monotonic() -> float:
+    _count_reading()
+    return (UPTIME + SCHEDULER.now) / 1e6
+
+
+def monotonic_ns() -> int:
+    _count_reading()
+    return (UPTIME + SCHEDULER.now) * 1_000
+
+
+def wall() -> float:
+    _count_reading()
+    return SCHEDULER.wall / 1e6
+
+
+def wall_ns() -> int:
+    _count_reading()
+    return SCHEDULER.wall * 1_000
+
+
+def sleep(seconds: float) -> None:
+    if not seconds >= 0:
+        raise ValueError("sleep length must be non-negative")
+    SCHEDULER.wait(never, seconds)
+
+
+def _clock_gettime_ns(clock: int) -> int:
+    is_wall = clock in (time.CLOCK_REALTIME, getattr(time, "CLOCK_TAI", None))
+    return wall_ns() if is_wall else monotonic_ns()
+
+
+def _of_now(real: Callable[[float], Any]) -> Callable[..., Any]:
+    return lambda seconds=None: real(wall() if seconds is None else seconds)
+
+
+def _now(kind: type[datetime.datetime], tz: datetime.tzinfo | None = None) -> datetime.datetime:
+    return kind.fromtimestamp(wall(), tz)
+
+
+def _set_class_method(kind: type, name: str, function: Callable[..., object]) -> None:
+    """Change a class that is written in C. A subclass in its place would fail libraries' checks of exact types."""
+    gc.get_referents(vars(kind))[0][name] = classmethod(function)
+    ctypes.pythonapi.PyType_Modified(ctypes.py_object(kind))
+
+
+def install() -> None:
+    for name in ("monotonic", "perf_counter"):
+        replace(time, name, monotonic)
+        replace(time, f"{name}_ns", monotonic_ns)
+    for name in ("process_time", "thread_time"):
+        replace(time, name, lambda: monotonic() - UPTIME / 1e6)
+        replace(time, f"{name}_ns", lambda: monotonic_ns() - UPTIME * 1_000)
+    replace(time, "time", wall)
+    replace(time, "time_ns", wall_ns)
+    replace(time, "sleep", sleep)
+    replace(time, "clock_gettime", lambda clock: _clock_gettime_ns(clock) / 1e9)
+    replace(time, "clock_gettime_ns", _clock_gettime_ns)
+    remove(time, "pthread_getcpuclockid")
+    for name in ("localtime", "gmtime", "ctime"):
+        replace(time, name, _of_now(getattr(time, name)))
+    strftime, asctime = time.strftime, time.asctime
+    replace(time, "strftime", lambda pattern, moment=None: strftime(pattern, moment or time.localtime()))
+    replace(time, "asctime", lambda moment=None: asctime(moment or time.localtime()))
+    _set_class_method(datetime.datetime, "now", _now)
+    _set_class_method(datetime.datetime, "utcnow", lambda kind: _now(kind, datetime.UTC).replace(tzinfo=None))
+    _set_class_method(datetime.date, "today", lambda kind: kind.fromtimestamp(wall()))

@@ -1,0 +1,161 @@
+"""The table of simulated file descriptors, and the functions of `os` and `fcntl` that take any kind of them."""
+
+from __future__ import annotations
+
+import errno
+import os
+import stat
+import sys
+from collections.abc import Callable
+from itertools import count
+from typing import Any
+
+from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.stand_ins import failure, remove, replace, would_block
+
+READABLE, WRITABLE, FAILED, HUNG_UP = 1, 4, 8, 16
+"""As `select.POLLIN` and its like."""
+FIRST = 10_000
+"""No real descriptor has such a number, so code in C that is given one gets an error."""
+NON_BLOCKING = getattr(os, "O_NONBLOCK", 0)
+
+
+class Description:
+    """What one or more descriptors refer to. `events` says at all times what would not block."""
+
+    kind = stat.S_IFIFO
+
+    def __init__(self) -> None:
+        self.events = 0
+        self.references = 0
+        self.is_blocking = True
+
+    def read(self, size: int) -> bytes:
+        raise failure(errno.EBADF)
+
+    def write(self, data: bytes) -> int:
+        raise failure(errno.EBADF)
+
+    def status(self) -> os.stat_result:
+        return os.stat_result((self.kind | 0o600, 0, 0, 1, 0, 0, 0, 0, 0, 0))
+
+    def release(self) -> None:
+        """The last descriptor has been closed."""
+
+    def until(self, events: int, timeout: float | None) -> None:
+        """Wait for one of these events. Raises what a socket with this `timeout` would."""
+        if self.events & events:
+            return
+        if timeout == 0:
+            SCHEDULER.poll(lambda: None)  # The caller may be trying in a loop.
+            raise would_block()
+        if not SCHEDULER.wait(lambda: self.events & events or not self.references, timeout):
+            raise TimeoutError("timed out")
+        if not self.references:
+            raise failure(errno.EBADF)
+
+
+TABLE: dict[int, Description] = {}
+
+
+def add(description: Description) -> int:
+    """A new descriptor, with the lowest number that is free."""
+    number = next(each for each in count(FIRST) if each not in TABLE)
+    TABLE[number] = description
+    description.references += 1
+    return number
+
+
+def find(number: int) -> Description:
+    if number not in TABLE:
+        raise failure(errno.EBADF)
+    return TABLE[number]
+
+
+def close(number: int) -> None:
+    description = find(number)
+    del TABLE[number]
+    description.references -= 1
+    if not description.references:
+        description.release()
+
+
+def duplicate(number: int) -> int:
+    return add(find(number))
+
+
+def number_of(file: Any) -> int:
+    """The descriptor of an object with `fileno`, or the number itself."""
+    number: int = file if isinstance(file, int) else file.fileno()
+    if number < 0:
+        raise ValueError(f"file descriptor cannot be a negative integer ({number})")
+    return number
+
+
+def for_descriptors(owner: object, name: str, simulated: Callable[..., Any]) -> None:
+    """Replace a function whose first argument is a descriptor. `simulated` gets its description instead.
+
+    The process has real descriptors too, of files that it only reads.
+    """
+    real: Any = getattr(owner, name, None)
+
+    def either(file: Any, *arguments: Any, **options: Any) -> Any:
+        number = number_of(file)
+        if number >= FIRST or number in TABLE:
+            return simulated(find(number), *arguments, **options)
+        return real(file, *arguments, **options)
+
+    replace(owner, name, either)
+
+
+def _set_blocking(description: Description, is_blocking: bool) -> None:
+    description.is_blocking = is_blocking
+
+
+def _dup2(number: int, other: int, inheritable: bool = True) -> int:
+    description = find(number)
+    description.references += 1
+    if other in TABLE:
+        close(other)
+    TABLE[other] = description
+    return other
+
+
+def _install_fcntl() -> None:
+    import fcntl
+
+    def control(description: Description, command: int, argument: Any = 0) -> Any:
+        if command == fcntl.F_SETFL:
+            description.is_blocking = not argument & NON_BLOCKING
+        elif command == fcntl.F_GETFL:
+            return os.O_RDWR | (0 if description.is_blocking else NON_BLOCKING)
+        return argument if isinstance(argument, bytes) else 0
+
+    def no_terminal(*arguments: object) -> None:
+        raise failure(errno.ENOTTY)
+
+    for_descriptors(fcntl, "fcntl", control)
+    for_descriptors(fcntl, "ioctl", no_terminal)
+    # A node has one process, so no other can hold a lock on a file.
+    replace(fcntl, "flock", lambda *arguments: None)
+    replace(fcntl, "lockf", lambda *arguments: None)
+
+
+def install() -> None:
+    real_close = os.close
+    replace(os, "close", lambda number: close(number) if number >= FIRST or number in TABLE else real_close(number))
+    replace(os, "dup2", _dup2)
+    for_descriptors(os, "dup", add)
+    for_descriptors(os, "read", lambda description, size: description.read(size))
+    for_descriptors(os, "write", lambda description, data: description.write(bytes(data)))
+    for_descriptors(os, "writev", lambda description, parts: description.write(b"".join(parts)))
+    for_descriptors(os, "fstat", lambda description: description.status())
+    for_descriptors(os, "isatty", lambda description: False)
+    for_descriptors(os, "get_blocking", lambda description: description.is_blocking)
+    for_descriptors(os, "set_blocking", _set_blocking)
+    for_descriptors(os, "get_inheritable", lambda description: False)
+    for name in ("set_inheritable", "fchmod", "fchown", "posix_fadvise", "lockf"):
+        for_descriptors(os, name, lambda *arguments: None)
+    remove(os, "sendfile", "splice", "copy_file_range", "eventfd", "memfd_create", "pidfd_open", "timerfd_create")
+    if sys.platform != "win32":
+        _install_fcntl()

@@ -1,0 +1,47 @@
+"""The ways in which a program ends at once: it exits, or it tries something that cannot be simulated."""
+
+from __future__ import annotations
+
+import sys
+import traceback
+from typing import NoReturn
+
+from playground.systems.program.calls import Exit, Refuse
+from playground.systems.program.failures import ALTERNATIVE, Frame, first_of, is_own, place, sentence
+from playground.systems.program.runtime import output
+from playground.systems.program.runtime.scheduler import SCHEDULER
+
+
+def end(failure: str = "") -> NoReturn:
+    """End all threads. Files that Python has not flushed lose their last bytes, as after `os._exit`."""
+    output.finish()
+    SCHEDULER.finish(Exit(failure))
+
+
+def refuse(action: str, where: str = "") -> NoReturn:
+    """End the run. `action` follows the program's name, as in "starts a subprocess"."""
+    output.finish()
+    SCHEDULER.finish(Refuse(f"{action}{where or here()}, which cannot be simulated; {ALTERNATIVE}"))
+
+
+def here() -> str:
+    """The place in the program from which this was called."""
+    return place([(frame.f_code.co_filename, line) for frame, line in traceback.walk_stack(sys._getframe())][::-1])
+
+
+def frames_of(error: BaseException) -> list[Frame]:
+    return [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__)]
+
+
+def described(error: BaseException) -> str:
+    """As in `KeyError: 'x' (server.py, line 5)`."""
+    first = first_of(error)
+    return f"{sentence(first)}{place(frames_of(first))}"
+
+
+def end_if_assertion(error: BaseException | None) -> None:
+    """Python only logs what ends a thread or a task. An `assert` of the program's own is a check, so it must fail."""
+    if error is not None and isinstance(first := first_of(error), AssertionError):
+        frames = frames_of(first)
+        if frames and is_own(frames[-1][0]):
+            end(described(first))

@@ -1,0 +1,411 @@
+"""What is behind a socket: streams, listeners and mailboxes, with the errors that Linux gives.
+
+Traffic within the node never leaves this process, and takes no time. All other traffic goes to the machine as calls.
+"""
+
+from __future__ import annotations
+
+import errno
+import stat
+from _socket import AF_INET, SOCK_DGRAM, SOCK_STREAM
+from collections import deque
+from itertools import count
+from typing import Any
+
+from playground.systems.program.calls import (
+    WINDOW,
+    Accepted,
+    Broken,
+    Bytes,
+    Close,
+    Connect,
+    Connected,
+    End,
+    Launch,
+    Packet,
+    Port,
+    Room,
+)
+from playground.systems.program.runtime.descriptors import FAILED, HUNG_UP, READABLE, WRITABLE, Description
+from playground.systems.program.runtime.names import ANY, BROADCAST, HOSTS, LOOPBACK, Address, is_loopback
+from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.stand_ins import failure
+
+EPHEMERAL = range(32_768, 61_000)
+LARGEST_DATAGRAM = 65_507
+MOST_DATAGRAMS = 1_024
+"""How many may wait to be read. Later ones are dropped."""
+
+_bound: dict[tuple[int, int | str], Endpoint] = {}
+"""By type, and by port or the path of a Unix socket."""
+_streams: dict[int, Stream] = {}
+"""Those to other nodes, by their numbers."""
+_stream_numbers = count(1, 2)
+_forwarded: dict[int, tuple[str, int]] = {}
+"""By a port of `localhost`: the server and port that `playground serve` would offer there."""
+
+
+class Endpoint(Description):
+    """What streams and mailboxes share. `local` and `peer` are addresses, or paths for a Unix socket."""
+
+    kind = stat.S_IFSOCK
+    type = 0
+
+    def __init__(self, family: int) -> None:
+        super().__init__()
+        self.family = family
+        self.local: Any = (ANY, 0) if family == AF_INET else ""
+        self.peer: Any = None
+        self.options: dict[tuple[int, int], Any] = {}
+        self.error = 0
+        self._place: int | str = 0
+        """Its key in `_bound`, once it has one."""
+        self._is_exposed = False
+        """Whether the machine has opened its port to other nodes."""
+
+    def bind(self, address: Any) -> None:
+        if self._place:
+            raise failure(errno.EINVAL)
+        if self.family == AF_INET:
+            host = HOSTS.address_of(address[0])
+            if host not in (ANY, HOSTS.addresses[HOSTS.own]) and not is_loopback(host):
+                raise failure(errno.EADDRNOTAVAIL)
+            if not 0 <= address[1] <= 0xFFFF:
+                raise OverflowError("bind(): port must be 0-65535.")
+            address = host, address[1] or self._free_port()
+        place = address[1] if self.family == AF_INET else address
+        if (self.type, place) in _bound:
+            raise failure(errno.EADDRINUSE)
+        self.local, self._place, _bound[self.type, place] = address, place, self
+
+    def _free_port(self) -> int:
+        first = SCHEDULER.dice.randrange(len(EPHEMERAL))
+        for step in range(len(EPHEMERAL)):
+            if (self.type, port := EPHEMERAL[(first + step) % len(EPHEMERAL)]) not in _bound:
+                return port
+        raise failure(errno.EADDRNOTAVAIL)
+
+    def _expose(self) -> None:
+        if self.family == AF_INET and not is_loopback(self.local[0]) and not self._is_exposed:
+            self._is_exposed = True
+            SCHEDULER.calls.append(Port(self.local[1], self.type == SOCK_STREAM, True))
+
+    def _source_for(self, host: str) -> Address:
+        """The own address, as the peer at `host` sees it."""
+        if not self._place:
+            self.bind((ANY, 0))
+        usual = LOOPBACK if is_loopback(host) or host == ANY else HOSTS.addresses[HOSTS.own]
+        return usual if self.local[0] == ANY else self.local[0], self.local[1]
+
+    def _neighbour(self, address: Any) -> Any:
+        """The endpoint of this node that is bound to the address."""
+        if self.family != AF_INET:
+            return _bound.get((self.type, address))
+        found = _bound.get((self.type, address[1]))
+        host = LOOPBACK if address[0] == ANY else address[0]
+        return found if found is not None and found.local[0] in (ANY, host) else None
+
+    def release(self) -> None:
+        self.events = 0
+        if self._place:
+            del _bound[self.type, self._place]
+        if self._is_exposed:
+            SCHEDULER.calls.append(Port(self.local[1], self.type == SOCK_STREAM, False))
+
+
+class Stream(Endpoint):
+    """One end of a connection or a pipe, or a listener. `twin` is the other end, if that is on this node."""
+
+    type = SOCK_STREAM
+
+    def __init__(self, family: int = AF_INET) -> None:
+        super().__init__(family)
+        self.unread = bytearray()
+        self.backlog: deque[Stream] | None = None
+        self.twin: Stream | None = None
+        self.number = 0
+        """The machine's name for it, if it leads to another node."""
+        self.is_established = self.is_ending = self.has_peer_ended = self.is_released = self.resets = False
+        self._room, self._taken = WINDOW, 0
+        self.events = WRITABLE | HUNG_UP
+
+    def refresh(self) -> None:
+        """Bring `events` up to date."""
+        if self.error:
+            self.events = READABLE | WRITABLE | FAILED | HUNG_UP
+        elif self.is_established:
+            self.events = READABLE if self.unread or self.has_peer_ended else 0
+            if self._room > 0 or self.is_ending:
+                self.events |= WRITABLE
+        else:
+            self.events = READABLE if self.backlog else 0
+
+    # ------------------------------------------------------------ opening
+
+    def listen(self) -> None:
+        if self.peer is not None:
+            raise failure(errno.EINVAL)
+        if not self._place and self.family == AF_INET:
+            self.bind((ANY, 0))
+        if self.backlog is None:
+            self.backlog = deque()
+        self._expose()
+        self.refresh()
+
+    def accept(self, timeout: float | None) -> Stream:
+        if self.backlog is None or self.has_peer_ended:
+            raise failure(errno.EINVAL)
+        self.until(READABLE, timeout)
+        if not self.backlog:
+            raise failure(errno.EINVAL)  # Another thread has shut it down.
+        accepted = self.backlog.popleft()
+        self.refresh()
+        return accepted
+
+    def connect(self, address: Any) -> None:
+        """Begin to connect. It has succeeded or failed when the stream is writable."""
+        if self.family == AF_INET:
+            address = HOSTS.address_of(address[0]), address[1]
+            node = HOSTS.node_at(address[0])
+            self.local = self._source_for(address[0])
+            if node != HOSTS.own and is_loopback(self.local[0]):
+                raise failure(errno.EINVAL)
+        self.peer = address
+        if self.family == AF_INET and node != HOSTS.own:
+            self._dial(node, address[1])
+        elif (listener := self._neighbour(address)) is not None and listener.backlog is not None:
+            accepted = Stream(self.family)
+            accepted.local, accepted.peer = address, self.local
+            self.join(accepted)
+            listener.admit(accepted)
+        elif self.family == AF_INET and address[1] in _forwarded:
+            self._dial(*_forwarded[address[1]])
+        else:
+            self.error = errno.ECONNREFUSED if self.family == AF_INET or listener else errno.ENOENT
+        self.refresh()
+
+    def _dial(self, node: str, port: int) -> None:
+        _streams.pop(self.number, None)  # An earlier attempt has failed.
+        self.number = next(_stream_numbers)
+        _streams[self.number] = self
+        SCHEDULER.calls.append(Connect(self.number, self.local[1], node, port))
+
+    def join(self, other: Stream) -> None:
+        """Make the two the ends of one connection."""
+        self.twin, other.twin, self.is_established, other.is_established = other, self, True, True
+        self.refresh()
+        other.refresh()
+
+    def admit(self, accepted: Stream) -> None:
+        """Add a connection to the backlog of this listener."""
+        assert self.backlog is not None, "It listens."
+        self.backlog.append(accepted)
+        self.refresh()
+
+    # ------------------------------------------------------------ bytes
+
+    def receive(self, size: int, timeout: float | None, peeks: bool = False) -> bytes:
+        if not self.events & READABLE:
+            if self.peer is None:
+                raise failure(errno.ENOTCONN)
+            if not size:
+                return b""
+            self.until(READABLE, timeout)
+        unread = self.unread
+        if not unread and not self.has_peer_ended:
+            raise failure(self.error or errno.ENOTCONN)
+        data = bytes(unread) if len(unread) <= size else bytes(unread[:size])
+        if not peeks:
+            del unread[:size]
+            self._taken += len(data)
+            if self._taken >= WINDOW // 4:
+                self._make_room()
+            self.refresh()
+        return data
+
+    def _make_room(self) -> None:
+        if self.twin is not None:
+            self.twin.gain(self._taken)
+        else:
+            SCHEDULER.calls.append(Room(self.number, self._taken))
+        self._taken = 0
+
+    def gain(self, room: int) -> None:
+        self._room += room
+        self.refresh()
+
+    def send(self, data: Any, timeout: float | None) -> int:
+        """Send as much as there is room for."""
+        if not self.events & WRITABLE:
+            self.until(WRITABLE, timeout)
+        if self.error or self.is_ending or not self.is_established:
+            raise failure(self.error or errno.EPIPE)
+        if type(data) is not bytes or len(data) > self._room:
+            data = bytes(memoryview(data).cast("B")[: self._room])
+        if self.twin is None:
+            SCHEDULER.calls.append(Bytes(self.number, data))
+        elif not self.twin.is_released:
+            self.twin.take(data)
+        else:
+            self.fail(errno.EPIPE)
+            if self.family != AF_INET:  # Only TCP needs a first write to find out.
+                raise failure(errno.EPIPE)
+        self._room -= len(data)
+        if self._room <= 0:
+            self.refresh()
+        return len(data)
+
+    def take(self, data: bytes) -> None:
+        self.unread += data
+        self.refresh()
+
+    def read(self, size: int) -> bytes:
+        return self.receive(size, None if self.is_blocking else 0)
+
+    def write(self, data: bytes) -> int:
+        sent = self.send(data, None if self.is_blocking else 0)
+        while self.is_blocking and sent < len(data):
+            sent += self.send(memoryview(data)[sent:], None)
+        return sent
+
+    # ------------------------------------------------------------ ending
+
+    def end_reading(self) -> None:
+        self.has_peer_ended = True
+        self.refresh()
+        self.events |= READABLE
+
+    def end_writing(self) -> None:
+        if not self.is_ending and self.twin is not None:
+            self.twin.end_reading()
+        elif not self.is_ending:
+            SCHEDULER.calls.append(End(self.number))
+        self.is_ending = True
+        self.refresh()
+
+    def fail(self, error: int) -> None:
+        self.error = error
+        self.refresh()
+
+    def release(self) -> None:
+        """Bytes that stay unread turn the close into a reset (RFC 2525)."""
+        super().release()
+        self.is_released, is_reset = True, self.resets or bool(self.unread)
+        for each in self.backlog or ():
+            each.resets = True
+            each.release()
+        if self.number:
+            del _streams[self.number]
+            SCHEDULER.calls.append(Close(self.number, is_reset))
+        elif self.twin is not None and not self.twin.is_released:
+            self.twin.gain(WINDOW)
+            self.twin.fail(errno.ECONNRESET) if is_reset else self.twin.end_reading()
+
+
+class Mailbox(Endpoint):
+    """A UDP socket."""
+
+    type = SOCK_DGRAM
+
+    def __init__(self, family: int = AF_INET) -> None:
+        super().__init__(family)
+        self._waiting: deque[tuple[bytes, Any]] = deque()
+        self.twin: Mailbox | None = None
+        self.events = WRITABLE
+
+    def bind(self, address: Any) -> None:
+        super().bind(address)
+        self._expose()
+
+    def connect(self, address: Any) -> None:
+        if self.family == AF_INET:
+            address = HOSTS.address_of(address[0]), address[1]
+            self.local = self._source_for(address[0])
+        self.peer = address
+
+    def post(self, data: bytes, address: Any) -> int:
+        """A datagram for an address outside the cluster is lost."""
+        if len(data) > LARGEST_DATAGRAM:
+            raise failure(errno.EMSGSIZE)
+        if self.family != AF_INET:
+            if (receiver := self.twin or self._neighbour(address)) is None:
+                raise failure(errno.ENOENT)
+            receiver.take(data, self.local)
+            return len(data)
+        host, port = HOSTS.address_of(address[0]), address[1]
+        source = self._source_for(host)
+        for node, each in HOSTS.addresses.items():
+            if node != HOSTS.own and host in (each, *BROADCAST):
+                SCHEDULER.calls.append(Packet(source[1], node, port, data))
+        own = HOSTS.addresses[HOSTS.own]
+        host = own if host in BROADCAST else host
+        if (host in (own, ANY) or is_loopback(host)) and (receiver := self._neighbour((host, port))) is not None:
+            receiver.take(data, source)
+        return len(data)
+
+    def take(self, data: bytes, source: Any) -> None:
+        """A connected socket drops what does not come from its peer."""
+        if self.peer in (None, source) and len(self._waiting) < MOST_DATAGRAMS:
+            self._waiting.append((data, source))
+            self.events |= READABLE
+
+    def collect(self, size: int, timeout: float | None, peeks: bool) -> tuple[bytes, Any]:
+        self.until(READABLE, timeout)
+        data, source = self._waiting[0] if peeks else self._waiting.popleft()
+        self.events = READABLE | WRITABLE if self._waiting else WRITABLE
+        return data[:size], source
+
+
+# ---------------------------------------------------------------- news from the machine
+# A stream or a port may have been closed while its news was under way.
+
+
+def _on_accepted(news: Accepted) -> None:
+    accepted = _streams[news.stream] = Stream()
+    accepted.number, accepted.is_established = news.stream, True
+    accepted.local, accepted.peer = (HOSTS.addresses[HOSTS.own], news.port), _address(news)
+    accepted.refresh()
+    listener = _bound.get((SOCK_STREAM, news.port))
+    if isinstance(listener, Stream) and listener.backlog is not None:
+        listener.admit(accepted)
+    else:
+        accepted.resets = True
+        accepted.release()
+
+
+def _on_packet(news: Packet) -> None:
+    if isinstance(mailbox := _bound.get((SOCK_DGRAM, news.port)), Mailbox):
+        mailbox.take(news.data, _address(news))
+
+
+def _address(news: Accepted | Packet) -> Address:
+    return HOSTS.addresses.get(news.node, ANY), news.peer_port
+
+
+def _on_bytes(news: Bytes) -> None:
+    if (stream := _streams.get(news.stream)) is not None:
+        stream.unread += news.data
+        stream.events |= READABLE
+
+
+def _on_change(news: Connected | End | Room | Broken) -> None:
+    if (stream := _streams.get(news.stream)) is None:
+        return
+    match news:
+        case Connected():
+            stream.is_established = True
+            stream.refresh()
+        case End():
+            stream.end_reading()
+        case Room(_, size):
+            stream.gain(size)
+        case Broken(_, error):
+            stream.fail(error)
+
+
+def begin(launch: Launch) -> None:
+    for port in launch.served:
+        _forwarded.update({port + place: (server, port) for place, server in enumerate(launch.servers)})
+    _forwarded.update({port: (launch.servers[0], port) for port in launch.served})
+    SCHEDULER.handlers |= {Accepted: _on_accepted, Packet: _on_packet, Bytes: _on_bytes}
+    SCHEDULER.handlers |= dict.fromkeys((Connected, End, Room, Broken), _on_change)

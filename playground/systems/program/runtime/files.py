@@ -1,0 +1,290 @@
+"""Open files: `open`, `os.open`, the functions on their descriptors, and `mmap`."""
+
+from __future__ import annotations
+
+import _pyio
+import builtins
+import errno
+import io
+import mmap
+import os
+import stat
+from contextlib import suppress
+from itertools import count
+from os import open as real_os_open
+from typing import Any
+from weakref import WeakValueDictionary
+
+from playground.systems.program.calls import FOLDER, NOTHING, Resized, Wrote
+from playground.systems.program.runtime import descriptors
+from playground.systems.program.runtime.descriptors import (
+    FIRST,
+    READABLE,
+    TABLE,
+    WRITABLE,
+    Description,
+    for_descriptors,
+)
+from playground.systems.program.runtime.ending import refuse
+from playground.systems.program.runtime.output import Null
+from playground.systems.program.runtime.stand_ins import failure, remove, replace
+from playground.systems.program.runtime.tree import REAL_FILE, REAL_FOLDER, TREE
+
+WRITING = os.O_WRONLY | os.O_RDWR
+SYNCED = getattr(os, "O_SYNC", 0) | getattr(os, "O_DSYNC", 0)
+ONLY_FOLDER = getattr(os, "O_DIRECTORY", 0)
+STANDARD_STREAMS = {"/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2}
+RANDOM_DEVICES = ("/dev/random", "/dev/urandom")
+
+_real_open, _real_mmap = open, mmap.mmap
+_opened: WeakValueDictionary[int, Any] = WeakValueDictionary()
+_openings = count()
+
+
+class OpenFile(Description):
+    """A file of the node, with the position of the next read or write."""
+
+    kind = stat.S_IFREG
+
+    def __init__(self, file: int, flags: int) -> None:
+        super().__init__()
+        self.file, self._flags, self._position = file, flags, 0
+        self.events = READABLE | WRITABLE
+
+    def read_at(self, size: int, offset: int) -> bytes:
+        if self._flags & os.O_WRONLY:
+            raise failure(errno.EBADF)
+        return bytes(TREE.contents[self.file][offset : offset + size])
+
+    def write_at(self, data: Any, offset: int) -> int:
+        self._change(change := Wrote(self.file, offset, bytes(data)))
+        return len(change.data)
+
+    def resize(self, size: int) -> None:
+        self._change(Resized(self.file, size))
+
+    def _change(self, change: Wrote | Resized) -> None:
+        if not self._flags & WRITING:
+            raise failure(errno.EBADF)
+        TREE.change(change)
+        if self._flags & SYNCED:
+            TREE.sync(self.file)
+
+    def read(self, size: int) -> bytes:
+        data = self.read_at(size, self._position)
+        self._position += len(data)
+        return data
+
+    def write(self, data: bytes) -> int:
+        offset = len(TREE.contents[self.file]) if self._flags & os.O_APPEND else self._position
+        self._position = offset + len(data)
+        return self.write_at(data, offset)
+
+    def seek(self, offset: int, whence: int) -> int:
+        if (position := offset + (0, self._position, len(TREE.contents[self.file]))[whence]) < 0:
+            raise failure(errno.EINVAL)
+        self._position = position
+        return position
+
+    def status(self) -> os.stat_result:
+        return TREE.status(self.file)
+
+
+class OpenFolder(Description):
+    """A folder, which is opened to sync it or to name the files in it."""
+
+    def __init__(self, path: str) -> None:
+        super().__init__()
+        self.path = path
+
+    def status(self) -> os.stat_result:
+        return os.stat(self.path)
+
+
+class RandomDevice(Null):
+    def read(self, size: int) -> bytes:
+        return os.urandom(size)
+
+
+def located(path: Any, dir_fd: int | None = None) -> str:
+    """The absolute path that a function of `os` means."""
+    if isinstance(path, int):
+        path, dir_fd = ".", path
+    if dir_fd is None:
+        return TREE.absolute(path)
+    if not isinstance(folder := descriptors.find(dir_fd), OpenFolder):
+        raise failure(errno.ENOTDIR, path)
+    return TREE.absolute(path, folder.path)
+
+
+def _device(path: str) -> Description | None:
+    if path in STANDARD_STREAMS:
+        return descriptors.find(STANDARD_STREAMS[path])
+    return RandomDevice() if path in RANDOM_DEVICES else Null() if path == os.devnull else None
+
+
+def _os_open(path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = None) -> int:
+    if (device := _device(os.fsdecode(path))) is not None:
+        return descriptors.add(device)
+    found = TREE.find(full := located(path, dir_fd))
+    if flags & os.O_CREAT and (found == NOTHING or flags & os.O_EXCL):
+        file = TREE.create(full)
+    elif found == NOTHING:
+        raise failure(errno.ENOENT, path)
+    elif found in (FOLDER, REAL_FOLDER) and not flags & WRITING:
+        return descriptors.add(OpenFolder(full))
+    elif flags & ONLY_FOLDER:
+        raise failure(errno.ENOTDIR, path)
+    elif found == REAL_FILE and not flags & WRITING:
+        return real_os_open(full, flags & ~(os.O_CREAT | os.O_TRUNC))
+    else:
+        file = TREE.own(full)
+    if flags & os.O_TRUNC and TREE.contents[file]:
+        TREE.change(Resized(file, 0))
+    return descriptors.add(OpenFile(file, flags))
+
+
+def _is_real(file: Any, mode: str, opener: object) -> bool:
+    if isinstance(file, int):
+        return file < FIRST and file not in TABLE
+    if opener is not None or set(mode) & set("wax+") or _device(os.fsdecode(file)) is not None:
+        return False
+    return TREE.is_real(TREE.absolute(file)) and (os.path.isabs(file) or TREE.is_at_start)
+
+
+def _open(
+    file: Any,
+    mode: str = "r",
+    buffering: int = -1,
+    encoding: str | None = None,
+    errors: str | None = None,
+    newline: str | None = None,
+    closefd: bool = True,
+    opener: Any = None,
+) -> Any:
+    """The buffers are Python's usual ones, so bytes reach the node's disk exactly when they would reach a real one."""
+    if _is_real(file, mode, opener):
+        return _real_open(file, mode, buffering, encoding, errors, newline, closefd, opener)
+    is_text = "b" not in mode
+    if (is_text and buffering == 0) or (not is_text and (encoding, errors, newline) != (None, None, None)):
+        raise ValueError("binary mode takes no encoding, errors or newline, and text mode needs a buffer")
+    path = file if isinstance(file, int) else os.fspath(file)
+    stream: Any = vars(_pyio)["FileIO"](path, mode.replace("t", ""), closefd, opener)
+    if buffering != 0:
+        # A buffer in C holds a real lock, so it must not be used for what may have to wait.
+        module = io if isinstance(TABLE.get(stream.fileno()), OpenFile) else _pyio
+        kind = "BufferedRandom" if "+" in mode else "BufferedReader" if "r" in mode else "BufferedWriter"
+        stream = getattr(module, kind)(stream, buffering if buffering > 1 else io.DEFAULT_BUFFER_SIZE)
+    if is_text:
+        stream = io.TextIOWrapper(stream, encoding, errors, newline, line_buffering=buffering == 1)
+        stream.mode = mode
+    _opened[next(_openings)] = stream
+    return stream
+
+
+def flush_all() -> None:
+    """Do what Python does at its exit with the files that are still open."""
+    for each in list(_opened.values()):
+        with suppress(OSError, ValueError):
+            each.flush()
+
+
+def _file(description: Description) -> OpenFile:
+    if not isinstance(description, OpenFile):
+        raise failure(errno.ESPIPE)
+    return description
+
+
+def _fsync(file: Any) -> None:
+    number = descriptors.number_of(file)
+    description = descriptors.find(number) if number >= FIRST else None
+    TREE.sync(*([description.file] if isinstance(description, OpenFile) else []))
+
+
+def _read_into(description: Description, buffer: Any) -> int:
+    with memoryview(buffer) as whole, whole.cast("B") as view:
+        data = description.read(len(view))
+        view[: len(data)] = data
+    return len(data)
+
+
+def _allocate(description: Description, offset: int, length: int) -> None:
+    _file(description).resize(max(offset + length, description.status().st_size))
+
+
+class Mapping:
+    """In place of an `mmap` of a file of the node. It has indexes and slices, but is not a buffer."""
+
+    def __init__(self, file: OpenFile, length: int, offset: int) -> None:
+        self._file, self._offset, self.closed = file, offset, False
+        self._length = length or self.size() - offset
+        if not 0 < self._length <= self.size() - offset:
+            raise ValueError("cannot mmap an empty file, or more than a file has")
+
+    def __len__(self) -> int:
+        return self._length
+
+    def __getitem__(self, where: int | slice) -> int | bytes:
+        places, content = range(self._offset, self._offset + self._length)[where], TREE.contents[self._file.file]
+        return content[places] if isinstance(places, int) else bytes(content[places.start : places.stop : places.step])
+
+    def __setitem__(self, where: int | slice, value: Any) -> None:
+        places = range(self._offset, self._offset + self._length)[where]
+        if isinstance(places, int):
+            self._file.write_at([value], places)
+        elif places.step == 1 and len(places) == len(value):
+            self._file.write_at(value, places.start)
+        else:
+            raise IndexError("mmap slice assignment is wrong size")
+
+    def size(self) -> int:
+        return len(TREE.contents[self._file.file])
+
+    def resize(self, length: int) -> None:
+        self._file.resize(self._offset + length)
+        self._length = length
+
+    def flush(self, *part: int) -> None:
+        TREE.sync(self._file.file)
+
+    def close(self, *exception: object) -> None:
+        self.closed = True
+
+    def __enter__(self) -> Mapping:
+        return self
+
+    __exit__ = close
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_") or not hasattr(_real_mmap, name):
+            raise AttributeError(name)
+        refuse(f"uses mmap.{name} on a file of its node")
+
+
+class Mmap(mmap.mmap):
+    """In place of `mmap.mmap`."""
+
+    def __new__(cls, fileno: int, length: int, *arguments: Any, **options: Any) -> Any:
+        if fileno < FIRST:
+            return super().__new__(cls, fileno, length, *arguments, **options)
+        return Mapping(_file(descriptors.find(fileno)), length, options.get("offset", 0))
+
+
+def install() -> None:
+    stand_in = staticmethod(_open)
+    replace(io, "open", stand_in)
+    builtins.open = stand_in
+    replace(io, "FileIO", vars(_pyio)["FileIO"])
+    replace(_pyio, "_setmode", None)
+    replace(os, "open", _os_open)
+    remove(os, "O_TMPFILE", "readv", "preadv", "pwritev")
+    for name in ("fsync", "fdatasync"):
+        replace(os, name, _fsync)
+    replace(os, "sync", lambda: TREE.sync(*TREE.contents))
+    for_descriptors(os, "lseek", lambda description, offset, whence: _file(description).seek(offset, whence))
+    for_descriptors(os, "pread", lambda description, size, offset: _file(description).read_at(size, offset))
+    for_descriptors(os, "pwrite", lambda description, data, offset: _file(description).write_at(data, offset))
+    for_descriptors(os, "ftruncate", lambda description, size: _file(description).resize(size))
+    for_descriptors(os, "posix_fallocate", _allocate)
+    for_descriptors(os, "readinto", _read_into)
+    replace(mmap, "mmap", Mmap)

@@ -1,0 +1,102 @@
+"""Stops a program before it reaches the real network, another process or a real file that it could change."""
+
+from __future__ import annotations
+
+import ctypes
+import ctypes.util
+import os
+import platform
+import ssl
+import subprocess
+import sys
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import Any
+
+from playground.systems.program.runtime.ending import refuse
+from playground.systems.program.runtime.stand_ins import replace
+
+WITH_OWN_IO = {
+    "uvloop": "uvloop", "winloop": "winloop", "confluent_kafka": "librdkafka", "grpc": "gRPC", "zmq": "ZeroMQ",
+    "gevent": "gevent", "eventlet": "eventlet", "pycares": "c-ares", "pycurl": "libcurl", "curl_cffi": "libcurl",
+    "psycopg2": "libpq", "psycopg": "libpq", "MySQLdb": "MySQL's client", "pyodbc": "ODBC", "pylibmc": "libmemcached",
+    "pulsar": "Pulsar's client", "granian": "Granian", "lmdb": "LMDB", "plyvel": "LevelDB", "rocksdb": "RocksDB",
+    "rocksdict": "RocksDB", "duckdb": "DuckDB", "apsw": "SQLite", "_gdbm": "gdbm", "_dbm": "ndbm",
+}  # fmt: skip
+"""By module: the library in it whose sockets, event loop or files are beyond Python's reach."""
+
+PROCESS = "starts another process"
+EVENTS = {
+    **dict.fromkeys(("os.exec", "os.fork", "os.forkpty", "os.posix_spawn", "os.spawn", "os.startfile"), PROCESS),
+    **dict.fromkeys(("os.system", "subprocess.Popen", "_winapi.CreateProcess"), PROCESS),
+    **dict.fromkeys(("socket.__new__", "socket.connect", "socket.bind", "socket.sendto"), "uses a real socket"),
+    **dict.fromkeys(("socket.getaddrinfo", "socket.gethostbyname", "socket.gethostbyaddr"), "asks a real name server"),
+    **dict.fromkeys(("os.kill", "os.killpg"), "sends a real signal"),
+    "syslog.syslog": "writes to the real system log",
+}
+"""By audit event (PEP 578): what it means. These are reached only by code that has got past the stand-ins."""
+FILE_EVENTS = {
+    "os.mkdir", "os.remove", "os.rename", "os.rmdir", "os.link", "os.symlink", "os.truncate", "os.chmod", "os.chown",
+    "os.utime",
+}  # fmt: skip
+CHANGING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
+
+
+class NotSimulated(ModuleNotFoundError):
+    """Raised by the import of a module in `WITH_OWN_IO`. A program that can do without it catches this."""
+
+    @property
+    def action(self) -> str:
+        """What the program has done, if it does not."""
+        return f"imports {self.name}, in which {WITH_OWN_IO[self.name or '']} does its own I/O"
+
+
+class Gate:
+    """The first finder of modules."""
+
+    @staticmethod
+    def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> None:
+        if name in WITH_OWN_IO:
+            raise NotSimulated(f"No module named {name!r} in a simulation", name=name)
+
+
+def _audit(event: str, arguments: tuple[Any, ...]) -> None:
+    if event in EVENTS:
+        refuse(EVENTS[event])
+
+
+def _audit_with_files(event: str, arguments: tuple[Any, ...]) -> None:
+    if event in EVENTS:
+        refuse(EVENTS[event])
+    elif event in FILE_EVENTS or (event == "open" and arguments[2] & CHANGING and not isinstance(arguments[0], int)):
+        refuse("changes a real file")
+    elif event == "sqlite3.connect" and os.fsdecode(arguments[0]) != ":memory:":
+        refuse("opens a file with SQLite, which does its own I/O")
+
+
+def _find_library(name: str) -> str | None:
+    """The real function asks other programs. Trio calls it when it is imported."""
+    for file in (f"lib{name}.so", *(f"lib{name}.so.{version}" for version in range(12))):
+        with suppress(OSError):
+            ctypes.CDLL(file)
+            return file
+    return None
+
+
+def install() -> None:
+    sys.meta_path.insert(0, Gate)
+    sys.dont_write_bytecode = True
+    replace(subprocess.Popen, "__init__", lambda *arguments, **options: refuse(PROCESS))
+    replace(subprocess.Popen, "__del__", lambda self: None)
+    replace(sys.modules.get("_posixsubprocess"), "fork_exec", lambda *arguments: refuse(PROCESS))
+    replace(ssl.SSLContext, "wrap_socket", lambda *arguments, **options: refuse("gives a socket to OpenSSL for TLS"))
+    if sys.platform == "linux":
+        replace(ctypes.util, "find_library", _find_library)
+    # These would start `uname` and `file`.
+    replace(vars(platform)["_Processor"], "get", staticmethod(platform.machine))
+    replace(platform, "_syscmd_file", lambda *arguments: "")
+
+
+def begin(has_real_files: bool) -> None:
+    """The warm parent must be able to fork, so only a program's own process gets the audit hook."""
+    sys.addaudithook(_audit if has_real_files else _audit_with_files)

@@ -1,0 +1,141 @@
+"""What asyncio and Trio need beyond simulated sockets, threads and clocks, and how a task is started in either."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from collections.abc import Callable, Coroutine, Sequence
+from importlib import import_module
+from importlib.machinery import ModuleSpec, PathFinder
+from itertools import groupby
+from types import ModuleType
+from typing import Any
+
+from playground.systems.program.calls import Launch
+from playground.systems.program.runtime.clocks import UPTIME
+from playground.systems.program.runtime.ending import end_if_assertion
+from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.stand_ins import replace
+
+Job = Callable[[], Coroutine[Any, Any, None]]
+
+RUNNING: list[Callable[[Job], object]] = []
+"""For each event loop that is running, oldest first: the function with which another thread starts a task in it."""
+
+_trio_clock_starts_at_0 = False
+
+
+# ---------------------------------------------------------------- asyncio
+
+_real_run_forever = asyncio.BaseEventLoop.run_forever
+_real_handler = asyncio.BaseEventLoop.call_exception_handler
+_tasks: set[asyncio.Task[None]] = set()
+"""asyncio holds its tasks weakly."""
+
+
+def _run_forever(loop: asyncio.BaseEventLoop) -> None:
+    def create(job: Job) -> None:
+        _tasks.add(task := loop.create_task(job()))
+        task.add_done_callback(_tasks.discard)
+
+    RUNNING.append(start := lambda job: loop.call_soon_threadsafe(create, job))
+    try:
+        _real_run_forever(loop)
+    finally:
+        RUNNING.remove(start)
+
+
+def _call_exception_handler(loop: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
+    _real_handler(loop, context)
+    end_if_assertion(context.get("exception"))
+
+
+def _is_step_of_a_task(handle: Any) -> bool:
+    return isinstance(getattr(handle._callback, "__self__", None), asyncio.Task)
+
+
+def _shuffle_tasks() -> None:
+    """Only tasks that follow each other change places. Transports rely on the order of their plain callbacks."""
+    real = vars(asyncio.BaseEventLoop)["_run_once"]
+
+    def run_once(loop: Any) -> None:
+        if len(loop._ready) > 1:
+            runs = [(is_tasks, list(handles)) for is_tasks, handles in groupby(loop._ready, _is_step_of_a_task)]
+            loop._ready.clear()
+            for is_tasks, handles in runs:
+                if is_tasks:
+                    SCHEDULER.dice.shuffle(handles)
+                loop._ready += handles
+        real(loop)
+
+    replace(asyncio.BaseEventLoop, "_run_once", run_once)
+
+
+# ---------------------------------------------------------------- Trio
+
+
+def _adapt_trio(trio: Any) -> None:
+    real_run = trio.run
+
+    class Door(trio.abc.Instrument):  # type: ignore[misc]
+        def before_run(self) -> None:
+            token = trio.lowlevel.current_trio_token()
+            self._start = lambda job: token.run_sync_soon(trio.lowlevel.spawn_system_task, job)
+            RUNNING.append(self._start)
+
+        def after_run(self) -> None:
+            RUNNING.remove(self._start)
+
+    class FromZero(trio.abc.Clock):  # type: ignore[misc]
+        def start_clock(self) -> None:
+            pass
+
+        def current_time(self) -> float:
+            return SCHEDULER.now / 1e6
+
+        def deadline_to_sleep_time(self, deadline: float) -> float:
+            return deadline - self.current_time()
+
+    def run(main: Any, *arguments: object, instruments: Sequence[object] = (), **options: Any) -> Any:
+        if _trio_clock_starts_at_0:
+            options["clock"] = FromZero()
+        return real_run(main, *arguments, instruments=[*instruments, Door()], **options)
+
+    trio.run = run
+    # It would pass a simulated thread's identity to the C library, as a pointer.
+    vars(trio._core._thread_cache)["set_os_thread_name"] = None
+    if sys.platform == "win32":
+        trio._core._run.TheIOManager = import_module("trio._core._io_epoll").EpollIOManager
+
+
+class TrioFinder:
+    """Adapts Trio when it is imported. Most programs do without it, and it takes long to load."""
+
+    @staticmethod
+    def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
+        if name != "trio" or (spec := PathFinder.find_spec(name)) is None or spec.loader is None:
+            return None
+        load = spec.loader.exec_module
+
+        def load_and_adapt(module: ModuleType) -> None:
+            load(module)
+            _adapt_trio(module)
+
+        vars(spec.loader)["exec_module"] = load_and_adapt
+        return spec
+
+
+def install() -> None:
+    sys.meta_path.insert(0, TrioFinder)
+    replace(asyncio.BaseEventLoop, "run_forever", _run_forever)
+    replace(asyncio.BaseEventLoop, "call_exception_handler", _call_exception_handler)
+    replace(asyncio.BaseEventLoop, "time", lambda loop: (UPTIME + SCHEDULER.now) / 1e6)
+    if sys.platform == "win32":  # The usual loop there is built on completion ports.
+        replace(asyncio, "ProactorEventLoop", asyncio.SelectorEventLoop)
+
+
+def begin(launch: Launch) -> None:
+    global _trio_clock_starts_at_0
+    _trio_clock_starts_at_0 = launch.is_for_trio
+    if launch.shuffle_tasks:
+        _shuffle_tasks()

@@ -1,0 +1,91 @@
+"""The standard streams. Each line of output becomes a call, and the input is empty."""
+
+from __future__ import annotations
+
+import io
+import stat
+import sys
+from typing import Any
+
+from playground.systems.program.calls import STDERR, STDOUT, Print
+from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description
+from playground.systems.program.runtime.scheduler import SCHEDULER
+
+LONGEST_LINE = 2_000
+"""Characters. The rest of a line is dropped."""
+
+
+class Null(Description):
+    """`/dev/null`, and the standard input."""
+
+    kind = stat.S_IFCHR
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.events = READABLE | WRITABLE
+
+    def read(self, size: int) -> bytes:
+        return b""
+
+    def write(self, data: bytes) -> int:
+        return len(data)
+
+
+class Output(Description):
+    """Standard output or standard error."""
+
+    def __init__(self, rule: str) -> None:
+        super().__init__()
+        self.events, self._rule, self._rest = WRITABLE, rule, b""
+
+    def write(self, data: bytes) -> int:
+        *lines, rest = (self._rest + data).split(b"\n")
+        self._rest = rest[: 4 * LONGEST_LINE]
+        for line in lines:
+            if text := line.decode(errors="replace").rstrip():
+                SCHEDULER.calls.append(Print(self._rule, text[:LONGEST_LINE]))
+        return len(data)
+
+
+class Raw(io.RawIOBase):
+    """The file object of a standard stream."""
+
+    def __init__(self, number: int, name: str) -> None:
+        self._number, self.name, self.mode = number, name, "wb" if number else "rb"
+
+    def fileno(self) -> int:
+        return self._number
+
+    def readable(self) -> bool:
+        return not self._number
+
+    def writable(self) -> bool:
+        return bool(self._number)
+
+    def readinto(self, buffer: Any) -> int:
+        return 0
+
+    def write(self, data: Any) -> int:
+        return TABLE[self._number].write(bytes(data))
+
+
+_outputs = Output(STDOUT), Output(STDERR)
+
+
+def finish() -> None:
+    """Pass on the lines that have no end yet."""
+    for each in _outputs:
+        each.write(b"\n")
+
+
+def install() -> None:
+    for number, (name, description) in enumerate(zip(("stdin", "stdout", "stderr"), (Null(), *_outputs), strict=True)):
+        TABLE[number], description.references = description, 1
+        raw: Any = Raw(number, f"<{name}>")
+        stream = io.TextIOWrapper(raw, "utf-8", "backslashreplace", "\n", write_through=True)
+        setattr(sys, name, stream)
+    # `sys.__stderr__` stays real until the program begins, so that a failure before that can be reported.
+
+
+def begin() -> None:
+    vars(sys).update(__stdin__=sys.stdin, __stdout__=sys.stdout, __stderr__=sys.stderr)

@@ -1,0 +1,162 @@
+"""The functions of `os` that take a path, on the node's file system. `pathlib`, `shutil` and `tempfile` use them."""
+
+from __future__ import annotations
+
+import errno
+import genericpath
+import os
+import shutil
+from collections.abc import Callable, Iterable, Iterator
+from os import access as real_access
+from os import readlink as real_readlink
+from os import stat as real_stat
+from typing import Any, Self
+
+from playground.systems.program.calls import FOLDER, NOTHING, Resized
+from playground.systems.program.runtime.ending import refuse
+from playground.systems.program.runtime.files import located
+from playground.systems.program.runtime.stand_ins import failure, remove, replace
+from playground.systems.program.runtime.tree import TREE
+
+
+def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True) -> os.stat_result:
+    if isinstance(path, int):
+        return os.fstat(path)
+    if TREE.is_real(full := located(path, dir_fd)):
+        return real_stat(path if dir_fd is None and TREE.is_at_start else full, follow_symlinks=follow_symlinks)
+    return TREE.status(TREE.existing(full))
+
+
+def _access(path: Any, mode: int, *, dir_fd: int | None = None, **options: bool) -> bool:
+    """Everything may be written, because nothing real changes."""
+    if TREE.is_real(full := located(path or os.devnull + "/none", dir_fd)):
+        return real_access(full, mode & ~os.W_OK)
+    return TREE.find(full) != NOTHING and (not mode & os.X_OK or TREE.find(full) == FOLDER)
+
+
+def _readlink(path: Any, *, dir_fd: int | None = None) -> Any:
+    if TREE.is_real(full := located(path, dir_fd)):
+        return real_readlink(full) if isinstance(os.fspath(path), str) else real_readlink(os.fsencode(full))
+    TREE.existing(full)
+    raise failure(errno.EINVAL, path)
+
+
+def _listdir(path: Any = None) -> list[Any]:
+    names = TREE.entries(located("." if path is None else path))
+    return [os.fsencode(each) for each in names] if isinstance(path, bytes) else names
+
+
+class Entry:
+    """In place of `os.DirEntry`."""
+
+    def __init__(self, folder: Any, name: Any) -> None:
+        self.name, self.path = name, name if isinstance(folder, int) else os.path.join(folder, name)
+        self._full = TREE.absolute(name, located(folder))
+
+    def __fspath__(self) -> Any:
+        return self.path
+
+    def __repr__(self) -> str:
+        return f"<DirEntry {self.name!r}>"
+
+    def stat(self, *, follow_symlinks: bool = True) -> os.stat_result:
+        return _stat(self._full, follow_symlinks=follow_symlinks)
+
+    def inode(self) -> int:
+        return self.stat(follow_symlinks=False).st_ino
+
+    def is_symlink(self) -> bool:
+        return os.path.islink(self._full)
+
+    def is_junction(self) -> bool:
+        return False
+
+    def is_dir(self, *, follow_symlinks: bool = True) -> bool:
+        return os.path.isdir(self._full) and (follow_symlinks or not self.is_symlink())
+
+    def is_file(self, *, follow_symlinks: bool = True) -> bool:
+        return os.path.isfile(self._full) and (follow_symlinks or not self.is_symlink())
+
+
+class Entries:
+    """In place of what `os.scandir` returns."""
+
+    def __init__(self, entries: Iterable[Entry]) -> None:
+        self._entries = iter(entries)
+
+    def __iter__(self) -> Iterator[Entry]:
+        return self
+
+    def __next__(self) -> Entry:
+        return next(self._entries)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def close(self, *exception: object) -> None:
+        self._entries = iter(())
+
+    __exit__ = close
+
+
+def _scandir(path: Any = None) -> Entries:
+    folder = "." if path is None else path if isinstance(path, int) else os.fspath(path)
+    return Entries([Entry(folder, name) for name in _listdir(folder)])
+
+
+def _chdir(path: Any) -> None:
+    TREE.entries(full := located(path))
+    TREE.current = full
+
+
+def _truncate(path: Any, length: int) -> None:
+    if isinstance(path, int):
+        os.ftruncate(path, length)
+    else:
+        TREE.change(Resized(TREE.own(located(path)), length))
+
+
+def _ignore(path: Any, *arguments: Any, dir_fd: int | None = None, **options: Any) -> None:
+    """The node's files have no owners or permissions, and only the time of their last change."""
+    _stat(path, dir_fd=dir_fd)
+
+
+def _of_one(change: Callable[[str], None]) -> Callable[..., None]:
+    return lambda path, mode=0, *, dir_fd=None: change(located(path, dir_fd))
+
+
+def _of_two(change: Callable[[str, str], None]) -> Callable[..., None]:
+    def function(src: Any, dst: Any, *, src_dir_fd: Any = None, dst_dir_fd: Any = None, **options: bool) -> None:
+        change(located(src, src_dir_fd), located(dst, dst_dir_fd))
+
+    return function
+
+
+def install() -> None:
+    stand_ins: dict[str, Callable[..., Any]] = {
+        "stat": _stat,
+        "lstat": lambda path, *, dir_fd=None: _stat(path, dir_fd=dir_fd, follow_symlinks=False),
+        "access": _access,
+        "readlink": _readlink,
+        "listdir": _listdir,
+        "scandir": _scandir,
+        "getcwd": lambda: TREE.current,
+        "getcwdb": lambda: os.fsencode(TREE.current),
+        "truncate": _truncate,
+        "mkdir": _of_one(TREE.make_folder),
+        "rmdir": _of_one(TREE.remove_folder),
+        "link": _of_two(TREE.link),
+        **dict.fromkeys(("chdir", "fchdir"), _chdir),
+        **dict.fromkeys(("remove", "unlink"), _of_one(TREE.remove)),
+        **dict.fromkeys(("rename", "replace"), _of_two(TREE.move)),
+        **dict.fromkeys(("chmod", "chown", "lchmod", "lchown", "chflags", "lchflags", "utime"), _ignore),
+        **dict.fromkeys(("symlink", "mkfifo", "mknod"), lambda *_, **__: refuse("makes a link, a FIFO or a device")),
+    }
+    for name, function in stand_ins.items():
+        replace(os, name, function)
+    # Extended attributes and the shortcuts of `shutil` and of Windows would go to the real file system.
+    remove(os, "listxattr", "getxattr", "setxattr", "removexattr")
+    vars(shutil).update(_USE_CP_SENDFILE=False, _USE_CP_COPY_FILE_RANGE=False, _HAS_FCOPYFILE=False)
+    vars(shutil)["_copyxattr"] = lambda *arguments, **options: None
+    for name in ("exists", "isfile", "isdir"):
+        replace(os.path, name, getattr(genericpath, name))

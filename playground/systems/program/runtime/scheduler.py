@@ -1,0 +1,244 @@
+"""Runs a program's threads one at a time, in step with virtual time.
+
+Every thread is a real one, but only the holder of the baton runs. When it has to wait, the seed chooses the next among
+those that can continue. If there is none, that same thread sends the program's calls to the machine and reads the news,
+so a program with one thread never switches.
+"""
+
+from __future__ import annotations
+
+import _imp
+import _thread
+import gc
+from _thread import allocate_lock, start_new_thread
+from collections import deque
+from collections.abc import Callable
+from itertools import count
+from math import ceil
+from random import Random
+from typing import Any, NoReturn, TypeVar
+
+from playground.io.fresh.line import Line
+from playground.systems.program.calls import EPOCH, Call, decode_question, encode
+
+T = TypeVar("T")
+
+LONGEST_WAIT = 1e9
+"""Seconds; a longer timeout is the same as none."""
+PREEMPTION = 0.1
+"""How likely it is that taking a lock lets another thread run first."""
+
+FREE_STEPS, PAID_STEPS = 1_000, 200
+"""Computing takes no virtual time, so a loop that polls would never see time pass. After so many steps without a rest
+it has to pause, and from then on after the smaller number."""
+SHORTEST_PAUSE, LONGEST_PAUSE = 100, 20_000
+"""Microseconds. Each pause in a row is twice as long as the one before."""
+
+YOUNG_COLLECTION, FULL_COLLECTION = 500, 20_000
+"""Steps between two runs of the garbage collector. Left alone it would count allocations, which also depend on whether
+a module had to be compiled, and finalizers would close sockets at other moments."""
+
+_start_joinable = getattr(_thread, "start_joinable_thread", None)
+_set_sentinel: Any = getattr(_thread, "_set_sentinel", None)
+
+
+def never() -> bool:
+    return False
+
+
+def always() -> bool:
+    return True
+
+
+class Strand:
+    """One thread. It can continue when `is_ready()` is true, or at the time `due`."""
+
+    __slots__ = ("baton", "due", "found", "has_ended", "ident", "is_ready")
+
+    def __init__(self, ident: int) -> None:
+        self.ident = ident
+        self.baton = allocate_lock()
+        self.baton.acquire()
+        self.is_ready: Callable[[], Any] = always
+        self.due: int | None = None
+        self.found: Any = None
+        """What `is_ready` returned when the thread was chosen."""
+        self.has_ended = False
+
+
+class Scheduler:
+    """`now` is the time since the node's boot, and `wall` its Unix time (us)."""
+
+    def __init__(self) -> None:
+        self.now, self.wall = 0, EPOCH
+        self.calls: list[Call] = []
+        self.handlers: dict[type, Callable[[Any], None]] = {}
+        """By the type of a piece of news. A handler must not wait."""
+        self.interrupts: deque[Callable[[], object]] = deque()
+        """Signal handlers that the main thread has yet to run."""
+        self.before_rest: list[Callable[[], None]] = []
+        """Each of these is called once, when all threads wait the next time."""
+        self.dice = Random(0)
+        self.line: Line | None = None
+        """None in the warm parent, where no program runs."""
+        self._idents = count(1 << 12, 1 << 4)
+        self.main = self.current = Strand(next(self._idents))
+        self._strands = [self.main]
+        self._steps, self._pause_at, self._pause, self._collect_at = 0, FREE_STEPS, SHORTEST_PAUSE, YOUNG_COLLECTION
+        self._collections = 0
+        self._is_busy = False
+        """Whether the scheduler's own work is under way, from which a finalizer may be called."""
+
+    def begin(self, line: Line, seed: str) -> None:
+        """Take the machine's first question."""
+        self.line = line
+        self.dice.seed(f"{seed} threads")
+        self.calls.clear()  # What libraries did while they were imported ahead belongs to no program.
+        gc.disable()
+        self._listen(line)
+
+    # ------------------------------------------------------------ waiting
+
+    def wait(self, is_ready: Callable[[], T], timeout: float | None = None) -> T:
+        """Let the others run until `is_ready()` is true or `timeout` (s) has passed. Returns its last result."""
+        me = self.current
+        if timeout is None or timeout > LONGEST_WAIT:
+            due = None
+        else:
+            due = self.now + (max(1, ceil(timeout * 1e6 - 1e-3)) if timeout > 0 else 0)
+        if self._steps >= self._collect_at:
+            self._collect()
+        while True:
+            me.is_ready, me.due = is_ready, due
+            self._pass_on(me)
+            found: T = me.found
+            if self.interrupts and me is self.main:
+                while self.interrupts:
+                    self.interrupts.popleft()()
+                found = is_ready()
+            if found or (due is not None and due <= self.now):
+                return found
+
+    def poll(self, is_ready: Callable[[], T]) -> T:
+        """Like `wait` without any time, but faster where nothing else could run."""
+        if len(self._strands) > 1 or self._steps >= self._pause_at or self.interrupts:
+            return self.wait(is_ready, 0)
+        self._steps += 1
+        return is_ready()
+
+    def preempt(self) -> None:
+        """Perhaps let another thread run, as the operating system could at any time."""
+        if len(self._strands) > 1 and not self._is_busy and self.dice.random() < PREEMPTION and not _imp.lock_held():
+            self.wait(always)
+
+    def pause(self) -> None:
+        """Let some time pass for a thread that does not wait by itself."""
+        if self.line is not None and not self._is_busy and not _imp.lock_held():
+            self._pause_at = self._steps
+            self.wait(always)
+
+    def _pass_on(self, me: Strand | None) -> None:
+        """Give the baton to the next thread. Returns when `me` has it again."""
+        self._is_busy = True
+        self._steps += 1
+        if self._steps > self._pause_at:
+            self._take_pause()
+        while not (able := self._able()):
+            self._rest(self._next_due())
+            self._pause_at, self._pause = self._steps + FREE_STEPS, SHORTEST_PAUSE
+        self.current = chosen = able[0] if len(able) == 1 else able[int(self.dice.random() * len(able))]
+        self._is_busy = False
+        if chosen is not me:
+            chosen.baton.release()
+            if me is not None:
+                me.baton.acquire()
+
+    def _able(self) -> list[Strand]:
+        able, now = [], self.now
+        for each in self._strands:
+            each.found = found = each.is_ready()
+            if found or (each.due is not None and each.due <= now) or (self.interrupts and each is self.main):
+                able.append(each)
+        return able
+
+    def _next_due(self) -> int | None:
+        soonest = None
+        for each in self._strands:
+            if each.due is not None and each.due > self.now and (soonest is None or each.due < soonest):
+                soonest = each.due
+        return soonest
+
+    def _take_pause(self) -> None:
+        if self.line is not None:
+            self._rest(min(self.now + self._pause, self._next_due() or self.now + self._pause))
+        self._pause_at, self._pause = self._steps + PAID_STEPS, min(2 * self._pause, LONGEST_PAUSE)
+
+    def _collect(self) -> None:
+        self._collect_at, self._collections = self._steps + YOUNG_COLLECTION, self._collections + 1
+        gc.collect(1 if self._collections % (FULL_COLLECTION // YOUNG_COLLECTION) else 2)
+
+    # ------------------------------------------------------------ the machine
+
+    def _rest(self, due: int | None) -> None:
+        if self.line is None:
+            self._is_busy = False
+            raise RuntimeError("a library that waits while it is imported cannot be imported ahead of a program")
+        while self.before_rest:
+            self.before_rest.pop()()
+        self.line.send(encode((due, self.calls)))
+        self.calls.clear()
+        self._listen(self.line)
+
+    def _listen(self, line: Line) -> None:
+        self.now, self.wall, news = decode_question(line.receive())
+        for each in news:
+            self.handlers[type(each)](each)
+
+    def finish(self, last: Call) -> NoReturn:
+        """Send the last call. The machine then ends this process, so no `except` or `finally` of the program runs."""
+        self._is_busy = True
+        self.calls.append(last)
+        while True:
+            self._rest(None)
+
+    # ------------------------------------------------------------ threads
+
+    def spawn(self, function: Callable[[], object]) -> Strand:
+        """Start a thread, which runs when it is first chosen. `function` must not raise."""
+        if self.line is None:
+            raise RuntimeError("a library that starts a thread cannot be imported ahead of a program")
+        strand = Strand(next(self._idents))
+        start_new_thread(self._escort, (strand, [function]))
+        self._strands.append(strand)
+        return strand
+
+    def _escort(self, strand: Strand, function: list[Callable[[], object]]) -> None:
+        """Python drops a thread's local data after its last line, which may run finalizers. The baton must not move on
+        before that, so the work is done in a second thread, for whose real end this one waits."""
+        strand.baton.acquire()
+        if _start_joinable is not None:
+            _start_joinable(lambda: function.pop()()).join()
+        else:
+            _join_by_sentinel(function)
+        strand.has_ended = True
+        self._strands.remove(strand)
+        self._pass_on(None)
+
+
+def _join_by_sentinel(function: list[Callable[[], object]]) -> None:
+    """Before Python 3.13, the interpreter releases a thread's sentinel when the thread is gone."""
+    has_begun, sentinels = allocate_lock(), []
+
+    def work() -> None:
+        sentinels.append(_set_sentinel())
+        sentinels[0].acquire()
+        has_begun.release()
+        function.pop()()
+
+    has_begun.acquire()
+    start_new_thread(work, ())
+    has_begun.acquire()
+    sentinels[0].acquire()
+
+
+SCHEDULER = Scheduler()

@@ -1,0 +1,59 @@
+"""Puts simulated functions and classes in the place of real ones, also where a module has kept a real one."""
+
+from __future__ import annotations
+
+import errno
+import os
+import sys
+from collections.abc import Callable
+from types import BuiltinFunctionType, FunctionType
+from typing import Any, TypeVar
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+OURS = ("playground.", "cluster_playground", "importlib._bootstrap", "_frozen_importlib", "zipimport")
+"""These modules keep the real things."""
+
+_replaced: dict[int, tuple[object, object]] = {}
+"""By the `id` of a real thing: that thing, and its stand-in."""
+
+
+def replace(owner: object, name: str, stand_in: object) -> None:
+    """Replace an attribute of a module or a class, if this platform has it."""
+    if not hasattr(owner, name):
+        return
+    real = getattr(owner, name)
+    if isinstance(real, BuiltinFunctionType) and isinstance(stand_in, FunctionType):
+        stand_in = staticmethod(stand_in)  # Like the real one, it must not become a method when a class keeps it.
+    if callable(real) and not isinstance(owner, type):
+        _replaced[id(real)] = real, stand_in
+    setattr(owner, name, stand_in)
+
+
+def remove(owner: object, *names: str) -> None:
+    """Make it look as if this platform had no such functions. Libraries then do without them."""
+    for name in names:
+        if hasattr(owner, name):
+            delattr(owner, name)
+
+
+def rebind() -> None:
+    """Give the stand-ins to the modules that were imported earlier, and have said `from time import monotonic`."""
+    for name, module in list(sys.modules.items()):
+        if name.startswith(OURS) or not str(getattr(module, "__file__", "")).endswith(".py"):
+            continue
+        classes = [each for each in vars(module).values() if isinstance(each, type) and each.__module__ == name]
+        for owner in (module, *classes):
+            for attribute, value in list(vars(owner).items()):
+                kept = value.__func__ if type(value) is staticmethod else value
+                if id(kept) in _replaced:
+                    setattr(owner, attribute, _replaced[id(kept)][1])
+
+
+def failure(number: int, *paths: object) -> OSError:
+    """The exception that a system call raises for this `errno`."""
+    return OSError(number, os.strerror(number), *paths)
+
+
+def would_block() -> OSError:
+    return failure(errno.EAGAIN)

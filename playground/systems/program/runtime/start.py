@@ -1,0 +1,138 @@
+"""The entry points of a program's process: install the stand-ins, and run the script as Python would."""
+
+from __future__ import annotations
+
+import asyncio
+import atexit
+import inspect
+import os
+import re
+import runpy
+import sys
+import traceback
+from collections.abc import Callable
+from os import getcwd as real_getcwd
+from types import ModuleType
+
+from cluster_playground.clashes import namesakes_in
+from playground.io.fresh.line import Line
+from playground.systems.program.calls import Files, Launch, script_of
+from playground.systems.program.failures import first_of, place
+from playground.systems.program.runtime import (
+    clocks,
+    descriptors,
+    endpoints,
+    entropy,
+    files,
+    guards,
+    loops,
+    names,
+    output,
+    paths,
+    polling,
+    signals,
+    sockets,
+    stand_ins,
+    threads,
+)
+from playground.systems.program.runtime.ending import described, end, frames_of, refuse
+from playground.systems.program.runtime.requests import Requests
+from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.tree import DATA, TREE
+
+VARIABLE = re.compile(r"\$(\w+)|\$\{(\w+)\}")
+
+
+def prepare() -> None:
+    """Install the stand-ins. A warm parent does this once for many programs, and then imports their libraries."""
+    files.install()
+    paths.install()
+    prepare_with_real_files()
+
+
+def prepare_with_real_files() -> None:
+    """The same without the node's file system."""
+    os.environ["AIOKAFKA_NO_EXTENSIONS"] = "1"  # Its extension in C stamps records with the real time.
+    for each in (clocks, entropy, threads, descriptors, polling, names, sockets, output, signals, guards, loops):
+        each.install()
+    stand_ins.rebind()
+
+
+def main(argument: tuple[Launch, str, Files], line: Line) -> None:
+    """Run one life of a program, with its seed and the files on its node. This never returns."""
+    launch, seed, saved = argument
+    SCHEDULER.begin(line, seed)
+    entropy.begin(seed, launch.node)
+    names.HOSTS.begin(launch)
+    TREE.begin(saved, real_getcwd())
+    endpoints.begin(launch)
+    loops.begin(launch)
+    _set_variables(launch)
+    requests = Requests(launch, script_of(launch.arguments))
+    guards.begin(has_real_files=launch.is_for_trio)
+    output.begin()
+    failure = _guarded(lambda: _run(launch, requests)) or _guarded(requests.stay) or _guarded(threads.join_all)
+    atexit._run_exitfuncs()
+    files.flush_all()
+    end(failure)
+
+
+def _set_variables(launch: Launch) -> None:
+    for name in [each for each in os.environ if each.lower().endswith("_proxy")]:
+        del os.environ[name]  # No node could reach a proxy.
+    for each in launch.variables:
+        name, _, value = each.partition("=")
+        os.environ[name] = _expanded(value)
+
+
+def _expanded(text: str) -> str:
+    return VARIABLE.sub(lambda found: os.environ.get(found[1] or found[2], found[0]), text.replace("{folder}", DATA))
+
+
+def _run(launch: Launch, requests: Requests) -> None:
+    is_module = launch.arguments[0] == "-m"
+    target, _, function = launch.arguments[is_module].partition("::")
+    folder = os.path.abspath(launch.folder) if is_module else os.path.dirname(os.path.realpath(target))
+    sys.argv[:] = [target, *map(_expanded, launch.arguments[is_module + 1 :])]
+    sys.path.insert(0, folder)
+    for name in namesakes_in(folder):  # The runtime has imported all that it needs of ours.
+        sys.modules.pop(name, None)
+    sys.modules["__main__"] = module = ModuleType("__main__")
+    if function:
+        module.__name__ = os.path.splitext(os.path.basename(target))[0]
+        sys.modules[module.__name__] = module
+    requests.names = vars(module)
+    if is_module:
+        vars(runpy)["_run_module_as_main"](target)  # Unlike `run_module`, this is what `python -m` calls.
+        return
+    module.__file__ = os.path.abspath(target)
+    with open(target, "rb") as script:
+        code = compile(script.read(), module.__file__, "exec", dont_inherit=True)
+    exec(code, vars(module))
+    if function and inspect.iscoroutine(result := getattr(module, function)()):
+        asyncio.run(result)
+
+
+def _guarded(function: Callable[[], object]) -> str:
+    """Call the function. Returns what has gone wrong, if anything has."""
+    try:
+        function()
+    except BaseException as error:
+        first = first_of(error)
+        if isinstance(first, guards.NotSimulated):
+            refuse(first.action, place(frames_of(first)))
+        if not isinstance(first, SystemExit):
+            _print_traceback(error)
+        elif not isinstance(first.code, int | None):
+            print(first.code, file=sys.stderr)
+        if not isinstance(first, SystemExit) or first.code:
+            return described(error)
+    return ""
+
+
+def _print_traceback(error: BaseException) -> None:
+    """As Python prints it, so without the frames of this module."""
+    frames = error.__traceback__
+    while frames is not None and frames.tb_frame.f_code.co_filename == __file__:
+        frames = frames.tb_next
+    traceback.print_exception(type(error), error, frames)

@@ -1,0 +1,187 @@
+"""Which node runs which program, and where its script is."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shlex
+from collections.abc import Iterator
+from functools import lru_cache
+from pathlib import Path
+from types import CodeType
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from algorithms.machine import Microseconds, Record
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief
+from playground.io.input_file import MB, read_bytes
+from playground.io.ranges import TIME, Range
+from playground.io.tables import Table
+from playground.session.own_code import RUN_PROGRAMS
+
+if TYPE_CHECKING:
+    from playground.session.spec import ServiceSpec
+
+CONSENT = RUN_PROGRAMS
+"""A recording or a shared line does not show what it would run, so it needs this."""
+APPROVED = "PLAYGROUND_APPROVED_PROGRAMS"
+"""The command lines that were read in scenarios, where a person can see them. In the environment they reach workers."""
+MOST_APPROVED = 200
+
+
+MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*")
+
+
+class ServerSettings(Record, frozen=True):
+    """The programs of the servers, and what holds for all programs of the service."""
+
+    program: str = ""
+    """A script, `-m` and a module, or `script.py::function`, with its arguments."""
+    on: tuple[str, ...] = ()
+    """Servers that run another program, as in `n2: backup.py --quiet`."""
+    env: tuple[str, ...] = ()
+    """Environment variables, as in `GROUP=billing`."""
+    hosts: tuple[str, ...] = ()
+    """Further names of nodes, as in `db.internal: n2`."""
+    path: str = ""
+    """The folder in which `-m` looks first; by default that of the scenario."""
+    start: Microseconds = 0
+    """No program starts before this time of the run, so that the cluster can get ready."""
+    restart: Microseconds = 0
+    """If this is set, a program that has failed is started again after this time, as by a supervisor."""
+    shuffle_tasks: bool = False
+    """Whether the seed decides the order of asyncio's ready tasks."""
+    compute_limit: Microseconds = 5_000_000
+    """The real processor time for which a program may run without waiting."""
+
+    def words(self, node: str) -> list[str]:
+        """The command line of this node; empty if it runs nothing."""
+        own = (each.partition(":")[2] for each in self.on if each.partition(":")[0] == node)
+        return shlex.split(next(own, self.program))
+
+
+class ClientSettings(Record, frozen=True):
+    """The program of a client. `program`, `env` and `path` are as for servers."""
+
+    program: str = ""
+    timeout: Microseconds = 2_000_000
+    """After this time a request is cancelled, and its outcome is unknown."""
+    env: tuple[str, ...] = ()
+    path: str = ""
+
+
+RANGES = {"compute_limit": Range(100_000, 3_600_000_000), "start": Range(0, TIME.most), "restart": Range(0, TIME.most)}
+
+
+def compiled(path: str) -> CodeType:
+    """The script as it is now. Raises BadInput or SyntaxError."""
+    return _compile(read_bytes(path, 10 * MB), path)
+
+
+@lru_cache(maxsize=64)
+def _compile(source: bytes, path: str) -> CodeType:
+    return compile(source, path, "exec", dont_inherit=True)
+
+
+def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
+    """The settings with the paths under which their scripts are found from the working folder. Raises BadInput."""
+    assert isinstance(settings, ServerSettings | ClientSettings), "These are the system's settings."
+    for each in settings.env:
+        if not re.fullmatch(r"[^=\0]+=[^\0]*", each):
+            raise table.wrong(
+                "env", f'each of "env" is a name and its value, like "GROUP=billing", not "{brief(each)}"'
+            )
+    if isinstance(settings, ServerSettings):
+        settings = replace(settings, on=tuple(_exception(table, each, nodes) for each in settings.on))
+    settings = replace(settings, program=_located(table, "program", settings.program))
+    lines = (settings.program, *(each.partition(": ")[2] for each in getattr(settings, "on", ())))
+    if table.source and any(each.startswith("-m ") for each in lines):
+        beside = Path(table.where).parent / settings.path
+        settings = replace(settings, path=beside.as_posix() if beside.is_dir() else settings.path)
+    return settings
+
+
+def _exception(table: Table, text: str, nodes: tuple[str, ...]) -> str:
+    node, colon, line = text.partition(":")
+    if node not in nodes or not colon:
+        sentence = f'each of "on" is a node and its program, like "{nodes[0]}: server.py", not "{brief(text)}"'
+        raise table.wrong("on", sentence)
+    return f"{node}: {_located(table, 'on', line.strip())}"
+
+
+def _located(table: Table, key: str, line: str) -> str:
+    if not line.strip():
+        return ""
+    approved = json.loads(os.environ.get(APPROVED) or "[]")
+    if not table.source and line not in approved and os.environ.get(CONSENT) != "1":
+        raise table.wrong(key, f'it runs the program "{brief(line, 1_000)}"; if you trust that, set {CONSENT}=1')
+    try:
+        words = _checked(shlex.split(line), Path(table.where).parent if table.source else Path())
+    except SyntaxError as error:
+        raise table.wrong(key, f"{error.filename}, line {error.lineno}: {error.msg}") from None
+    except (ValueError, BadInput) as error:
+        raise table.wrong(key, f'"{key}": {error}') from None
+    line = shlex.join(words)
+    os.environ[APPROVED] = json.dumps([*(each for each in approved if each != line), line][-MOST_APPROVED:])
+    return line
+
+
+def _checked(words: list[str], folder: Path) -> list[str]:
+    """The words of a command line, with the path of its script. Raises BadInput or SyntaxError."""
+    if len(words) > 1 and re.fullmatch(r"python[\d.]*", words[0]):
+        words = words[1:]
+    if words[0] == "-m":
+        if len(words) < 2 or not MODULE.fullmatch(words[1]):
+            raise BadInput('the name of a module must follow -m, as in "-m uvicorn app:app"')
+        return words
+    script, colons, function = words[0].partition("::")
+    found = _script(script, folder)
+    if colons and function not in compiled(found).co_names:
+        raise BadInput(f'{script} has no function "{brief(function)}"')
+    compiled(found)
+    return [f"{found}{colons}{function}", *words[1:]]
+
+
+def _script(name: str, folder: Path) -> str:
+    """Beside the scenario, or else in the working folder, from which a shrunk scenario names it."""
+    for path in (folder / name, Path(name)):
+        if os.path.isfile(path):
+            return path.as_posix()
+    hint = nearest(name, sorted(each.name for each in folder.glob("*.py"))) or '; write it like "server.py --port 80"'
+    raise BadInput(f'there is no script "{brief(name)}"{hint}')
+
+
+def _lines(service: ServiceSpec) -> Iterator[tuple[str, str]]:
+    """Each command line of the service's servers and clients, with its `path`."""
+    for each in (service.settings, service.client, *(each.settings for each in service.special)):
+        assert isinstance(each, ServerSettings | ClientSettings), "These are the system's settings."
+        yield each.program, each.path
+    assert isinstance(service.settings, ServerSettings), "These are the system's settings."
+    yield from ((each.partition(":")[2], service.settings.path) for each in service.settings.on)
+
+
+def programs(service: ServiceSpec) -> list[str]:
+    """The command lines of the service's servers and clients."""
+    return [line.strip() for line, _ in _lines(service) if line.strip()]
+
+
+def scripts(service: ServiceSpec) -> Iterator[Path]:
+    """The files with which the service's programs begin. After `-m` these are the module, and one like `app:app`."""
+    for words, path in ((shlex.split(line), path) for line, path in _lines(service)):
+        if words[:1] == ["-m"]:
+            names = (each.partition(":")[0] for each in words[1:])
+            bases = [Path(path, *each.split(".")) for each in names if MODULE.fullmatch(each)]
+            found = (file for each in bases for file in (each.with_suffix(".py"), each / "__main__.py"))
+            yield from filter(Path.is_file, found)
+        elif words:
+            yield Path(words[0].partition("::")[0])
+
+
+def files(service: ServiceSpec) -> Iterator[Path]:
+    """The service's scripts, and the modules and packages beside them."""
+    for script in scripts(service):
+        packages = (path for each in script.parent.glob("*/__init__.py") for path in each.parent.rglob("*.py"))
+        yield from filter(Path.is_file, sorted((script, *script.parent.glob("*.py"), *packages)))

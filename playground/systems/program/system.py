@@ -1,0 +1,136 @@
+"""Users' programs as a system: its servers and clients are whatever the scenario names."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from functools import partial
+from typing import TYPE_CHECKING
+
+from algorithms.machine import Record
+from nodes.node import Factory
+from nodes.world import World
+from playground.checks.histories.history import HistoryRecorder
+from playground.checks.verdict import LINEARIZABLE
+from playground.session.language.values import Ask
+from playground.session.plugin.system import (
+    Checker,
+    Checking,
+    Inspection,
+    Machines,
+    Messaging,
+    Requests,
+    Section,
+    System,
+    UserCode,
+    Workloads,
+)
+from playground.session.workload import KvWorkload
+from playground.systems.program.calls import Launch
+from playground.systems.program.cluster import complete, situated
+from playground.systems.program.machine import ProgramMachine
+from playground.systems.program.no_crash import NO_CRASH, NoCrash, Settling
+from playground.systems.program.packets import PACKETS
+from playground.systems.program.settings import RANGES, ClientSettings, ServerSettings, files, locate, programs
+from playground.systems.program.switchboard import connect
+from playground.systems.program.views import FUNCTIONS, ProgramView
+from playground.systems.replicated.checkers import OneCopy
+from playground.systems.servers.verbs import ShutDown, terminate
+
+if TYPE_CHECKING:
+    from nodes.host import Host
+    from playground.session.session import Session
+    from playground.session.spec import ServiceSpec, Spec
+
+
+def _launch(name: str, nodes: tuple[str, ...], words: list[str]) -> Launch:
+    return Launch(name, tuple(each.replace("{node}", name).replace("{nodes}", ",".join(nodes)) for each in words))
+
+
+class ProgramMachines(Machines):
+    settings: type[Record] = ServerSettings
+    client_settings: type[Record] = ClientSettings
+    ranges = RANGES
+
+    def server(self, name: str, nodes: tuple[str, ...], settings: ServerSettings) -> Factory:
+        launch = _launch(name, nodes, settings.words(name) if name in nodes else [])
+        return partial(ProgramMachine, launch._replace(folder=settings.path))
+
+    def client(self, name: str, nodes: tuple[str, ...], settings: ClientSettings) -> Factory:
+        launch = _launch(name, nodes, shlex.split(settings.program))
+        own = launch._replace(timeout=settings.timeout, variables=settings.env, folder=settings.path)
+        return partial(ProgramMachine, own)
+
+    def in_cluster(self, factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+        assert isinstance(factory, partial), "It is what `server` or `client` has made."
+        return partial(ProgramMachine, situated(factory.args[0], service, spec, seed))
+
+
+class ProgramCode(UserCode):
+    has_sockets = True
+    locate = staticmethod(locate)
+    files = staticmethod(files)
+    programs = staticmethod(programs)
+    complete = staticmethod(complete)
+    connect = staticmethod(connect)
+
+    def sockets(self, host: Host, service: str, here: Callable[[], str]) -> AbstractContextManager[None]:
+        from playground.systems.program.tasks import sockets_for_tasks  # It loads Trio, which only tests need.
+
+        return sockets_for_tasks(host, service, here)
+
+
+class ProgramRequests(Requests):
+    verbs = (*FUNCTIONS.values(), "shut down")
+
+    def request(self, ask: Ask, session: Session) -> Record:
+        return terminate(ask.wish) if isinstance(ask.wish, ShutDown) else ask.wish
+
+
+class Programs(Record, frozen=True):
+    """The state of each program at the end of a run."""
+
+    states: tuple[str, ...]
+
+
+class ProgramMessaging(Messaging):
+    types = PACKETS
+
+
+class ProgramInspection(Inspection):
+    def status(self, world: World, service: str) -> tuple[str, ...]:
+        views = ((name, world.view(name, service)) for name in world.names)
+        return tuple(
+            f"{name}: {view.program} {view.role}"
+            for name, view in views
+            if isinstance(view, ProgramView) and view.program
+        )
+
+    def section(self, world: World, service: str, ledger: None) -> Section:
+        """No check notices a script that ends at once, as one without `trio.run` does. The report shows it."""
+        states = self.status(world, service)
+        return Section(service, (", ".join(states) or "no node has a program",), Programs(states))
+
+
+class ProgramChecking(Checking):
+    names = (NO_CRASH, LINEARIZABLE)
+    watcher = staticmethod(NoCrash)
+    settling = staticmethod(Settling)
+
+    def checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        return NoCrash(world, service.name), OneCopy(history)
+
+
+SYSTEM = System(
+    name="program",
+    machines=ProgramMachines(),
+    user_code=ProgramCode(),
+    requests=ProgramRequests(),
+    workloads=Workloads(KvWorkload(kind="closed", cas=0, append=0)),
+    messaging=ProgramMessaging(),
+    inspection=ProgramInspection(),
+    checking=ProgramChecking(),
+)
