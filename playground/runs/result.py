@@ -17,6 +17,7 @@ from playground.runs.real_clients import ClientReport
 from playground.runs.shown import ReportBlock
 from playground.runs.statistics import LeaderTerm, Stats
 from playground.session.plugin.system import Section
+from playground.session.recording import Intervention
 
 LIVENESS = "liveness"
 STEPS = "steps"
@@ -60,6 +61,9 @@ class RunResult(Record, frozen=True):
     """Each `sometimes` step, and whether its condition has held."""
     clients: tuple[ClientReport, ...] = ()
     """What each real client of a served run has gone through."""
+    faults: tuple[Intervention, ...] = ()
+    """The commands that injected or ended faults, before the settle phase."""
+    has_random_faults: bool = False
 
     @property
     def held(self) -> bool | None:
@@ -73,10 +77,15 @@ class RunResult(Record, frozen=True):
         return self.verdict != "pass" and all(each.verdict != "fail" for each in self.checks)
 
     @property
+    def arguments(self) -> str:
+        """What names this run on the command line of `run`, `why` and `shrink`."""
+        given = f" --input {as_argument(self.given)}" if self.given else ""
+        return f"{self.typed} --seed {self.seed}{given}"
+
+    @property
     def repeat(self) -> str:
         """The command that repeats the run."""
-        given = f" --input {as_argument(self.given)}" if self.given else ""
-        return f"playground run {self.typed} --seed {self.seed}{given}"
+        return f"playground run {self.arguments}"
 
 
 def expected(check: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ...]) -> CheckResult:
@@ -91,6 +100,12 @@ def expected(check: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ..
     if check.name in may_fail and check.verdict == "fail":
         return replace(expected="either", verdict="pass", detail=f"{FAILS} may here: {check.detail}")
     return replace(expected="either") if check.name in may_fail else check
+
+
+def own_detail(check: CheckResult) -> str:
+    """The printable text of a check without the words that `expected` puts before it for the readers of JSON."""
+    is_adjusted = check.found is not None and (check.expected == "fail" or check.is_expected_failure)
+    return check.printable.partition(": ")[2] if is_adjusted else check.printable
 
 
 def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] | None = None) -> bytes:

@@ -315,7 +315,13 @@ class Run:
             warnings=self.session.remarks(warnings=True),
             drawn=tuple(self.scenario.climate.lines()) if self.scenario.climate else (),
             sometimes=self._sometimes(),
+            faults=self._faults(),
+            has_random_faults=self.scenario.chaos is not None,
         )
+
+    def _faults(self) -> tuple[Intervention, ...]:
+        before_settling = self.session.interventions[: self._last_step[0] if self._liveness else None]
+        return tuple(each for each in before_settling if not each.is_request)
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         used = self._script.storm.used_its_budget

@@ -29,7 +29,8 @@ def wait_until_settled(session: Session, allowed: int, look: Callable[[], None])
     while world.now < limit:
         for name in [each for each in waiting if each not in settled]:
             if detail := waiting[name].look():
-                settled[name] = f"{detail} {write_duration(world.now - began)} after everything healed"
+                took = write_duration(world.now - began) if world.now > began else "right"
+                settled[name] = f"{detail} {took} after everything healed"
         if len(settled) == len(waiting):
             return CheckResult(LIVENESS, "pass", _joined(settled, len(systems)))
         session.run_until(min(world.now + GRID, limit))

@@ -63,6 +63,11 @@ class Intervention(Record, frozen=True, omit_defaults=True):
     typed: str = ""
     names: tuple[Name, ...] = ()
 
+    @property
+    def is_request(self) -> bool:
+        """Whether a client was asked for something. Such a command begins with its service, as in `raft: get x`."""
+        return self.text.partition(" ")[0].endswith(":")
+
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, Intervention):
             return NotImplemented

@@ -31,6 +31,13 @@ class Section(Record, frozen=True):
     service: str
     lines: tuple[str, ...]
     facts: Record
+    brief: tuple[str, ...] | None = None
+    """What a report shows without -v; by default all `lines`."""
+
+    @property
+    def lines_in_brief(self) -> tuple[str, ...]:
+        """`brief`, or its default."""
+        return self.lines if self.brief is None else self.brief
 
 
 class Holdings:

@@ -79,8 +79,9 @@ def section(world: World, service: str, ledger: BalancerLedger) -> Section:
         tuple(jobs.items()), imbalance(jobs.values()), ledger.longest_queue, ledger.retries.total(), ledger.shed.total()
     )
     shares = ", ".join(f"{name} {count:,}" for name, count in jobs.items())
+    busiest = f"the busiest worker got {(facts.imbalance or 0) / 100:.2f} times the mean"
     lines = (
-        f"jobs: {shares}; max/mean {facts.imbalance / 100:.2f}" if facts.imbalance else "no jobs",
+        f"jobs: {shares}; {busiest}" if facts.imbalance else "no jobs",
         f"longest queue {facts.longest_queue:,}, retries {facts.retries:,}, shed {facts.shed:,}",
     )
-    return Section(service, lines, facts)
+    return Section(service, lines, facts, lines[:1])

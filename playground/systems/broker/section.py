@@ -12,6 +12,8 @@ from playground.systems.broker.ledger import BrokerLedger
 
 MOST = 6
 """The maximum number of topics, and of groups, that get a line."""
+FEW = 2
+"""Topics, and groups, in a report without -v."""
 
 
 class TopicFacts(Record, frozen=True):
@@ -77,7 +79,8 @@ def section_of(world: World, service: str, ledger: BrokerLedger) -> Section | No
         tuple(_group(world, service, each, ledger) for each in overview.groups(world, service).values()),
         tuple(sum(r.leading is not None for r in state.replicas.values()) for state in states.values()),
     )
-    return Section(service, _lines(facts, tuple(states), world.now), facts)
+    brief = (*map(_topic_in_brief, facts.topics[:FEW]), *map(_of_group, facts.groups[:FEW]))
+    return Section(service, _lines(facts, tuple(states), world.now), facts, brief)
 
 
 def _group(world: World, service: str, group: Group, ledger: BrokerLedger) -> GroupFacts:
@@ -117,24 +120,32 @@ def _lines(facts: BrokerFacts, names: tuple[str, ...], now: int) -> tuple[str, .
     )
 
 
+def _topic_in_brief(topic: TopicFacts) -> str:
+    offline = f", and {topic.offline} offline at the end" if topic.offline else ""
+    return (
+        f"topic {topic.topic}: {_count(topic.acknowledged, 'record')} acknowledged, {topic.records:,} in the log; "
+        f"{_count(topic.partitions, 'partition')} with {_count(topic.leader_changes, 'leader change')}{offline}"
+    )
+
+
 def _of_topic(topic: TopicFacts, now: int) -> str:
     rate = topic.acknowledged * 1_000_000 / max(1, now)
     return (
         f"{topic.topic}: {_count(topic.partitions, 'partition')} of {_count(topic.replicas, 'replica')}, "
         f"{topic.offline} offline, "
-        f"{topic.under_replicated} not fully in sync; {topic.leader_changes} changes of leader, leader epochs up to "
-        f"{topic.highest_leader_epoch}, "
+        f"{topic.under_replicated} under-replicated; {_count(topic.leader_changes, 'leader change')}, "
+        f"leader epochs up to {topic.highest_leader_epoch}, "
         f"its partitions spent {write_duration(topic.offline_time // 1000 * 1000)} without a leader in all; "
-        f"{topic.records:,} records, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "
+        f"{_count(topic.records, 'record')}, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "
         f"{rate:,.1f} a second"
     )
 
 
 def _of_group(group: GroupFacts) -> str:
-    lag = "an unknown number of" if group.lag is None else f"{group.lag:,}"
+    lag = "unknown" if group.lag is None else f"{group.lag:,}"
     return (
         f"group {group.group}: {group.state}, generation {group.generation}, {_count(group.members, 'member')}, "
-        f"{lag} records not committed; members spent {write_duration(group.stopped_time)} without partitions"
+        f"lag {lag}; members spent {write_duration(group.stopped_time // 1000 * 1000)} without partitions"
     )
 
 

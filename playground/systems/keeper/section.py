@@ -1,8 +1,9 @@
-"""A keeper's section of a report: reigns, sessions, the tree, watch events, guarded writes."""
+"""A keeper's section of a report: leaders, sessions, the tree, watch events, guarded writes."""
 
 from __future__ import annotations
 
 from algorithms.machine import Record
+from algorithms.units import MS
 from nodes.world import World
 from playground.io.amounts import write_duration
 from playground.session.plugin.system import Section
@@ -57,16 +58,17 @@ def section_of(world: World, service: str, ledger: KeeperLedger) -> Section | No
         ledger.rejected,
         ledger.overwritten,
     )
-    return Section(service, _lines(facts, str(state.tree.last_zxid)), facts)
+    lines = _lines(facts, str(state.tree.last_zxid))
+    return Section(service, lines, facts, (lines[0], *lines[2:]))
 
 
 def _lines(facts: KeeperFacts, zxid: str) -> tuple[str, ...]:
     who = f"{facts.leader} leads" if facts.leader else "no leader"
-    reigns, transactions = _count(facts.reigns, "reign"), _count(facts.transactions, "transaction")
+    leaders, transactions = _count(facts.reigns, "leader"), _count(facts.transactions, "transaction")
     sessions, watches = _count(facts.sessions, "session"), _count(facts.watches, "watch", "es")
     lines = (
-        f"{who} in epoch {facts.epoch}; {reigns}, {write_duration(facts.without_leader)} without a leader; "
-        f"{transactions} up to {zxid}",
+        f"{who} in epoch {facts.epoch}; {leaders} in all, and none for "
+        f"{write_duration(facts.without_leader // MS * MS)}; {transactions} up to zxid {zxid}",
         f"{_count(facts.znodes, 'znode')}, {facts.ephemerals} of them ephemeral; {sessions} of {facts.sessions_opened} "
         f"opened, {facts.sessions_expired} expired; {watches} left, "
         f"{_count(facts.notifications, 'watch event')} received",

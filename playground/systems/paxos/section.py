@@ -34,7 +34,7 @@ def section_of(world: World, service: str, ledger: PaxosLedger) -> Section:
     chosen = max((each.commit_index for each in views), default=0)
     facts = PaxosFacts(len(ledger.led), len(ledger.prepared), highest, ledger.refused, chosen, len(ledger.no_ops))
     lines = (_leaders(ledger), _slots(facts), *ledger.vacancies.lines())
-    return Section(service, tuple(filter(None, lines)), facts)
+    return Section(service, tuple(filter(None, lines)), facts, (lines[0], *lines[2:]))
 
 
 def _leaders(ledger: PaxosLedger) -> str:
@@ -47,4 +47,4 @@ def _leaders(ledger: PaxosLedger) -> str:
 
 def _slots(facts: PaxosFacts) -> str:
     holes = f", {facts.no_ops} of them filled with a no-op" if facts.no_ops else ""
-    return f"{facts.chosen:,} slots chosen{holes}; {facts.ballots} ballots started, {facts.refused} times refused"
+    return f"{facts.chosen:,} slots chosen{holes}; {facts.ballots} ballots started, {facts.refused} refusals"

@@ -66,7 +66,7 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
         _hottest(views),
         nodes,
     )
-    return Section(service, _lines(facts), facts)
+    return Section(service, _lines(facts), facts, ())
 
 
 def _facts(view: RingView, weights: dict[str, float]) -> NodeFacts:
@@ -115,13 +115,13 @@ def _lines(facts: RingFacts) -> tuple[str, ...]:
     hottest = ", ".join(f"{each.key} ({each.requests:,})" for each in facts.hottest)
     return (
         f"{_count(facts.members, 'member')} in epoch {facts.epoch}; "
-        f"the fullest has {facts.keys_max_over_mean:.2f} times the mean of keys, "
-        f"{facts.bytes_max_over_mean:.2f} times that of bytes",
+        f"the fullest has {facts.keys_max_over_mean:.2f} times the mean number of keys "
+        f"and {facts.bytes_max_over_mean:.2f} times the mean size",
         f"holdings: {holdings}{more}",
         f"requests served as replicas: {served}{more}, the busiest {facts.requests_max_over_mean:.2f} times the mean; "
         f"the hottest keys: {hottest or 'none'}",
-        f"{write_bytes(facts.bytes_taken)} taken over because ranges moved, "
-        f"{_count(sum(each.repaired for each in nodes), 'key')} repaired by comparing ranges and "
-        f"{sum(each.read_repairs for each in nodes)} by reads, "
+        f"{write_bytes(facts.bytes_taken)} moved to new owners, "
+        f"{_count(sum(each.repaired for each in nodes), 'key')} repaired by anti-entropy and "
+        f"{sum(each.read_repairs for each in nodes)} by read repair, "
         f"{_count(sum(each.hints for each in nodes), 'hint')} left",
     )

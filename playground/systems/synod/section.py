@@ -58,8 +58,9 @@ def section_of(world: World, service: str, ledger: SynodLedger) -> Section:
         tuple(name for name, view in there.items() if view.chosen is not None),
         tuple(MessageFacts(name, sent) for name, sent in between_servers(ledger.messages).items()),
     )
-    lines = (*_choices(ledger.evidence.choices, facts), _learned(facts, len(there)), _ballots(ledger), _messages(facts))
-    return Section(service, tuple(filter(None, lines)), facts)
+    choices = _choices(ledger.evidence.choices, facts)
+    lines = (*choices, _learned(facts, len(there)), _ballots(ledger), _messages(facts))
+    return Section(service, tuple(filter(None, lines)), facts, (*choices, _ballots(ledger)))
 
 
 def _choices(choices: list[Choice], facts: SynodFacts) -> tuple[str, ...]:

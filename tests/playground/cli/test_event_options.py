@@ -23,7 +23,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_a_failed_run_shows_by_itself_what_led_to_the_failure(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["run", "bad.toml"]) == 1
     out = capsys.readouterr().out
-    heading, _, rest = out.partition("what happened before 1.000000 s, when steps failed")[2].partition("\n")
+    heading, _, rest = out.partition("what happened before 1.000 s, when steps failed")[2].partition("\n")
     assert "--events" in heading
     assert "0.500000  n1: killed  [kill n1]" in rest
     assert "[Raft 5.2]" in rest

@@ -295,10 +295,9 @@ def test_the_report_tells_the_verdict_the_leaders_and_how_to_do_it_again() -> No
     assert text.endswith("repeat: playground run t.toml --seed 4\n")
 
 
-def test_a_service_whose_checks_all_hold_takes_one_line() -> None:
+def test_the_checks_that_pass_are_only_counted() -> None:
     result = run(CALM)
-    own = len(result.checks) - 2
-    assert f"  ✓ raft      all {own} checks hold\n" in printed(result)
+    assert printed(result).split("\n")[1].startswith(f"  All {len(result.checks)} checks pass (")
     assert "log-matching" not in printed(result)
     assert "log-matching" in printed(result, verbose=True)
 
@@ -310,8 +309,8 @@ def test_what_fails_speaks_for_itself_among_what_holds() -> None:
         for each in result.checks
     ]
     text = printed(msgspec.structs.replace(result, checks=tuple(broken)))
-    assert f"{len(broken) - 3} of {len(broken) - 2} checks hold\n" in text
-    assert "✗ log-matching  n1 forgot k\n" in text
+    assert f"1 check fails and {len(broken) - 1} pass" in text
+    assert "✗ log-matching fails: n1 forgot k\n" in text
 
 
 @pytest.mark.parametrize(
@@ -323,7 +322,8 @@ def test_what_fails_speaks_for_itself_among_what_holds() -> None:
     ],
 )
 def test_a_slow_run_says_how_slow_it_was(wall: float, words: str) -> None:
-    assert f"({words})" in printed(msgspec.structs.replace(run(CALM), virtual_time=2_000_000), wall_seconds=wall)
+    result = msgspec.structs.replace(run(CALM), virtual_time=2_000_000)
+    assert f"({words})" in printed(result, verbose=True, wall_seconds=wall)
 
 
 @pytest.mark.parametrize("width", [80, 120])

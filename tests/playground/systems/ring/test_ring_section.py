@@ -51,7 +51,7 @@ def test_the_section_has_four_lines(written: Session) -> None:
     section = section_of(written.world, "ring")
     assert section is not None
     assert [line.split()[0] for line in section.lines] == ["6", "holdings:", "requests", section.lines[3].split()[0]]
-    assert "taken over because ranges moved" in section.lines[3]
+    assert "moved to new owners" in section.lines[3]
 
 
 def test_a_ring_that_is_down_has_no_section(ring: Session) -> None:
