@@ -259,7 +259,8 @@ class DeleteRecords(Call[Response]):
     """Lets partitions begin at a later offset; -1 stands for the high watermark (KIP-107).
 
     The gateway first asks where the logs begin and end. Then it repeats the deletion until the followers have made it
-    too, or the client's time is up.
+    too, or the client's time is up. A new leader's high watermark may still be behind records that its predecessor has
+    acknowledged, so the gateway waits for it, as ListOffsets makes a consumer wait (KIP-207).
     """
 
     key, versions = 21, (0, 2)
@@ -269,15 +270,23 @@ class DeleteRecords(Call[Response]):
         self.errors: dict[TopicPartition, Error] = {}
         self.open: list[TopicPartition] = []
         self.longest_wait = self.time_left = min(microseconds(self.body.timeout), LONGEST_POLL)
-        asked = (tuple(OffsetAsked(partition, time) for partition in self.offsets) for time in (EARLIEST, LATEST))
-        return [ListOffsetsRequest(*BLANK, False, each) for each in asked]
+        return self._ask_for_ends()
+
+    def _ask_for_ends(self) -> Sequence[Request]:
+        return [
+            ListOffsetsRequest(*BLANK, False, tuple(ExternalOffsetAsked(each, time, -1) for each in self.offsets))
+            for time in (EARLIEST, LATEST)
+        ]
 
     def follow_up(self, responses: Sequence[Response]) -> Sequence[Request]:
         match responses:
             case ListOffsetsResponse(partitions=starts), ListOffsetsResponse(partitions=ends):
+                self.time_left -= self.reply_delay
+                self.reply_delay = 50_000
+                if self.time_left > 0 and any(each.error is Error.OFFSET_NOT_AVAILABLE for each in ends):
+                    return self._ask_for_ends()
                 for start, end in zip(starts, ends, strict=True):
                     self._resolve(start, end)
-                self.reply_delay = 50_000
             case _:
                 self.errors |= {partition: each.error for partition, each in zip(self.open, responses, strict=True)}
                 self.time_left -= self.reply_delay
@@ -287,7 +296,9 @@ class DeleteRecords(Call[Response]):
 
     def _resolve(self, start: OffsetListed, end: OffsetListed) -> None:
         partition, offset = start.partition, self.offsets[start.partition]
-        if start.error is not Error.NONE or end.error is not Error.NONE:
+        if end.error is Error.OFFSET_NOT_AVAILABLE:
+            self.errors[partition] = Error.REQUEST_TIMED_OUT
+        elif start.error is not Error.NONE or end.error is not Error.NONE:
             self.errors[partition] = end.error if start.error is Error.NONE else start.error
         elif offset < -1:
             self.errors[partition] = Error.OFFSET_OUT_OF_RANGE

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.broker.kafka_talk import ALL_OF_T, Brokers, T, batch, committing, joining
 from helpers.dialing import settled
 
@@ -100,6 +101,21 @@ def test_records_are_deleted_on_every_replica_before_the_reply() -> None:
     ]
     assert {each.replicas[T].log.start_offset for each in overview.brokers(brokers.world, "broker").values()} == {3}
     assert settled(brokers.run) == {}
+
+
+@pytest.mark.parametrize("offset", [3, -1])
+def test_a_new_leader_deletes_records_that_its_high_watermark_has_not_reached_yet(offset: int) -> None:
+    brokers = Brokers()
+    brokers.do("slow n1 -> n2 50ms")
+    assert brokers.dial().produce(batch(b"a", b"b", b"c")) == ("none", 0)
+    for fault in ("cut n1 -> n2", "kill n1", "slow n3 -> n2 300ms of FetchRequest"):
+        brokers.do(fault)
+    while not (replica := overview.brokers(brokers.world, "broker")["n2"].replicas[T]).leading:
+        brokers.wait(0.01)
+    assert replica.high_watermark == 0
+    topics = [{"name": "t", "partitions": [{"offset": offset}]}]
+    (found,) = brokers.dial("n2").ask("DeleteRecords", topics=topics, timeout=5000).topics[0].partitions
+    assert (found.error_code.name, found.low_watermark) == ("none", 3)
 
 
 def test_a_group_is_deleted_only_without_members_and_stays_deleted_under_the_next_coordinator() -> None:
