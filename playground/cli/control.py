@@ -47,9 +47,10 @@ def do(commands: tuple[str, ...], control: str | None, as_json: bool) -> int:
 @which_cluster
 @as_json
 def ask(question: str | None, within: str | None, verdict: bool, control: str | None, as_json: bool) -> int:
-    """Ask a served cluster a question such as "up(n1)", or wait for a condition.
+    """Ask a served cluster a question, or wait for a condition.
 
-    Exit code 1 if the answer is false or nothing, if the wait is in vain, or if the verdict is not "pass".
+    A question is written like "up(n1)" or "leader(raft)". Exit code 1 if the answer is false or nothing, if the wait
+    is in vain, or if the verdict is not "pass".
     """
     from playground.serving.running import call
 

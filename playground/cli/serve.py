@@ -46,7 +46,7 @@ def serve(what: tuple[str, ...], **options: Any) -> int:
 
     Every server gets a port: Redis' protocol for raft, paxos, ring and primary_backup, Kafka's for broker, ZooKeeper's
     for keeper. Name systems, or a scenario, whose steps then happen in real time. Leaving the screen, or Ctrl-C without
-    one, ends the run and judges it. Exit code 0 if all checks hold, 1 if one fails.
+    one, ends the run and checks it. Exit code 0 if all checks pass, 1 if one fails or a script gave a wrong command.
 
     A COMMAND after -- is run with the addresses in its environment, and the run ends with it. The exit code is
     then also 1 if it fails, or if no client has connected.

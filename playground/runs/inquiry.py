@@ -87,7 +87,7 @@ class Inquiry:
         system = self.system(self.service(service))
         if function in system.inspection.questions:
             return system.inspection.questions[function](self.world, service)
-        return Nodes(system.inspection.in_role(self.world, service, function), function == "leader")
+        return Nodes(system.inspection.meant_by(self.world, service, function), function == "leader")
 
     # ------------------------------------------------------------ names
 

@@ -29,7 +29,7 @@ class ClientReport(Record, frozen=True):
             (self.duplicates, f"{counted(self.duplicates, 'duplicate')} written"),
             (self.rebalances, counted(self.rebalances, "rebalance")),
             (self.skipped, f"{counted(self.skipped, 'record')} skipped"),
-            (self.read_twice, f"{counted(self.read_twice, 'record')} read twice"),
+            (self.read_twice, f"{counted(self.read_twice, 'record')} fetched twice"),
             (self.longest_stall >= 1_000, f"longest stall {write_duration(self.longest_stall // 1_000 * 1_000)}"),
         )
         told = (counted(self.requests, "request"), *(text for number, text in facts if number))

@@ -1,56 +1,36 @@
-"""What each real client has gone through, as far as its requests show it. None of this is part of a run's history."""
+"""What each real client has gone through, as far as its requests show it. None of this is part of a run's history.
+
+A request has subjects, which are what the client needs it for: its kind, or its kind on certain partitions. A stall
+lasts from a request until the first success for its subject, on whichever connection. A request is a retry if the last
+one with one of its subjects and the same content has failed. All times are microseconds.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
+
+from playground.session.language.wire import RequestFault
 
 MOST_CLIENTS = 200
 """Of one gateway. Further ones are counted together."""
 OTHERS, UNNAMED = "other clients", "unnamed clients"
 MOST_SUBJECTS = 10_000
 """How many things one client can be known to wait for."""
-BUSY = 1_000_000
-"""A client that has had a reply this recently is taken to be held up when its connection breaks (us)."""
+STEADY = 1_000_000
+"""A client that repeats a kind of request this often is taken to wait when its connection fails."""
+OVERDUE = 100_000
+"""A client that leaves has given up on a request whose reply is at least this late."""
 
 
 class Experience:
-    """The requests of one client. Each is about some subjects: its kind, or its kind on certain partitions.
-
-    A request is a retry if the last one about one of its subjects has failed. A stall lasts from a request until the
-    first success for its subject.
-    """
+    """The totals of one client."""
 
     def __init__(self) -> None:
         self.requests = self.failures = self.retries = self.broken_connections = self.longest_stall = 0
-        self._failed: dict[Hashable, None] = {}
-        self._stalled_since: dict[Hashable, int] = {}
-
-    def begin(self, subjects: Sequence[Hashable]) -> None:
-        """A request has arrived."""
-        self.requests += 1
-        if self._failed and (again := [each for each in subjects if each in self._failed]):
-            self.retries += 1
-            for each in again:
-                self._failed.pop(each, None)
-
-    def fail(self, subjects: Sequence[Hashable], began: int) -> None:
-        """A request has ended with an error that is the cluster's fault, or without a reply."""
-        self.failures += 1
-        if len(self._failed) < MOST_SUBJECTS:
-            self._failed.update(dict.fromkeys(subjects))
-        self.hold_up(subjects, began)
-
-    def hold_up(self, subjects: Sequence[Hashable], since: int) -> None:
-        """The client cannot go on with these subjects."""
-        for each in subjects if len(self._stalled_since) < MOST_SUBJECTS else ():
-            self._stalled_since.setdefault(each, since)
-
-    def succeed(self, subjects: Sequence[Hashable], began: int, now: int, usual_wait: int | None) -> None:
-        """A request has its reply. `usual_wait` is no part of a stall; if it is None, nothing is."""
-        for each in subjects if self._stalled_since else ():
-            began = min(began, self._stalled_since.pop(each, began))
-        if usual_wait is not None and now - began - usual_wait > self.longest_stall:
-            self.longest_stall = now - began - usual_wait
+        self.failed: dict[Hashable, None] = {}
+        """The subjects, each with the content of its request, that have failed and have not come again."""
+        self.stalled_since: dict[Hashable, int] = {}
+        """By subject."""
 
 
 class Experiences(dict[str, Experience]):
@@ -58,3 +38,112 @@ class Experiences(dict[str, Experience]):
 
     def __missing__(self, name: str) -> Experience:
         return self.setdefault(name if len(self) < MOST_CLIENTS else OTHERS, Experience())
+
+
+class Admitted:
+    """One request, which counts in the experience of its client, with the fault that it meets at the wire."""
+
+    __slots__ = ("began", "client", "content", "fault", "has_failed", "kind", "subjects", "usual_wait")
+
+    def __init__(
+        self, client: Experience, kind: str, subjects: Sequence[Hashable], content: Hashable, began: int
+    ) -> None:
+        self.client, self.kind, self.subjects, self.content, self.began = client, kind, subjects, content, began
+        self.fault: RequestFault | None = None
+        self.usual_wait: int | None = 0
+        """How long its reply takes by design; None if the program does not wait for it."""
+        self.has_failed = False
+        """An adapter sets this if the reply has an error that is the cluster's fault."""
+        client.requests += 1
+        if client.failed and (again := [each for each in subjects if (each, content) in client.failed]):
+            client.retries += 1
+            for each in again:
+                client.failed.pop((each, content), None)
+
+    def succeed(self, now: int) -> None:
+        """Its reply reaches the client."""
+        since, stalled = self.began, self.client.stalled_since
+        for each in self.subjects if stalled else ():
+            since = min(since, stalled.pop(each, since))
+        self._stall(since, now)
+
+    def fail(self, now: int) -> None:
+        """It ends with an error, or without a reply."""
+        client = self.client
+        client.failures += 1
+        if len(client.failed) < MOST_SUBJECTS:
+            client.failed.update({(each, self.content): None for each in self.subjects})
+        self.hold_up(self.began)
+        self._stall(min(client.stalled_since.get(each, self.began) for each in self.subjects), now)
+
+    def hold_up(self, since: int) -> None:
+        """The client cannot go on with its subjects."""
+        for each in self.subjects if len(self.client.stalled_since) < MOST_SUBJECTS else ():
+            self.client.stalled_since.setdefault(each, since)
+
+    def is_overdue(self, now: int) -> bool:
+        """Whether a client that leaves now has waited in vain. One that leaves during a long poll has not."""
+        return self.usual_wait is not None and now > self.began + self.usual_wait + OVERDUE
+
+    def _stall(self, since: int, now: int) -> None:
+        if self.usual_wait is not None and now - since - self.usual_wait > self.client.longest_stall:
+            self.client.longest_stall = now - since - self.usual_wait
+
+
+class Progress:
+    """How the requests of one connection fare.
+
+    While a server is paused or cut off, its port is blocked: the gateway sees neither requests nor a client's leaving.
+    """
+
+    def __init__(self) -> None:
+        self.is_broken = False
+        """Whether a fault ends the connection, and not its client."""
+        self._last: Admitted | None = None
+        """The last success that the program has waited for."""
+        self._is_steady = self._was_blocked = False
+        self._blocked_since: int | None = None
+        self._waited = 0
+
+    def block(self, under_way: Iterable[Admitted], now: int) -> None:
+        """The client has sent something that stays in its socket for now."""
+        if self._blocked_since is None:
+            self._blocked_since, self._was_blocked = now, True
+            for each in under_way:
+                each.hold_up(each.began)
+            self._interrupt(now)
+
+    def arrive(self, now: int) -> None:
+        """Bytes reach the gateway."""
+        self._waited, self._blocked_since = 0 if self._blocked_since is None else now - self._blocked_since, None
+
+    def began(self, now: int) -> int:
+        """When the client has sent the request that is taken now."""
+        waited, self._waited = self._waited, 0
+        return now - waited
+
+    def answer(self, request: Admitted, now: int, has_ended: bool) -> None:
+        """The reply is written. `has_ended` says whether the client has closed its side."""
+        if self._was_blocked and has_ended:
+            request.client.failures += 1  # It gave up at an unknown time, and may long be served elsewhere.
+        elif request.has_failed:
+            request.fail(now)
+        else:
+            request.succeed(now)
+            self._was_blocked = self._blocked_since is not None
+            if request.usual_wait is not None:
+                last, self._last = self._last, request
+                self._is_steady = last is not None and last.kind == request.kind and now - last.began < STEADY
+
+    def end(self, under_way: Iterable[Admitted], now: int) -> None:
+        """The connection ends."""
+        for each in under_way:
+            if self.is_broken or each.is_overdue(now):
+                each.has_failed = True
+                self.answer(each, now, has_ended=True)
+        if self.is_broken and not self._was_blocked:
+            self._interrupt(now)
+
+    def _interrupt(self, now: int) -> None:
+        if self._is_steady and self._last is not None and now - self._last.began < STEADY:
+            self._last.hold_up(now)

@@ -26,7 +26,7 @@ from algorithms.machine import (
     SetTimer,
     TimerFired,
 )
-from playground.serving.experience import BUSY, UNNAMED, Experience, Experiences
+from playground.serving.experience import UNNAMED, Admitted, Experience, Experiences, Progress
 from playground.serving.wire import WireFaults
 from playground.session.language import read_duration
 from playground.session.language.sockets import (
@@ -42,7 +42,6 @@ from playground.session.language.wire import (
     DelayNext,
     FailNext,
     HealWire,
-    RequestFault,
     ResetConnections,
     ResetNext,
 )
@@ -81,20 +80,6 @@ class ProtocolError(Exception):
     """Raised by `Gateway.take` for bytes that make no sense. It ends their connection; the message says why."""
 
 
-class Admitted:
-    """A request, with the fault that its reply will meet. The adapter may change `usual_wait` and `has_failed`."""
-
-    __slots__ = ("began", "client", "fault", "has_failed", "subjects", "usual_wait")
-
-    def __init__(
-        self, client: Experience, subjects: Sequence[Hashable], began: int, fault: RequestFault | None
-    ) -> None:
-        self.client, self.subjects, self.began, self.fault = client, subjects, began, fault
-        self.usual_wait: int | None = 0
-        """How long its reply takes by design (us); None if the program does not wait for it."""
-        self.has_failed = False
-
-
 class Slot:
     """The place of one reply among those of its connection. `data` is None while the request is under way."""
 
@@ -126,11 +111,14 @@ class Connection:
         """The name of its client in reports."""
         self.admitted: Admitted | None = None
         """The request that gets the next slot."""
-        self.last_served: Admitted | None = None
-        self.is_broken = False
-        """Whether a fault has ended it, and not its client."""
+        self.progress = Progress()
         self.delayed: bytearray | None = None
         """A delayed reply, and what was written after it."""
+
+    @property
+    def under_way(self) -> list[Admitted]:
+        """The requests that wait for their replies."""
+        return [each.request for each in self.slots if each.request is not None]
 
     def frame(self, limit: int) -> bytes | None:
         """Take a frame that follows its length in four bytes; None if it is incomplete. Raises ProtocolError."""
@@ -159,6 +147,8 @@ class Gateway(ABC, Generic[C]):
 
     most_under_way = 1
     """How many requests of one connection are carried out at once. Its further bytes wait, in the end in the client."""
+    greetings: tuple[str, ...] = ()
+    """The requests by which a client tells its name. They do not count, because it has no name yet."""
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -210,15 +200,17 @@ class Gateway(ABC, Generic[C]):
         kind: str,
         refusal: Callable[[str], bytes] | None,
         subjects: Sequence[Hashable] = (),
+        content: Hashable = None,
     ) -> Admitted | None:
         """Count a request, and let it meet the faults at the wire. None means that it must not be carried out.
 
         `refusal` makes the reply that has the error of this name; it is None for a request that gets no reply.
+        `subjects` and `content` are explained in the module `experience`.
         """
-        client, subjects = self.experiences[connection.client], subjects or (kind,)
-        client.begin(subjects)
-        fault = self.faults.take(kind, refusal is not None) if self.faults.waiting else None
-        request = connection.admitted = Admitted(client, subjects, self.now, fault)
+        client = Experience() if kind in self.greetings else self.experiences[connection.client]
+        began = connection.progress.began(self.now)
+        request = connection.admitted = Admitted(client, kind, subjects or (kind,), content, began)
+        fault = request.fault = self.faults.take(kind, refusal is not None) if self.faults.waiting else None
         if fault is None or isinstance(fault, CutNext | DelayNext):
             return request
         request.has_failed, slot = True, self.expect(connection)
@@ -266,7 +258,9 @@ class Gateway(ABC, Generic[C]):
         if not connection.is_open:
             return
         self._end_delay(connection)
-        self._count_end(connection)
+        connection.progress.end(connection.under_way, self.now)
+        if connection.progress.is_broken and connection.client in self.experiences:
+            self.experiences[connection.client].broken_connections += 1
         connection.is_open = False
         del self.connections[connection.number]
         if why:
@@ -284,16 +278,12 @@ class Gateway(ABC, Generic[C]):
             connection.delayed = connection.delayed or bytearray()
             self.effects.append(Note(f"delays a reply to {connection.client} by {fault.time}"))
             self.effects.append(SetTimer(f"{DELAYED}{connection.number}", delay, delay))
-        if request.has_failed or type(fault) is CutNext or self.is_failure(data):
-            request.client.fail(request.subjects, request.began)
-        else:
-            request.client.succeed(request.subjects, request.began, arrives, request.usual_wait)
-            if request.usual_wait is not None:
-                connection.last_served = request
+        request.has_failed = request.has_failed or type(fault) is CutNext or self.is_failure(data)
+        connection.progress.answer(request, arrives, connection.has_ended)
         if type(fault) is CutNext:
             self.effects.append(Note(f"cuts a reply to {connection.client} short"))
             self.write(connection, data[: len(data) // 2])
-            connection.is_broken = True
+            connection.progress.is_broken = True
             self.close(connection)
         else:
             self.write(connection, data)
@@ -307,20 +297,8 @@ class Gateway(ABC, Generic[C]):
     def _abort(self, connection: C) -> None:
         self.effects.append(Note(f"resets connection {connection.number} of {connection.client}"))
         self.effects.append(Answer(OUTSIDE, Aborted(connection.number)))
-        connection.delayed, connection.is_broken = None, True
+        connection.delayed, connection.progress.is_broken = None, True
         self.close(connection)
-
-    def _count_end(self, connection: C) -> None:
-        """A client that leaves during a long poll has not been failed."""
-        for request in filter(None, (slot.request for slot in connection.slots)):
-            if connection.is_broken or (
-                request.usual_wait is not None and self.now > request.began + request.usual_wait + BUSY // 10
-            ):
-                request.client.fail(request.subjects, request.began)
-        if connection.is_broken and (connection.client != UNNAMED or UNNAMED in self.experiences):
-            self.experiences[connection.client].broken_connections += 1
-            if (last := connection.last_served) and self.now - last.began < BUSY:
-                last.client.hold_up(last.subjects, self.now)
 
     def _disturb(self, fault: Record) -> None:
         match fault:
@@ -351,6 +329,13 @@ class Gateway(ABC, Generic[C]):
             self._take_all(self._ready.popleft())
         return self.effects
 
+    def clients(self) -> dict[str, list[str]]:
+        """By the name of each real client that is connected: the servers of its connections."""
+        found: dict[str, set[str]] = {}
+        for each in self.connections.values():
+            found.setdefault(each.client, set()).add(each.server)
+        return {client: sorted(found[client]) for client in sorted(found)}
+
     def is_busy(self, connection: C) -> bool:
         """Whether the connection's next request has to wait for a reply."""
         return len(connection.slots) >= self.most_under_way
@@ -362,6 +347,7 @@ class Gateway(ABC, Generic[C]):
         match message:
             case SocketData(number, data) if number in self.connections:
                 self.connections[number].buffer += data
+                self.connections[number].progress.arrive(self.now)
                 self._ready.append(self.connections[number])
             case SocketOpened(number) if number not in self.connections:
                 self.connections[number] = self.accept(message)

@@ -328,7 +328,7 @@ class Ports:
         assert gateway is None or isinstance(gateway, Gateway), f"{port.client} has no gateway to {port.service}."
         for peer in [each for each in self.peers.values() if each.port is port]:
             if peer.connection is not None:
-                peer.connection.is_broken = True
+                peer.connection.progress.is_broken = True
             self._reset(peer)
         if gateway not in (None, port.gateway):
             self._feed(port, SocketListens(port.server, port.address[1]))
@@ -376,6 +376,8 @@ class Ports:
         if peer.must_wait:
             self._ignore(peer.socket)
             self._waiting[peer.number] = peer
+            if not peer.port.can_read and (connection := peer.connection) is not None:
+                connection.progress.block(connection.under_way, self.session.world.now)
             return
         is_rationed = self._is_half_full or peer.received > self.limits.allowance
         try:

@@ -41,6 +41,7 @@ class Remote:
         self.run, self.server, self.session = run, server, run.session
         self.mistakes: list[str] = []
         """Why commands of a script could not be carried out. Each fails the run."""
+        self.was_called = False
         self.is_finishing = False
         """Whether somebody has asked for the end of the run."""
         self.report: Future[bytes] = Future()
@@ -57,6 +58,7 @@ class Remote:
     def submit(self, function: Callable[[], T]) -> Future[T]:
         """Have `function` called while the world stands still. The future may be cancelled, and may get HasEnded."""
         future: Future[T] = Future()
+        self.was_called = True
         with self._lock:
             if self._is_closed:
                 future.set_exception(HasEnded("the run has ended"))

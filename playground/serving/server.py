@@ -46,9 +46,14 @@ def real_now() -> int:
     return time.monotonic_ns() // 1_000
 
 
+def has_story(run: Run) -> bool:
+    """Whether its scenario has steps or random faults."""
+    return bool(run.scenario.lines) or run.scenario.chaos is not None
+
+
 def warm_up(run: Run) -> None:
     """Skip the start of a new run, unless its scenario has a story that the clients would miss."""
-    if not run.scenario.lines and run.scenario.chaos is None:
+    if not has_story(run):
         run.play_to(WARM_UP)
 
 
@@ -62,6 +67,8 @@ class Server:
         self.time = RealTime(real_now())
         self.chores: list[Callable[[], None]] = []
         """These are called after each exchange with the clients."""
+        self.is_held: Callable[[], bool] = lambda: False
+        """Whether virtual time stands for now."""
         self._drawn: tuple[str, ...] | None = None
         """What the seed has chosen for the faults of `disturb`; None if there are none."""
         session = ports.session
@@ -81,6 +88,9 @@ class Server:
 
     def step(self, speed: float = 1.0) -> None:
         """Run the world for as long as has really passed, times `speed`, and exchange bytes with the clients."""
+        if self.is_held():
+            self.idle()
+            return
         lags = len(self.time.lags)
         self.run_to(self.world.now + self.time.stride(real_now(), self.world.now, self._shortest_timeout, speed))
         if len(self.time.lags) > lags:
@@ -100,7 +110,7 @@ class Server:
     @property
     def leisure(self) -> float:
         """Seconds until the next step is due, unless a socket has something earlier."""
-        next_at = self.world.next_at()
+        next_at = None if self.is_held() else self.world.next_at()
         ahead = LONGEST_SLEEP if next_at is None else min(next_at - self.world.now, LONGEST_SLEEP)
         return max(0, self.time.real + ahead - real_now()) / SECOND
 

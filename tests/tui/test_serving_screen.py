@@ -7,13 +7,17 @@ from collections.abc import Callable
 from contextlib import closing
 
 from helpers.dialing import complaints, replayed_digest
+from helpers.screen.boards import LOOK
 from helpers.screen.piloting import serving_screen
 from helpers.zookeeper_frames import hello
+from textual.geometry import Size
 
 from playground.serving.cluster import served_scenario
 from playground.serving.ports import Binding
 from tui.app import PlaygroundApp
 from tui.config import Config
+from tui.dashboard.board import Board, paint_board
+from tui.dashboard.picture import Viewpoint
 from tui.live.served import ServedRun
 from tui.screens.serving import ServingScreen
 
@@ -82,3 +86,18 @@ async def test_a_client_brings_real_time_which_only_slows_down_with_a_banner() -
             await until(lambda: banner(screen) != first)
             assert live.now == paused_at
             writer.close()
+
+
+async def test_a_real_client_is_on_its_tile_under_its_name_and_its_bytes_are_not_in_the_story() -> None:
+    screen = screen_of("raft")
+    live = screen.serving.live
+    with closing(live.ports):
+        reader, writer = await asyncio.open_connection(*live.ports.of("raft")[1].address)
+        writer.write(b"CLIENT SETNAME billing\r\n")
+        async with asyncio.timeout(300), PlaygroundApp(screen).run_test():
+            assert await reader.readline() == b"+OK\r\n"
+            picture = Board().take(live, Viewpoint(("raft",), service="raft"))
+            page = paint_board(picture, Size(100, 30), LOOK).plain()
+            writer.close()
+    assert "⇄ billing n2" in page
+    assert "socket-" not in page

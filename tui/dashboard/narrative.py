@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from heapq import merge
+from itertools import islice
 
 from playground.runs.status.values import Line
+from playground.session.language.sockets import is_socket_line
 from tui.live.live import LiveRun
 
 RAN = 'Ran "'
 
 RECENT = 40
 """Commands. Earlier ones are in the event log."""
+SEARCHED = 2_000
+"""The bytes of real clients are recorded as commands too. Those of people are looked for among this many."""
 
 
 def lines_of(run: LiveRun, services: tuple[str, ...]) -> Iterator[Line]:
@@ -28,7 +32,8 @@ def is_request(line: Line) -> bool:
 def _commands(run: LiveRun) -> Iterator[Line]:
     done = run.session.interventions
     faults = {line.at for line in run.monitor.story if not line.service} if done else set()
-    for command in reversed(done[-RECENT:]):
+    typed = (each for each in reversed(done[-SEARCHED:]) if not is_socket_line(each.text))
+    for command in islice(typed, RECENT):
         if command.at not in faults:
             client = command.text.rpartition(" on ")[2]
             nodes = (client,) if client in run.session.spec.clients else ()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from playground.runs.status.values import Health, RequestCounts, Status
 from playground.runs.status.words import lasting
 from tui.dashboard.about import wrapped
-from tui.dashboard.picture import HEALTH_SIGNS, Picture, draw_box, health_color
+from tui.dashboard.picture import HEALTH_SIGNS, Picture, draw_box, gateways_of, health_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 
@@ -35,8 +35,34 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     for y, text in enumerate(wrapped(status.sentence, inner.width, rows), inner.height - rows):
         inner.text(0, y, text, canvas.colors.text if status.health is Health.OK else canvas.colors.bright, bold=True)
     _clients(canvas.part(1, canvas.height - 1, canvas.width - 2, 1), picture, service, status)
+    if inner.height - rows >= 4 and (connected := _real_clients(picture, service)):
+        rows += 1
+        _connected(inner.part(0, inner.height - rows, inner.width, 1), connected)
     if inner.height - rows >= 3 and inner.width >= 16:
         picture.run.log.panes[service].tile(inner.part(0, 0, inner.width, inner.height - rows), picture.scene(service))
+
+
+def _real_clients(picture: Picture, service: str) -> dict[str, list[str]]:
+    """By the id of each real client that is connected to the service: its servers."""
+    gateways = gateways_of(picture.run.session, service)
+    return {name: servers for each in gateways for name, servers in each.clients().items()}
+
+
+def _connected(canvas: Canvas, clients: dict[str, list[str]]) -> None:
+    """As many clients as fit, with their servers if there is room for all of those."""
+    colors, x = canvas.colors, 0
+    with_servers = sum(len(" ".join((name, *servers))) + 4 for name, servers in clients.items()) <= canvas.width
+    for place, (name, servers) in enumerate(clients.items()):
+        left = len(clients) - place
+        room = canvas.width - x - 2 - len(f"  +{left - 1}") * (left > 1)
+        if place and len(name) > room:
+            canvas.text(x, 0, f"+{left}")
+            return
+        x = canvas.sign(x, 0, "⇄", colors.bright, "a real client, and the servers that it is connected to")
+        x = canvas.text(x + 1, 0, clip(name, room), colors.bright)
+        for server in servers if with_servers else ():
+            x = canvas.name(x + 1, 0, server)
+        x += 2
 
 
 def _clients(canvas: Canvas, picture: Picture, service: str, status: Status) -> None:

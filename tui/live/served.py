@@ -77,7 +77,7 @@ class ServedRun(LiveRun):
         self.work(inf)
 
     def _next_goal(self, seconds: float) -> int | None:
-        return self.horizon if self.ports.peers else super()._next_goal(seconds)
+        return self.horizon if self.ports.peers or self.server.is_held() else super()._next_goal(seconds)
 
     def _keep_keyframe(self) -> None:
         if self._keyframe_seconds < LONGEST_STALL or not self.ports.peers:

@@ -17,7 +17,7 @@ from tui.control.views import DETAIL, About, View
 from tui.dashboard import layout
 from tui.dashboard.board import PAINTERS, Board, paint_part, service_in
 from tui.dashboard.narrative import lines_of
-from tui.dashboard.picture import Picture, Viewpoint
+from tui.dashboard.picture import Picture, Viewpoint, gateways_of
 from tui.dashboard.widgets import Part, PartClicked, Parts
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import SETS
@@ -147,8 +147,14 @@ class DashboardView(View):
         """The selected service always has a tile: it takes the last place if it has none."""
         size = size if size.area else self._controls.screen.app.size
         most = (layout.most_tiles if self._wanted else layout.usual_tiles)(size.width, size.height)
-        tiles, selected = (self._wanted or self._services)[:most], self._selection.service
+        tiles, selected = (self._wanted or self._usual())[:most], self._selection.service
         return tiles if selected in tiles else (*tiles[: most - 1], selected)
+
+    def _usual(self) -> tuple[str, ...]:
+        """The services, first those that real clients have used."""
+        session = self._controls.run.session
+        used = [name for name in self._services if any(each.experiences for each in gateways_of(session, name))]
+        return tuple(dict.fromkeys((*used, *self._services)))
 
     def _regions(self, size: Size) -> dict[str, Region]:
         view = self.viewpoint
@@ -262,8 +268,8 @@ class DashboardView(View):
             self._wanted = tuple(each for each in shown if each != name) or shown
         else:
             self._wanted = (*shown[: layout.most_tiles(size.width, size.height) - 1], name) if name else ()
-        if self._selection.service not in (self._wanted or self._services[: layout.usual_tiles(*size)]):
-            self._selection.look_at((self._wanted or self._services)[0])
+        if self._selection.service not in (self._wanted or self._usual()[: layout.usual_tiles(*size)]):
+            self._selection.look_at((self._wanted or self._usual())[0])
         self._voice.paint()
 
     # ------------------------------------------------------------ the mouse

@@ -18,7 +18,6 @@ import msgspec
 
 from algorithms.units import SECOND
 from playground.checks.histories.lines import write_histories
-from playground.checks.verdict import CheckResult
 from playground.debug.stored.saving import origin_of
 from playground.io.console import Report
 from playground.io.errors import BadInput
@@ -30,17 +29,17 @@ from playground.io.signals import handled, interrupts_noted
 from playground.io.terminal import say, say_json, tell
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.report import print_report
-from playground.runs.result import RunResult, as_json
+from playground.runs.result import as_json
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.serving.chaos import chaos_for
 from playground.serving.cluster import names_a_cluster, served_scenario
 from playground.serving.control import Control
+from playground.serving.drivers import Drivers
 from playground.serving.ports import LOOPBACK, Binding, Limits, Ports
-from playground.serving.program import Program, find_program
+from playground.serving.program import find_program
 from playground.serving.remote import NotYet, Remote
-from playground.serving.running import announced
-from playground.serving.server import Server, script_check, warm_up, with_checks
+from playground.serving.server import Server, real_now, warm_up
 from playground.session.failure import how_to_see
 from playground.session.language import read_duration
 from playground.session.language.grammar import LONGEST_SENTENCE
@@ -93,7 +92,7 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
     if binding.warning:
         tell(f"playground: {binding.warning}")
     with ExitStack() as stack:
-        drivers, code = Drivers(stack, options, chaos), 0
+        drivers, code = Drivers(stack, options.program or (), chaos, options.control_port), 0
         if options.headless or options.json or options.duration is not None or not sys.stdout.isatty():
             run = _serve_headless(scenario, binding, options, drivers)
         else:
@@ -115,68 +114,6 @@ def _chaos(scenario: Scenario, options: Options) -> Chaos | None:
     return chaos_for(scenario.spec, options.chaos, duration)
 
 
-class Drivers:
-    """What acts on the cluster besides the person: random faults, the control API and the user's program.
-
-    They end with `stack`.
-    """
-
-    remote: Remote
-    control: Control
-
-    def __init__(self, stack: ExitStack, options: Options, chaos: Chaos | None) -> None:
-        self._stack, self._options, self._chaos = stack, options, chaos
-        self.program: Program | None = None
-        self.began = time.perf_counter()
-
-    def open(self, run: Run, server: Server) -> None:
-        """Open the control API. Raises BadInput."""
-        if self._chaos is not None:
-            server.disturb(run, self._chaos)
-        self.remote = Remote(run, server)
-        self.control = Control(self.remote, self._options.control_port, is_strict=bool(self._options.program))
-        self._stack.callback(self.control.close)
-        self._stack.callback(self.remote.close)
-        self._stack.enter_context(announced(self.control.url, self.control.token))
-
-    def start_program(self, is_hidden: bool) -> None:
-        """With `--json` its output goes to standard error, so that ours stays JSON. Raises BadInput."""
-        if self._options.program:
-            variables = self.remote.server.ports.variables() | self.control.variables
-            self.program = Program(self._options.program, variables, STDERR if self._options.json else None, is_hidden)
-            self._stack.callback(self.program.close)
-
-    def begin_behind_screen(self, run: Run, server: Server) -> Callable[[], bool]:
-        """Start everything. Returns what tells the screen when to close."""
-        self.open(run, server)
-        self.start_program(is_hidden=True)
-        return self.are_done
-
-    def are_done(self) -> bool:
-        """Whether the program has ended, or the control API was asked for the end."""
-        return self.remote.is_finishing or (self.program is not None and self.program.has_ended)
-
-    def judge(self, interrupted: Callable[[], bool]) -> tuple[RunResult, RunResult]:
-        """The result of the cluster alone, and that with the checks of the script and the program."""
-        remote, program = self.remote, self.program
-        remote.close()
-        if program is not None and not remote.is_finishing:
-            program.close()
-        own = remote.server.judge(remote.run, interrupted)
-        result, connections = with_checks(own, *script_check(remote.mistakes)), remote.server.ports.accepted
-        if program is not None and not connections:
-            names = ", ".join(remote.server.ports.variables())
-            detail = f"no client connected; a program finds the addresses in {names}"
-            result = with_checks(result, CheckResult("connected", "fail", detail, rule="connected"))
-        remote.report.set_result(as_json(result, time.perf_counter() - self.began, {"connections": connections}))
-        if program is None:
-            return own, result
-        while not program.has_ended and not interrupted():  # It has asked for the report, and may still act on it.
-            time.sleep(0.01)
-        program.close()
-        return own, with_checks(result, program.check())
-
-
 def _address(host: str) -> str:
     try:
         return LOOPBACK if host == "localhost" else str(ipaddress.ip_address(host))
@@ -195,15 +132,18 @@ def _serve_headless(scenario: Scenario, binding: Binding, options: Options, driv
         prompt = Prompt(run.session, tell if options.json else say)
         with closing(Ports(run.session, binding, Limits(), prompt.notice)) as ports:
             server, end = Server(ports, run.play_to), run.session.world.now + duration
+            give_up = real_now() + duration  # Time stands until the program connects, which it may never do.
             drivers.open(run, server)
             if options.json:
                 _announce_as_json(ports, drivers.control)
             else:
                 _announce(ports, drivers.control, is_brief=bool(options.program))
-            drivers.start_program(is_hidden=False)
+            drivers.start_program(STDERR if options.json else None)  # Our own output must stay JSON.
             if not options.program:  # Otherwise standard input is the program's.
                 prompt.listen(drivers.remote)
             while not signals and server.world.now < end and not drivers.are_done():
+                if server.is_held() and real_now() > give_up:
+                    break
                 prompt.attend()
                 server.step()
                 ports.wait(server.leisure)
@@ -223,7 +163,7 @@ def _announce(ports: Ports, control: Control, is_brief: bool) -> None:
     say(f"The control API for playground do and playground ask: {control.url}")
     for example in examples.values():
         say(f"  try: {example}")
-    say(f'Type commands such as "kill {ports.session.spec.nodes[0]}". Ctrl-C ends the run and judges it.')
+    say(f'Type commands such as "kill {ports.session.spec.nodes[0]}". Ctrl-C ends the run and checks it.')
 
 
 def _announce_as_json(ports: Ports, control: Control) -> None:
@@ -296,7 +236,7 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
     """Ctrl-C ends the judging early. The files are written all the same: real clients cannot be run again."""
     server, wall_seconds = drivers.remote.server, time.perf_counter() - drivers.began
     with interrupts_noted() as interrupted:
-        own, result = drivers.judge(interrupted)
+        own, result = drivers.finish(interrupted)
     if "--history" in files:
         lines = write_histories(run.histories, result.not_done)
         files["--history"].write("".join(f"{line}\n" for line in lines).encode())

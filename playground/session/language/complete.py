@@ -20,6 +20,7 @@ from playground.session.language.quoting import write_place
 from playground.session.language.steps import HOLDINGS
 from playground.session.language.table import COMMANDS, STEPS, language, roles
 from playground.session.language.validity import messages_of
+from playground.session.language.wire import WIRE_COMMANDS
 from playground.session.plugin.registry import all_forms, system_of
 
 if TYPE_CHECKING:
@@ -219,12 +220,9 @@ class ClusterNames:
 
     def commands(self, service: str) -> list[str]:
         """Verbs that are valid only after the name of the service; see `Requests.commands`."""
-        return [
-            command
-            for each in self.spec.services
-            if each.name == service
-            for command in system_of(each.kind).requests.commands
-        ]
+        systems = [system_of(each.kind) for each in self.spec.services if each.name == service]
+        has_wire = self.spec.gateways and any(each.adapter for each in systems)
+        return [*(verb for each in systems for verb in each.requests.commands), *(WIRE_COMMANDS if has_wire else ())]
 
     def named(self, words: Iterable[str]) -> list[str]:
         """Replace placeholders in capitals by names. Forms of sentences use the same notation."""

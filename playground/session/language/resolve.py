@@ -418,7 +418,7 @@ class Resolution:
         self._known("service", service, tuple(each.name for each in self.spec.services))
         self._must_be_possible(InRole(role, service))
         kind = next(each.kind for each in self.spec.services if each.name == service)
-        return system_of(kind).inspection.in_role(self.world, service, role)
+        return system_of(kind).inspection.meant_by(self.world, service, role)
 
     def _in_role(self, role: str, service: str) -> str:
         found = self._all_in_role(role, service)

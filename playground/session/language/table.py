@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from playground.session.language import wire
 from playground.session.plugin.forms import Form, Forms, Question
 from playground.session.plugin.registry import all_forms, cached_per_language, forms, from_elsewhere
 
@@ -307,7 +308,7 @@ class Language:
     """The common forms, and those that these systems add."""
 
     def __init__(self, systems: Sequence[Forms]) -> None:
-        self.commands = (*_FAULTS, *(each for own in systems for each in own.commands))
+        self.commands = (*_FAULTS, *(each for own in systems for each in own.commands), *wire.FORMS)
         """In the order in which help shows them. NODES are names or selectors, LINKS are `NODES -> NODES` or
         `NODES -- NODES`, and `*` at an end of a link is every other node, clients included. MESSAGE is the type of a
         message, such as `AppendEntries`."""

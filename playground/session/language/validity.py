@@ -45,7 +45,8 @@ def refusal(services: tuple[ServiceSpec, ...], saying: Saying) -> str:
             refusals = [system_of(each.kind).refuses(saying, each.name) for each in asked]
             return refusals[0] if refusals and all(refusals) else ""
         case InRole(role, service):
-            roles = next((system_of(each.kind).inspection.roles for each in services if each.name == service), (role,))
+            found = (system_of(each.kind).inspection for each in services if each.name == service)
+            roles = next(((*each.roles, *each.stand_ins) for each in found), (role,))
             there = f"; its roles are {', '.join(roles)}" if roles else ": its servers are all alike"
             return "" if role in roles else f"{service} has no {role}{there}"
         case _:

@@ -12,6 +12,7 @@ import msgspec
 
 from algorithms.machine import Record
 from playground.session.language.values import PluginRequest
+from playground.session.plugin.forms import Form
 
 ANY = "any"
 """Stands for every kind of request."""
@@ -69,6 +70,42 @@ WIRE_COMMANDS: dict[str, type[Record]] = {
     "reset-connections": ResetConnections,
     "heal-wire": HealWire,
 }
+
+FORMS = tuple(
+    Form(example.split()[1], f"SERVICE: {example.split()[1]}{arguments}", f"real clients: {effect}", example)
+    for arguments, effect, example in (
+        (
+            " REQUEST ERROR [COUNT]",
+            "answer the next requests of this kind with the error, and do not carry them out",
+            "broker: fail-next Produce NOT_ENOUGH_REPLICAS 3",
+        ),
+        (
+            " REQUEST [COUNT]",
+            "reset the connection of the next such request, and do not carry it out",
+            "raft: reset-next SET",
+        ),
+        (
+            " REQUEST [COUNT]",
+            "carry out the next such request, and end its connection halfway through the reply",
+            "broker: cut-next Produce",
+        ),
+        (
+            " REQUEST TIME [COUNT]",
+            "carry out the next such request, and send its reply late",
+            "keeper: delay-next getData 2s",
+        ),
+        (" [CLIENT_ID]", "reset the connections of one client, or of all", "broker: reset-connections"),
+        ("", "drop the faults that still wait for a request", "broker: heal-wire"),
+    )
+)
+"""For help, completion and the reference."""
+
+
+def usage(verb: str) -> str:
+    """How the command is written, for one whose arguments do not fit."""
+    form = next(each for each in FORMS if each.verb == verb)
+    counted = "; COUNT is at least 1" if "COUNT" in form.form else ""
+    return f'write "{form.form}", as in "{form.example}"{counted}'
 
 
 def is_wire_request(request: Record) -> bool:

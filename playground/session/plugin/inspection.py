@@ -74,6 +74,8 @@ class Inspection:
 
     roles: tuple[str, ...] = ()
     """The roles of its servers; empty if they are all alike."""
+    stand_ins: Mapping[str, Callable[[World, str], tuple[str, ...]]] = {}
+    """Roles that it lacks but people ask for, with the nodes that they mean. Only commands and conditions know them."""
     selectors: tuple[str, ...] = ()
     """The selectors that `select` resolves, such as `owner` in `owner(x)`."""
     questions: Mapping[str, Callable[[World, str], kv.Value]] = {}
@@ -91,6 +93,10 @@ class Inspection:
     def in_role(self, world: World, service: str, role: str) -> tuple[str, ...]:
         """The nodes whose server has this role. Of several leaders, the newest comes first."""
         return tuple(name for name in world.names if self.current_role(world, service, name) == role)
+
+    def meant_by(self, world: World, service: str, role: str) -> tuple[str, ...]:
+        """The nodes that `ROLE(SERVICE)` means in a command or a condition."""
+        return self.stand_ins[role](world, service) if role in self.stand_ins else self.in_role(world, service, role)
 
     def term(self, world: World, service: str, node: str) -> int | None:
         """The newest term that the server knows; None if there is no such thing."""

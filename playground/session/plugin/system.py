@@ -18,7 +18,7 @@ from algorithms.machine import Record, type_name
 from playground.io.errors import BadInput, nearest
 from playground.session.language.sockets import SOCKET_COMMANDS
 from playground.session.language.values import Ask, PluginRequest
-from playground.session.language.wire import WIRE_COMMANDS
+from playground.session.language.wire import WIRE_COMMANDS, usage
 from playground.session.plugin.checking import AllUp, Checker, Checking, Settling, Watcher
 from playground.session.plugin.faults import FaultModel
 from playground.session.plugin.flat import FlatSystem
@@ -100,6 +100,8 @@ class System(FlatSystem, frozen=True, kw_only=True):
         try:
             command = self._command(said)
         except (msgspec.ValidationError, ValueError) as error:
+            if self.adapter and said.verb in WIRE_COMMANDS:
+                return usage(said.verb)
             fields = " ".join(each.upper() for each in self._own_commands[said.verb].__struct_fields__)
             return f'"{said.verb}" is said as {said.verb} {fields}'.rstrip() + f" ({error})"
         if isinstance(command, Unanswered) and said.verb in WIRE_COMMANDS:

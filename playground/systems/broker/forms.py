@@ -197,7 +197,12 @@ FORMS = Forms(
             "a random in-sync follower of the partition, or any follower if there is none",
             "partition-follower(orders/0)",
         ),
-        Form("controller", "controller(SERVICE)", "the active controller of the brokers", "controller(broker)"),
+        Form(
+            "controller",
+            "controller(SERVICE)",
+            "the active controller of the brokers, as leader(SERVICE)",
+            "controller(broker)",
+        ),
         Form("coordinator", "coordinator(GROUP)", "the broker that coordinates the group", "coordinator(g)"),
         Form(
             "transaction-coordinator",

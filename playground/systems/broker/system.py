@@ -35,7 +35,7 @@ from playground.systems.broker.consumers import consumers
 from playground.systems.broker.faults import faults_for
 from playground.systems.broker.ledger import BrokerLedger
 from playground.systems.broker.log import BrokerLog, carried
-from playground.systems.broker.overview import brokers, groups, newest_image
+from playground.systems.broker.overview import brokers, controllers, groups, newest_image
 from playground.systems.broker.reading import BrokerReading, answer
 from playground.systems.broker.section import section_of
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, check
@@ -98,6 +98,7 @@ class BrokerMessaging(Messaging):
 
 
 class BrokerInspection(Inspection):
+    stand_ins = {"leader": controllers}
     selectors = PLACES
     reporter = "playground.systems.broker.status"
     select = staticmethod(place)

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from dataclasses import fields
+from uuid import UUID
+
 import pytest
 from helpers.broker import kafka_talk as kafka
 from helpers.dialing import Dial, cluster_of, replayed_digest, settled, warmed_up
 from helpers.zookeeper_frames import asking, create, hello
 from kazoo.protocol.serialization import ReplyHeader
+from kio.index import load_request_schema
 from msgspec.structs import replace
 
 from algorithms.machine import Ok
 from nodes.faults import Constant, Duplicate, Lose, Reorder
 from nodes.network import Link
 from playground.io.errors import BadInput
+from playground.session.language.complete import complete
 from playground.session.spec import NetworkSpec
 from playground.systems.broker.kafka.adapter import VOCABULARY
 
@@ -21,7 +26,7 @@ def error_codes(value) -> set[str]:
     if isinstance(value, tuple):
         return {code for each in value for code in error_codes(each)}
     names = getattr(value, "__dataclass_fields__", ())
-    own = {value.error_code.name} if "error_code" in names else set()
+    own = {getattr(value, name).name for name in names if name in ("error_code", "partition_error_code")}
     return own | error_codes(tuple(getattr(value, name) for name in names)) if names else set()
 
 
@@ -36,17 +41,39 @@ def test_the_next_requests_get_the_error_and_are_not_carried_out() -> None:
     assert replayed_digest(brokers.run) == brokers.run.digest
 
 
+@pytest.mark.long
 def test_every_version_of_every_request_can_be_refused() -> None:
     brokers = kafka.Brokers()
     talk = brokers.dial()
-    bodies = {"Produce": kafka.producing(kafka.batch(b"a")), "Fetch": kafka.fetching(), "JoinGroup": kafka.joining()}
-    bodies |= {"OffsetCommit": kafka.committing(1), "Heartbeat": {}, "EndTxn": {}, "InitProducerId": {}}
-    for name in filter(VOCABULARY.has_error, VOCABULARY.requests):
+    for name in VOCABULARY.requests:
         oldest, newest = kafka.APIS[name].versions
         for version in range(oldest, newest + 1):
             brokers.do(f"broker: fail-next {name} NOT_COORDINATOR")
-            reply = talk.ask(name, version, **bodies.get(name, {}))
-            assert "not_coordinator" in error_codes(reply) or name not in bodies, (name, version)
+            body = with_one_of_each(load_request_schema(kafka.APIS[name].key, version))
+            assert "not_coordinator" in error_codes(talk.ask(name, version, **body)), (name, version)
+
+
+def with_one_of_each(schema) -> dict:
+    """A request in which every list has one element."""
+    simple = {"string": "t", "int32": 0, "uuid": UUID(int=1)}
+    lists = [each for each in fields(schema) if kafka.element_of(each) and "tag" not in each.metadata]
+    return {"acks": 1, "name": "t"} | {
+        each.name: (simple[kind],)
+        if (kind := each.metadata.get("kafka_type"))
+        else [with_one_of_each(kafka.element_of(each))]
+        for each in lists
+    }
+
+
+def test_an_error_stands_where_clients_look_for_it() -> None:
+    brokers = kafka.Brokers()
+    talk, asked = brokers.dial(), [{"group_id": "g", "topics": [{"name": "t", "partition_indexes": (0,)}]}]
+    brokers.do("broker: fail-next OffsetFetch NOT_COORDINATOR")
+    brokers.do("broker: fail-next OffsetFetch UNSTABLE_OFFSET_COMMIT")
+    of_group, of_partition = (talk.ask("OffsetFetch", 9, groups=asked).groups[0] for _ in range(2))
+    assert (of_group.group_id, of_group.error_code.name) == ("g", "not_coordinator")
+    assert of_partition.error_code.name == "none"
+    assert of_partition.topics[0].partitions[0].error_code.name == "unstable_offset_commit"
 
 
 def test_a_batch_that_is_sent_again_after_a_cut_reply_is_a_duplicate() -> None:
@@ -113,9 +140,9 @@ def test_a_zookeeper_request_can_be_refused() -> None:
     [
         ("fail-next Prodcue NOT_COORDINATOR", 'did you mean "Produce"'),
         ("fail-next Produce NOT_LEADER", 'did you mean "NOT_LEADER_OR_FOLLOWER"'),
-        ("fail-next Produce", "REQUEST ERROR COUNT"),
+        ("fail-next Produce", r"REQUEST ERROR \[COUNT\]"),
         ("fail-nxt Produce NOT_COORDINATOR", 'did you mean "fail-next"'),
-        ("cut-next Produce 0", ">= 1"),
+        ("cut-next Produce 0", "at least 1"),
         ("delay-next Fetch soon", "soon"),
         ("delay-next Fetch 0s", "longer than"),
         ("cut-next Fetch on c1", "c1 has no sockets"),
@@ -124,6 +151,12 @@ def test_a_zookeeper_request_can_be_refused() -> None:
 def test_an_impossible_fault_is_refused(command: str, words: str) -> None:
     with pytest.raises(BadInput, match=words):
         warmed_up(cluster_of("broker")).session.do(f"broker: {command}")
+
+
+def test_the_faults_are_offered_only_where_there_are_real_clients() -> None:
+    served = cluster_of("raft")
+    assert complete("raft: fail", 10, served) == ["fail-next"]
+    assert complete("raft: fail", 10, replace(served, gateways=())) == []
 
 
 def test_a_tcp_link_delivers_each_packet_once_and_in_order() -> None:

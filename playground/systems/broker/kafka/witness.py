@@ -10,13 +10,23 @@ from collections.abc import Mapping
 
 from algorithms.broker.commands import ExternalProduce, Polled
 from algorithms.broker.errors import Error
-from algorithms.broker.messages import FetchRequest, FetchResponse, JoinGroupRequest, JoinGroupResponse, ProduceRequest
+from algorithms.broker.messages import (
+    FetchRequest,
+    FetchResponse,
+    JoinGroupResponse,
+    ProduceRequest,
+    SyncGroupRequest,
+    SyncGroupResponse,
+)
 from algorithms.broker.records import KeyValue
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer, Invoke, Received, Record, Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.systems.broker import overview
+
+Reader = tuple[str, str, TopicPartition]
+"""A group, or else a client that has none, and a partition."""
 
 
 def _client_of(connection: str) -> str:
@@ -30,12 +40,14 @@ class KafkaWitness:
     def __init__(self, service: str) -> None:
         self._service = service
         self._counts: defaultdict[str, Counter[str]] = defaultdict(Counter)
-        self._groups: dict[str, str] = {}
-        """By client: the group that it has joined last."""
+        self._syncing: dict[str, str] = {}
+        """By connection: the group whose assignment it waits for."""
+        self._groups: defaultdict[tuple[str, TopicPartition], set[str]] = defaultdict(set)
+        """By client: the groups in which it has owned a partition."""
         self._fetches: dict[str, FetchRequest] = {}
         """By connection: the fetch that is under way."""
-        self._reached: dict[tuple[str, str, TopicPartition], int] = {}
-        """By group, or by client if it has none: the offset up to which a partition has been fetched."""
+        self._reached: dict[Reader, int] = {}
+        """The offset up to which a partition has been fetched."""
         self._retried: defaultdict[TopicPartition, dict[KeyValue, str]] = defaultdict(dict)
         """The records without a sequence that were sent again, with their clients."""
 
@@ -55,8 +67,8 @@ class KafkaWitness:
     def _sent(self, request: Record, has_retries: bool, turn: Turn) -> None:
         if isinstance(request, FetchRequest):
             self._fetches[request.client_id] = request
-        elif isinstance(request, JoinGroupRequest):
-            self._groups[_client_of(request.client_id)] = request.group
+        elif isinstance(request, SyncGroupRequest):
+            self._syncing[request.client_id] = request.group
         elif has_retries and isinstance(request, ProduceRequest):
             self._note_retries(request, turn)
 
@@ -73,22 +85,33 @@ class KafkaWitness:
     def _passed_on(self, response: Record, turn: Turn) -> None:
         if isinstance(response, JoinGroupResponse) and response.error is Error.NONE:
             self._counts[_client_of(response.client_id)]["rebalances"] += 1
+        elif isinstance(response, SyncGroupResponse) and (group := self._syncing.pop(response.client_id, None)):
+            for partition in response.partitions:
+                self._groups[_client_of(response.client_id), partition].add(group)
         elif isinstance(response, FetchResponse) and (request := self._fetches.pop(response.client_id, None)):
             results = (each.result for each in turn.effects if type(each) is Answer)
             self._fetched(request, response, next((each for each in results if isinstance(each, Polled)), None))
 
     def _fetched(self, request: FetchRequest, response: FetchResponse, polled: Polled | None) -> None:
         client = _client_of(request.client_id)
-        reader = (self._groups[client], "") if client in self._groups else ("", client)
         counts, asked = self._counts[client], {each.partition: each.fetch_offset for each in request.partitions}
+        readers = {each: reader for each in asked if (reader := self._reader(client, each))}
         for record in polled.records if polled else ():
-            counts["read_twice"] += record.offset < self._reached.get((*reader, record.partition), 0)
+            if reader := readers.get(record.partition):
+                counts["read_twice"] += record.offset < self._reached.get(reader, 0)
         for each in response.partitions:
-            if each.error is Error.NONE and (start := asked.get(each.partition)) is not None:
-                reached = self._reached.get((*reader, each.partition), start)
+            if each.error is Error.NONE and (reader := readers.get(each.partition)):
+                start = asked[each.partition]
+                reached = self._reached.get(reader, start)
                 counts["skipped"] += max(0, start - reached)
-                end = each.batches[-1].next_offset if each.batches else start
-                self._reached[(*reader, each.partition)] = max(reached, end)
+                self._reached[reader] = max(reached, each.batches[-1].next_offset if each.batches else start)
+
+    def _reader(self, client: str, partition: TopicPartition) -> Reader | None:
+        """A fetch does not name its group. So it is not known who reads if one client id serves several groups."""
+        groups = self._groups.get((client, partition), ())
+        if len(groups) > 1:
+            return None
+        return (min(groups), "", partition) if groups else ("", client, partition)
 
     def counts(self, world: World) -> Mapping[str, Counter[str]]:
         """Duplicates are counted in the logs of the leaders, because a first attempt may not have been stored."""

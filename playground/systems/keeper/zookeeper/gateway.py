@@ -28,15 +28,16 @@ from playground.systems.keeper.checks.names import BARRIERS, FENCING, MOVES_ON
 from playground.systems.keeper.zookeeper import protocol, words
 from playground.systems.keeper.zookeeper.jute import Reader
 from playground.systems.keeper.zookeeper.protocol import Declined, Op, Request
+from playground.systems.keeper.zookeeper.served import NOTES
 
 KINDS = {
-    op.value: "create"
-    if op.name.startswith("CREATE")
-    else op.name[0].lower() + op.name.title().replace("_", "")[1:].rstrip("2")
+    op.value: "create" if op.name.startswith("CREATE") else NOTES[op][0].removesuffix("2")
     for op in Op
     if op not in (Op.PING, Op.SET_WATCHES, Op.SET_WATCHES_2, Op.ERROR)
 }
 """What faults at the wire call each request, as in `getChildren`. The variants of a request share its name."""
+TELLING = 200
+"""A request that begins with the same bytes as a failed one, this many at most, is its retry."""
 
 
 class KeeperConnection(Connection):
@@ -123,7 +124,8 @@ class KeeperGateway(Gateway[KeeperConnection]):
             connection.pings.append(xid)
             self._send(connection, Ping())
             return
-        if not self.admit(connection, KINDS.get(code, ""), lambda error: protocol.frame(xid, 0, Error[error])):
+        kind, content = KINDS.get(code, ""), read.peek(TELLING)
+        if not self.admit(connection, kind, lambda error: protocol.frame(xid, 0, Error[error]), content=content):
             return
         try:
             request = protocol.read_request(xid, code, read)

@@ -29,6 +29,10 @@ class Reader:
     def has_more(self) -> bool:
         return self._at < len(self._frame)
 
+    def peek(self, size: int) -> bytes:
+        """The next bytes, or fewer at the end. They are not taken."""
+        return self._frame[self._at : self._at + size]
+
     def _take(self, size: int) -> bytes:
         if not 0 <= size <= len(self._frame) - self._at:
             raise ProtocolError(f"a field of {size:,} bytes does not fit into its frame")

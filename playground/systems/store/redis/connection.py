@@ -59,6 +59,10 @@ class RedisConnection(Connection):
                 return arguments[0]
             case [b"HELLO", *_]:
                 return self._hello(arguments)
+            case [b"CLIENT", b"SETINFO", b"LIB-NAME", _]:
+                if self._name is None and _is_name(arguments[2]):
+                    self.client = arguments[2].decode() or self.client
+                return "OK"
             case [b"QUIT", *_] | [b"SELECT", b"0"] | [b"CLIENT", b"SETINFO", _, _]:
                 return "OK"
             case [b"CLIENT", b"SETNAME", _]:
@@ -88,7 +92,7 @@ class RedisConnection(Connection):
         return Refusal(f"ERR {_why_not(verb, arguments)}")
 
     def _rename(self, name: bytes) -> None:
-        is_valid = len(name) <= LONGEST_NAME and all(0x21 <= each <= 0x7E for each in name)
+        is_valid = _is_name(name)
         if not (name and is_valid):
             corrected("0.2.0", "the name of a Redis client follows Redis' rules")
         if not is_valid:
@@ -125,6 +129,10 @@ class RedisConnection(Connection):
                 case _:
                     corrected("0.2.0", HELLO_OPTIONS)
                     raise Refusal(f"ERR Syntax error in HELLO option {quoted(words[at])}")
+
+
+def _is_name(name: bytes) -> bool:
+    return len(name) <= LONGEST_NAME and all(0x21 <= each <= 0x7E for each in name)
 
 
 def _why_not(verb: bytes, arguments: list[bytes]) -> str:

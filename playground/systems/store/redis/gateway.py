@@ -51,6 +51,7 @@ from playground.session.plugin.vocabulary import Vocabulary
 from playground.systems.store.redis.commands import COMMANDS
 from playground.systems.store.redis.connection import RedisConnection
 from playground.systems.store.redis.entries import ABSENT, Entry, Siblings, entry_of, stored_as
+from playground.systems.store.redis.facts import OWN_COMMANDS
 from playground.systems.store.redis.patterns import matches
 from playground.systems.store.redis.plans import Access, Listing, Plan, Step, quoted
 from playground.systems.store.redis.resp import Refusal, Reply, encoded
@@ -64,25 +65,12 @@ LONGEST_NOTE = 200
 LISTING_TIME = 300_000
 """How long a listing waits for the last servers, microseconds. A majority has to answer."""
 
-VOCABULARY = Vocabulary(
-    (*map(bytes.decode, COMMANDS), "PING", "ECHO", "HELLO", "SELECT", "CLIENT", "CONFIG", "INFO"),
-    (
-        "ERR",
-        "LOADING",
-        "READONLY",
-        "BUSY",
-        "OOM",
-        "MISCONF",
-        "NOREPLICAS",
-        "MASTERDOWN",
-        "CLUSTERDOWN",
-        "NOAUTH",
-        "NOPERM",
-        "WRONGTYPE",
-        "TRYAGAIN",
-        "UNCERTAIN",
-    ),
-)
+ERRORS = (
+    "ERR", "LOADING", "READONLY", "BUSY", "OOM", "MISCONF", "NOREPLICAS", "MASTERDOWN", "CLUSTERDOWN", "NOAUTH",
+    "NOPERM", "WRONGTYPE", "TRYAGAIN", "UNCERTAIN",
+)  # fmt: skip
+"""The first words of the errors that `fail-next` can inject."""
+VOCABULARY = Vocabulary([each.decode() for each in (*COMMANDS, *OWN_COMMANDS)], ERRORS)
 
 
 class Store(NamedTuple):
@@ -139,6 +127,8 @@ class Place(NamedTuple):
 class RedisGateway(Gateway[RedisConnection], WallClock):
     """A connection has one command under way, because Redis carries out a pipeline in order."""
 
+    greetings = ("HELLO", "CLIENT")
+
     def __init__(self, store: Store, name: str, servers: tuple[str, ...], settings: Record) -> None:
         super().__init__(name)
         self._store = store
@@ -182,8 +172,10 @@ class RedisGateway(Gateway[RedisConnection], WallClock):
         except ProtocolError as error:
             self.write(connection, encoded(Refusal(f"ERR Protocol error: {error}"), connection.protocol))
             raise
-        if words and self.admit(connection, words[0][:LONGEST_NOTE].upper().decode("latin-1"), _injected):
-            self._begin(connection, words[0].upper(), words[1:])
+        if words:
+            kind, key = words[0][:LONGEST_NOTE].upper().decode("latin-1"), b"".join(words[1:2])[:LONGEST_NOTE]
+            if self.admit(connection, kind, _injected, content=key):
+                self._begin(connection, words[0].upper(), words[1:])
         return words is not None
 
     def is_failure(self, reply: bytes) -> bool:

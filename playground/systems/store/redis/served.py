@@ -29,7 +29,10 @@ NOTES = {
     "PING ECHO RESET QUIT": ("", ""),
     "HELLO": ("", "`AUTH` accepts any password for the user `default`, as Redis does without one."),
     "SELECT": ("", "There is only database 0."),
-    "CLIENT": ("", "Only `ID`, `GETNAME`, `SETNAME` (200 bytes at most) and `SETINFO`, which is ignored."),
+    "CLIENT": (
+        "",
+        "Only `ID`, `GETNAME`, `SETNAME` (200 bytes at most) and `SETINFO`.",
+    ),
     "TIME": ("", "It is the clock by which keys expire."),
     "ROLE": ("", "Every port is a master without replicas."),
     "INFO": ("", f"Only a few fields of {', '.join(SECTIONS)}. Other sections are refused."),

@@ -22,7 +22,7 @@ def offered(text: str, start: str = "command") -> list[str]:
 
 
 def test_at_the_beginning_every_verb_is_offered_in_the_order_of_help() -> None:
-    verbs = list(dict.fromkeys(each.verb for each in COMMANDS))
+    verbs = list(dict.fromkeys(each.verb for each in COMMANDS if not each.form.startswith("SERVICE: ")))
     assert [word for word in offered("") if word in verbs] == verbs
 
 

@@ -108,6 +108,26 @@ def test_nothing_is_lost_or_doubled_when_a_leader_dies_with_records_under_way(li
     assert served.look(acknowledged) == len(values)
 
 
+RETRIABLE = {
+    "FindCoordinator": "COORDINATOR_NOT_AVAILABLE", "InitProducerId": "COORDINATOR_LOAD_IN_PROGRESS",
+    "AddPartitionsToTxn": "CONCURRENT_TRANSACTIONS", "Produce": "NOT_LEADER_OR_FOLLOWER", "EndTxn": "NOT_COORDINATOR",
+    "JoinGroup": "NOT_COORDINATOR", "SyncGroup": "REBALANCE_IN_PROGRESS", "OffsetFetch": "COORDINATOR_LOAD_IN_PROGRESS",
+    "ListOffsets": "NOT_LEADER_OR_FOLLOWER", "Fetch": "NOT_LEADER_OR_FOLLOWER",
+}  # fmt: skip
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_a_library_understands_each_injected_error_and_tries_again(library, served: Served) -> None:
+    values, seen = numbered("v"), []
+    for request, error in RETRIABLE.items():
+        served.do(f"broker: fail-next {request} {error}")
+    library.transact(served.hosts("broker"), [(values, True)])
+    with consuming(library, served, seen):
+        served.until(lambda _: set(seen) == set(values))
+    assert served.look(lambda it: it.world.machine("app", "broker").faults.waiting) == []
+
+
 def stored_at_n1(session: Session) -> int:
     replicas = overview.leading_replicas(session.world, "broker", "t").values()
     return sum(each.high_watermark for each in replicas if each.leader == "n1")

@@ -1,0 +1,147 @@
+"""`playground serve -- COMMAND`, scripts on standard input, the fixture `served_cluster`, and the examples."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from helpers.warm import run_python
+
+from playground.cli.main import app
+from playground.io.errors import BadInput
+
+EXAMPLES = Path(__file__).parents[3] / "examples/clients"
+
+PING = """
+import os, socket, sys, time
+def ping():
+    with socket.create_connection(os.environ["PLAYGROUND_RAFT_HOSTS"].split(",")[0].split(":")) as store:
+        store.sendall(b"PING\\r\\n")
+        print(store.recv(100).decode().strip())
+"""
+
+
+def serve(*words: object) -> tuple[int, dict, str]:
+    ran = run_python("-m", "playground", "serve", "--json", *words)
+    assert "Traceback" not in ran.stderr, ran.stderr
+    return ran.returncode, json.loads(ran.stdout.splitlines()[-1]), ran.stderr
+
+
+def failed(report: dict) -> list[str]:
+    return [each["name"] for each in report["checks"] if each["verdict"] != "pass"]
+
+
+@pytest.mark.parametrize(
+    ("program", "failures"), [("ping()", []), ("ping(); sys.exit(7)", ["program"]), ("pass", ["connected"])]
+)
+def test_the_run_fails_if_the_program_does_or_never_connects(program: str, failures: list[str]) -> None:
+    code, report, output = serve("raft", "--", sys.executable, "-Sc", PING + program)
+    assert (code, failed(report), "+PONG" in output) == (int(bool(failures)), failures, "ping" in program)
+
+
+def test_a_program_that_outlasts_the_time_is_stopped_and_fails() -> None:
+    code, report, _ = serve("raft-leader-crash", "--for", "50ms", "--", sys.executable, "-Sc", PING + "time.sleep(999)")
+    assert (code, failed(report)) == (1, ["connected", "program"])
+
+
+def test_the_steps_of_a_scenario_wait_for_a_program_that_starts_slowly(tmp_path: Path) -> None:
+    scenario = tmp_path / "late.toml"
+    scenario.write_text('title = "t"\nsteps = "at 400ms kill n1"\n[cluster]\nnodes = 3\n')
+    code, report, _ = serve(scenario, "--", sys.executable, "-Sc", PING + "time.sleep(0.6); ping()")
+    assert (code, failed(report)) == (0, [])
+
+
+@pytest.mark.long
+def test_random_faults_strike_while_the_program_runs_and_are_healed() -> None:
+    code, report, _ = serve("raft", "--chaos", "leaders", "--", sys.executable, "-Sc", PING + "ping(); time.sleep(5)")
+    assert (code, "victims: leader" in report["drawn"][0], "warnings" in report) == (0, True, False)
+
+
+@pytest.mark.parametrize(
+    ("words", "sentence"),
+    [
+        ("raft --", "comes the program to run"),
+        ("raft -- no-such-program", "was not found"),
+        ("raft --chaos laeders", 'did you mean "leaders"'),
+        ("raft --chaos-for 1s", "needs --chaos"),
+    ],
+)
+def test_a_mistake_is_refused_before_anything_starts(words: str, sentence: str) -> None:
+    with pytest.raises(BadInput, match=sentence):
+        app.main(["serve", *words.split()], standalone_mode=False)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no SIGTERM")
+def test_each_mistyped_or_refused_fault_on_standard_input_fails_the_run() -> None:
+    wrong = ["kil n1", "kill n9", "kill owner(x)", "raft: fail-next SET NOPE", "when n1 sends Nothing kill it"]
+    command = [sys.executable, "-m", "playground", "serve", "raft", "--port", "0", "--json"]
+    with subprocess.Popen(command, text=True, **dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)) as it:
+        try:
+            for line in wrong:
+                print(line, file=it.stdin, flush=True)
+                assert it.stderr.readline().startswith("playground: ")
+        finally:
+            it.terminate()
+        report = json.loads(it.communicate()[0].splitlines()[-1])
+    assert (it.returncode, failed(report)) == (1, ["commands"])
+    assert report["checks"][-1]["detail"].startswith("5 commands could not be carried out: kil n1 (")
+
+
+TESTS = """
+import os, socket, pytest
+
+def say(address, line):
+    with socket.create_connection(address) as store:
+        store.sendall(line + b"\\r\\n")
+        return store.recv(100)
+
+@pytest.mark.served_cluster("raft", nodes=1)
+def test_good(served_cluster):
+    assert os.environ["REDIS_URL"] == "redis://" + served_cluster.hosts("raft")
+
+@pytest.mark.served_cluster("raft", settings={"raft.reads": "local"})
+def test_stale(served_cluster):
+    addresses, behind = served_cluster.addresses("raft"), served_cluster.ask("follower(raft)")[0]
+    served_cluster.do(f"isolate {behind}")
+    assert say(addresses[served_cluster.ask("leader(raft)")], b"SET x 1") == b"+OK\\r\\n"
+    assert say(addresses[behind], b"GET x") == b"$-1\\r\\n"
+
+@pytest.mark.served_cluster("rfat")
+def test_mistyped(served_cluster):
+    pass
+"""
+
+
+def test_the_fixture_checks_the_cluster_at_teardown(tmp_path: Path) -> None:
+    (tmp_path / "test_it.py").write_text(TESTS)
+    plugins = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "cluster_playground.pytest_plugin"}
+    output = run_python("-m", "pytest", "-q", cwd=tmp_path, env=os.environ | plugins).stdout
+    assert "2 passed, 2 errors" in output, output
+    assert "ERROR at teardown of test_stale" in output
+    assert "linearizable: " in output
+    assert 'did you mean "raft"' in output
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("program", ["broken", "fixed"])
+@pytest.mark.parametrize(
+    ("folder", "suffix", "check"),
+    [
+        ("early_commit", "py", "program"),
+        ("idempotence", "py", "duplicate"),
+        ("idempotence", "js", "duplicate"),
+        ("fencing", "py", "program"),
+    ],
+)
+def test_an_example_fails_until_it_is_fixed(folder: str, suffix: str, check: str, program: str) -> None:
+    has_kafkajs = ["node", "-e", "require('kafkajs')"]
+    if suffix == "js" and (not shutil.which("node") or subprocess.run(has_kafkajs, capture_output=True).returncode):
+        pytest.skip("kafkajs (NODE_PATH) is not installed")
+    command = "node" if suffix == "js" else sys.executable, EXAMPLES / folder / f"{program}.{suffix}"
+    code, report, _ = serve(EXAMPLES / folder / "faults.toml", "--for", "2min", "--", *command)
+    assert (code, failed(report)) == ((1, [check]) if program == "broken" else (0, []))
