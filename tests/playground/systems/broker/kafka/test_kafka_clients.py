@@ -238,7 +238,7 @@ def test_kafkajs_reads_all_that_it_produces_through_a_fail_over(served: Served) 
 def test_quix_streams_counts_each_record_once_through_a_fail_over(served: Served, tmp_path: Path) -> None:
     needs("Quix Streams (QUIX_PYTHON)", QUIX_PYTHON, "-c", "import quixstreams")
     hosts, values, counts = served.hosts("broker"), numbered("v", 10), []
-    served.do("topic create counts")
+    served.do("topic create counts --partitions 1")
     reader = confluent_kafka.Consumer({"bootstrap.servers": hosts, **DOTTED})
     reader.assign([confluent_kafka.TopicPartition("counts", 0, 0)])
     with closing(reader), subprocess.Popen([QUIX_PYTHON, PROGRAMS / "quix_program.py", hosts, tmp_path]) as program:
