@@ -4,6 +4,7 @@
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
+CLIENTS := build/clients
 INSTALL := $(BIN)/python -m pip install --quiet --constraint constraints.txt --editable
 
 # A process that runs out of tests takes some from another. Neighbours mostly stay together, and share what they cache.
@@ -37,8 +38,8 @@ test: style
 	@$(call types_and_tests,--durations 15)
 
 # Monkeys with much time, the README's installs, and twenty times as many hostile inputs, other ones each time.
-test-long: $(VENV)/.installed-test $(VENV)/.installed-install
-	$(BIN)/python -m pytest -m long
+test-long: $(VENV)/.installed-test $(VENV)/.installed-install $(CLIENTS)/.installed
+	NODE_PATH="$(abspath $(CLIENTS))/node_modules" QUIX_PYTHON="$(abspath $(CLIENTS))/bin/python" $(BIN)/python -m pytest -m long
 	$(BIN)/python -m pytest --hypothesis-profile=long tests/playground/cli/test_hostile_input.py
 
 # kazoo's own tests, with a served keeper in place of ZooKeeper. Without other plugins: two of the tests count all
@@ -124,6 +125,13 @@ $(VENV)/.installed-test: $(VENV)/.made pyproject.toml constraints.txt
 $(VENV)/.installed-install: $(VENV)/.made pyproject.toml constraints.txt
 	$(INSTALL) '.[install]'
 	@touch $@ $(VENV)/.installed
+
+# Quix Streams pins its own confluent-kafka, so it has its own environment. Without npm, the tests of KafkaJS are skipped.
+$(CLIENTS)/.installed:
+	$(PYTHON) -m venv $(CLIENTS)
+	$(CLIENTS)/bin/python -m pip install --quiet quixstreams==3.28.1
+	-npm install --silent --prefix $(CLIENTS) kafkajs@2.2.4
+	@touch $@
 
 $(VENV)/.installed-fast: $(VENV)/.made pyproject.toml constraints.txt
 	$(INSTALL) '.[fast]'

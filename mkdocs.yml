@@ -53,6 +53,7 @@ nav:
       - guide/test.md
       - guide/trio-programs.md
       - guide/clients.md
+      - guide/client-tests.md
       - guide/kafka.md
       - guide/own-node.md
       - guide/maelstrom.md

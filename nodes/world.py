@@ -159,6 +159,11 @@ class World(Traffic):
         return when in self._awaited
 
     @property
+    def awaits_points(self) -> bool:
+        """Whether any faults wait for their point."""
+        return bool(self._awaited)
+
+    @property
     def taken(self) -> int:
         """The number of the message that a node takes in the present turn; 0 if it takes none (`Arrival.number`)."""
         item = self._recent[-1][2] if self._recent else None

@@ -336,6 +336,10 @@ class Gateway(ABC, Generic[C]):
             found.setdefault(each.client, set()).add(each.server)
         return {client: sorted(found[client]) for client in sorted(found)}
 
+    def was_used(self) -> bool:
+        """Whether a real client has made a request."""
+        return bool(self.experiences)
+
     def is_busy(self, connection: C) -> bool:
         """Whether the connection's next request has to wait for a reply."""
         return len(connection.slots) >= self.most_under_way

@@ -92,10 +92,23 @@ class Server:
             self.idle()
             return
         lags = len(self.time.lags)
-        self.run_to(self.world.now + self.time.stride(real_now(), self.world.now, self._shortest_timeout, speed))
+        self.advance(self.world.now + self.time.stride(real_now(), self.world.now, self._shortest_timeout, speed))
         if len(self.time.lags) > lags:
             self.ports.notice(f"{self.time.lags[-1]}: a timeout now is the host's fault")
         self._exchange()
+
+    def advance(self, until: int) -> None:
+        """Run the world to the instant `until`.
+
+        While a `when` waits, the ports follow every event. Otherwise the reply at which a server is killed would reach
+        its client or not, depending on how long the host's steps are.
+        """
+        while self.world.awaits_points and (at := self.world.next_at()) is not None and at < until:
+            self.run_to(at)
+            if self.world.now < at:
+                return  # A breakpoint has stopped the run.
+            self.ports.exchange()
+        self.run_to(until)
 
     def idle(self) -> None:
         """Only look for new clients. Whatever time has done since the last step, nobody has waited for it."""

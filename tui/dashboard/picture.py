@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from playground.runs.status.values import Health, Line
-from playground.serving.gateway import Gateway
+from playground.session.plugin.adapter import WithClients
 from playground.session.session import Session
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.paper import clip
@@ -72,10 +72,10 @@ def machines_of(session: Session) -> dict[str, Machine]:
     return {name: Machine(name, hues.get(name), world.node(name).up, world.node(name).paused) for name in names}
 
 
-def gateways_of(session: Session, service: str) -> list[Gateway[Any]]:
+def gateways_of(session: Session, service: str) -> list[WithClients]:
     """The machines at which real clients of the service connect."""
     machines = (session.world.machine(node, service) for node in session.spec.gateways)
-    return [each for each in machines if isinstance(each, Gateway)]
+    return [each for each in machines if isinstance(each, WithClients)]
 
 
 def health_color(canvas: Canvas, health: Health) -> str:

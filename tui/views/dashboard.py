@@ -153,7 +153,7 @@ class DashboardView(View):
     def _usual(self) -> tuple[str, ...]:
         """The services, first those that real clients have used."""
         session = self._controls.run.session
-        used = [name for name in self._services if any(each.experiences for each in gateways_of(session, name))]
+        used = [name for name in self._services if any(each.was_used() for each in gateways_of(session, name))]
         return tuple(dict.fromkeys((*used, *self._services)))
 
     def _regions(self, size: Size) -> dict[str, Region]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, NamedTuple, Protocol
+from typing import Any, NamedTuple, Protocol, runtime_checkable
 
 from algorithms.machine import Machine
 from nodes.node import Factory
@@ -21,6 +21,17 @@ class Witness(Protocol):
 
     def counts(self, world: World) -> Mapping[str, Counter[str]]:
         """By client: `duplicates`, `rebalances`, `skipped` and `read_twice`."""
+
+
+@runtime_checkable
+class WithClients(Protocol):
+    """A gateway, as the screen sees it."""
+
+    def clients(self) -> dict[str, list[str]]:
+        """By the name of each real client that is connected: the servers of its connections."""
+
+    def was_used(self) -> bool:
+        """Whether a real client has made a request."""
 
 
 class Adapter(NamedTuple):

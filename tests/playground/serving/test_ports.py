@@ -6,10 +6,11 @@ import select
 import socket
 import time
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, closing, suppress
 
 import hiredis
 import pytest
+from helpers.broker import kafka_talk as kafka
 from helpers.dialing import cluster_of, replayed_digest, warmed_up
 
 from algorithms.units import SECOND
@@ -17,6 +18,7 @@ from playground.checks.verdict import CheckResult, Finding
 from playground.io.errors import BadInput
 from playground.serving.ports import CHUNK, Binding, Limits, Ports
 from playground.serving.real_time import LONGEST_STRIDE, Lag, RealTime, marked
+from playground.serving.server import Server
 
 
 class Rig:
@@ -193,3 +195,17 @@ def test_only_findings_about_timeouts_during_a_lag_are_the_fault_of_the_host() -
     check = CheckResult("a", "fail", "stuck", tuple(Finding("stuck", at * SECOND) for at in (0, 5, 7)), rule="s.a")
     assert [each.cause[:16] for each in marked(check, ["s.a"], lags).findings] == ["", "the host's fault", ""]
     assert marked(check, ["s.b"], lags) == check
+
+
+def test_the_reply_at_which_a_server_is_killed_is_lost_however_long_the_step_is() -> None:
+    brokers = kafka.Brokers()
+    brokers.do("when n1 sends ProduceResponse kill it")
+    with closing(Ports(brokers.session, Binding(), Limits(), print)) as ports:
+        server = Server(ports, brokers.run.play_to)
+        with socket.create_connection(ports.of("broker")[0].address) as client, suppress(ConnectionError):
+            client.sendall(kafka.request("Produce", **kafka.producing(kafka.batch(b"a"))))
+            while brokers.world.node("n1").up:
+                ports.exchange()
+                server.advance(brokers.world.now + SECOND)
+            ports.exchange()
+            assert client.recv(100) == b""
