@@ -104,8 +104,8 @@ class Server:
         its client or not, depending on how long the host's steps are.
         """
         while self.world.awaits_points and (at := self.world.next_at()) is not None and at < until:
-            self.run_to(at)
-            if self.world.now < at:
+            self.run_to(goal := max(at, self.world.now + 1))
+            if self.world.now < goal:
                 return  # A breakpoint has stopped the run.
             self.ports.exchange()
         self.run_to(until)

@@ -74,7 +74,7 @@ def machines_of(session: Session) -> dict[str, Machine]:
 
 def gateways_of(session: Session, service: str) -> list[WithClients]:
     """The machines at which real clients of the service connect."""
-    machines = (session.world.machine(node, service) for node in session.spec.gateways)
+    machines: list[object] = [session.world.machine(node, service) for node in session.spec.gateways]
     return [each for each in machines if isinstance(each, WithClients)]
 
 

@@ -62,6 +62,22 @@ def survives(kind: str, attacks: list[bytes]) -> None:
     assert settled(run) == {}
 
 
+@pytest.mark.long
+@pytest.mark.parametrize(("kind", "requests"), HANDSHAKES.values(), ids=HANDSHAKES.keys())
+def test_any_request_of_a_pipeline_may_meet_any_fault(kind: str, requests: bytes) -> None:
+    run = warmed_up(cluster_of(kind, nodes=1))
+    words = run.session.system(kind).load_adapter().vocabulary
+    for request in ("any", *words.requests):
+        for fault in (f"fail-next % {min(words.errors)}", "reset-next %", "cut-next %", "delay-next % 10ms"):
+            run.session.do(f"""{kind}: {fault.replace("%", f'"{request}"')} 2""")
+            talk = Dial(run.session, kind)
+            talk.send(requests)
+            talk.read_all()
+            assert talk.hung_up is not None
+            run.session.do(f"{kind}: heal-wire")
+    assert settled(run) == {}
+
+
 def damaged(data: bytes) -> Iterator[bytes]:
     for place, byte in enumerate(data):
         yield data[:place]
