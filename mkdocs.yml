@@ -31,41 +31,43 @@ validation:
 
 nav:
   - Home: index.md
-  - course.md
-  - Guide:
+  - Watch and learn:
       - guide/first-ten-minutes.md
       - guide/watch.md
+      - guide/time.md
+      - guide/show.md
+      - course.md
+      - guide/teach.md
+      - guide/labs.md
+      - teaching.md
+  - Chaos testing:
       - guide/break.md
       - guide/script.md
       - guide/judge.md
-      - guide/check.md
-      - guide/search.md
-      - guide/teach.md
-      - teaching.md
-      - guide/time.md
-      - guide/saved-runs.md
+      - guide/storms.md
+      - guide/sweep.md
       - guide/shrink.md
       - guide/why.md
-      - guide/show.md
-      - guide/storms.md
+      - guide/saved-runs.md
+      - guide/search.md
       - guide/museum.md
-      - guide/sweep.md
-      - guide/test.md
-      - guide/trio-programs.md
+  - Test your own code:
       - guide/clients.md
       - guide/client-tests.md
       - guide/kafka.md
+      - guide/test.md
+      - guide/trio-programs.md
+      - guide/check.md
       - guide/own-node.md
       - guide/maelstrom.md
-      - guide/labs.md
       - guide/own-system.md
   - Systems:
-      - systems/raft.md
-      - systems/paxos.md
-      - systems/synod.md
       - systems/ring.md
+      - systems/raft.md
       - systems/broker.md
       - systems/keeper.md
+      - systems/paxos.md
+      - systems/synod.md
       - systems/primary-backup.md
       - systems/balancer.md
   - Reference:
@@ -78,7 +80,6 @@ nav:
       - reference/limits.md
       - reference/api.md
       - reference/promises.md
-  - Design:
+      - glossary.md
       - design/architecture.md
       - design/speed.md
-  - glossary.md

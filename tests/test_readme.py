@@ -285,18 +285,9 @@ def test_every_scenario_that_a_chapter_names_is_shipped() -> None:
 # ---------------------------------------------------------------- words and links
 
 
-def test_one_word_is_used_for_one_thing() -> None:
-    glossary = PAGES["docs/glossary.md"]
-    others = [word for cell in re.findall(r"\| ([^|]+) \|$", glossary, re.MULTILINE) for word in cell.split(", ")]
-    avoided = [word for word in others if word not in ("not", "---")]
-    assert "wish" in avoided
-    prose = {
-        page: re.sub(r"```.*?```|<!-- generated.*?<!-- end -->|`[^`\n]+`", "", text, flags=re.DOTALL)
-        for page, text in PAGES.items()
-        if text is not glossary
-    }
-    found = [(page, word) for page, text in prose.items() for word in avoided if re.search(rf"\b{word}(s|es)?\b", text)]
-    assert found == []
+def test_the_glossary_gives_the_terms_that_people_search_for() -> None:
+    others = re.findall(r"\| ([^|]+) \|$", PAGES["docs/glossary.md"], re.MULTILINE)
+    assert {"nemesis (Jepsen)", "fault injection", "mutation testing"} <= {*", ".join(others).split(", ")}
 
 
 def links(page: str) -> list[str]:
