@@ -2,8 +2,7 @@
 
 `language.lark` has what is common; the rooms of the systems add their sentences (`forms.py`). Making the tables takes a
 fifth of a second, so they are shipped as text, and nothing is ever read from a folder that others may write to. Tables
-of another grammar, or of another version of Lark, are not used. `make tables`, which `make test` begins with, writes
-them.
+of another grammar, or of another version of Lark, are not used. `make tables` writes them.
 """
 
 from __future__ import annotations
