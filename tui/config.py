@@ -22,6 +22,7 @@ NO_SETTINGS = (
     DEBUG,
     *(PREFIX + name for name in ("STORE", "LAB_SECRET", "RUN_PROGRAMS", "READ_FILES")),
     *(PREFIX + name for name in ("APPROVED_PROGRAMS", "APPROVED_NODES")),
+    *(PREFIX + name for name in ("CONTROL", "TOKEN", "NODE", "NODES", "SIMULATED")),
 )
 """Variables that other parts of the playground read."""
 

@@ -80,7 +80,8 @@ def reserved_words() -> str:
 def terms() -> str:
     """The terms that lessons explain: the general ones, and a section for each system with terms of its own."""
     rows = {name: [(*each, "") for each in system_of(name).glossary.items()] for name in BUILT_IN}
-    sections = (f"## The {name}\n\n{table(('term', 'meaning', 'also called'), own)}" for name, own in rows.items() if own)
+    columns = "term", "meaning", "also called"
+    sections = (f"## The {name}\n\n{table(columns, own)}" for name, own in rows.items() if own)
     return "\n".join((general_terms(), *sections))
 
 
