@@ -13,6 +13,7 @@ import resource
 import struct
 import sys
 import sysconfig
+from collections.abc import Callable
 from contextlib import suppress
 from errno import EPERM
 from pathlib import Path
@@ -52,6 +53,14 @@ CALLS = {
 NEWEST = 424
 """Calls from this number on are refused too. Python needs none of them, and `clone3` and io_uring are among them."""
 
+Instruction = tuple[int, int, int, int]
+"""The kernel runs a filter before each system call, on a `struct seccomp_data`. An instruction is (opcode, how many to
+skip if true, how many to skip if false, operand), and works on a single register."""
+LOAD, IF_EQUAL, IF_AT_LEAST, FINISH = 0x20, 0x15, 0x35, 0x06  # LD|W|ABS, JMP|JEQ|K, JMP|JGE|K and RET|K
+REFUSE = (FINISH, 0, 0, 0x00050000 | EPERM)  # SECCOMP_RET_ERRNO: the call fails, and the process lives on.
+TRAP = (FINISH, 0, 0, 0x00030000)  # SECCOMP_RET_TRAP: instead of the call, the thread gets SIGSYS.
+ALLOW = (FINISH, 0, 0, 0x7FFF0000)  # SECCOMP_RET_ALLOW
+
 
 def confine(folder: str) -> bool:
     """Confine this process for good; Python's libraries and the files in `folder` stay readable.
@@ -78,29 +87,39 @@ def confine(folder: str) -> bool:
 
 
 def refuse_system_calls() -> bool:
-    """Install a filter in classic BPF, as seccomp(2) describes. Returns whether this system has taken it."""
+    """Let the calls in `CALLS` fail. Returns whether this system has taken the filter."""
+
+    def rules(column: int) -> list[Instruction]:
+        program = [
+            (IF_AT_LEAST, 0, 1, NEWEST),
+            REFUSE,
+        ]  # This also covers the x32 calls, whose numbers have bit 30 set.
+        # Each comparison falls through to its own `REFUSE`, or skips it.
+        return program + [each for numbers in CALLS.values() for each in ((IF_EQUAL, 0, 1, numbers[column]), REFUSE)]
+
+    return filter_system_calls(rules)
+
+
+def filter_system_calls(rules: Callable[[int], list[Instruction]]) -> bool:
+    """Install a filter in classic BPF, as seccomp(2) describes. Returns whether this system has taken it.
+
+    `rules` gets this computer's column in `CALLS`. Its instructions begin with the number of the call in the register,
+    and a call that gets past them is allowed.
+    """
     if sys.platform != "linux" or platform.machine() not in ARCHITECTURES or sys.maxsize < 2**32:
         return False
     column, architecture = ARCHITECTURES[platform.machine()]
-    # The kernel runs the program before each system call, on a `struct seccomp_data`. An instruction is (opcode, how
-    # many to skip if true, how many to skip if false, operand), and works on a single register.
-    load, if_equal, if_at_least, finish = 0x20, 0x15, 0x35, 0x06  # LD|W|ABS, JMP|JEQ|K, JMP|JGE|K and RET|K
-    refuse = (finish, 0, 0, 0x00050000 | EPERM)  # SECCOMP_RET_ERRNO: the call fails, and the process lives on.
-    allow = (finish, 0, 0, 0x7FFF0000)  # SECCOMP_RET_ALLOW
     program = [
-        (load, 0, 0, 4),  # The field `arch`. Another architecture numbers its calls differently, so it is refused.
-        (if_equal, 1, 0, architecture),
-        refuse,
-        (load, 0, 0, 0),  # The field `nr`, the number of the call. It stays in the register from here on.
-        (if_at_least, 0, 1, NEWEST),  # This also covers the x32 calls, whose numbers have bit 30 set.
-        refuse,
+        (LOAD, 0, 0, 4),  # The field `arch`. Another architecture numbers its calls differently, so it is refused.
+        (IF_EQUAL, 1, 0, architecture),
+        REFUSE,
+        (LOAD, 0, 0, 0),  # The field `nr`, the number of the call.
+        *rules(column),
+        ALLOW,
     ]
-    # Each comparison falls through to its own `refuse`, or skips it. A call that skips them all reaches `allow`.
-    for numbers in CALLS.values():
-        program += [(if_equal, 0, 1, numbers[column]), refuse]
-    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *each) for each in (*program, allow)))
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *each) for each in program))
     prctl, no_new_privileges, seccomp, with_filter = ctypes.CDLL(None).prctl, 38, 22, 2
     # Without root, a process may only install a filter once it has given up gaining privileges. The filter is passed as
     # a `struct sock_fprog`: the number of instructions, and their address.
     prctl(no_new_privileges, *map(ctypes.c_ulong, (1, 0, 0, 0)))
-    return not prctl(seccomp, ctypes.c_ulong(with_filter), struct.pack("HP", len(program) + 1, ctypes.addressof(code)))
+    return not prctl(seccomp, ctypes.c_ulong(with_filter), struct.pack("HP", len(program), ctypes.addressof(code)))

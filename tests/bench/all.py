@@ -50,6 +50,7 @@ BENCHES = (
     "history_checker.py",
     "checker_growth.py",
     "serving.py",
+    "programs.py",
     "five_systems.py",
     "paxos_vs_raft.py",
 )

@@ -36,6 +36,7 @@ SMALL = {
     "history_checker.py": (["--operations", "1000", "--rows", "EDN"], "Linearizable: 1,000 operations"),
     "checker_growth.py": (["--operations", "50", "--models", "list-append"], "all lost"),
     "serving.py": (["--connections", "4", "--rate", "20", "--seconds", "0.5"], "requests a second"),
+    "programs.py": (["--rounds", "5", "--rows", "echo"], "round trips a second"),
     "five_systems.py": (["--seconds", "1", "--nodes", "3", "--systems", "raft", "ring"], "side by side"),
     "paxos_vs_raft.py": (["--seconds", "1"], "per committed command"),
     "ring_idle.py": (["--nodes", "10", "--seconds", "1"], "an idle ring of 10 nodes"),

@@ -169,6 +169,12 @@ class Port(Message):
     is_open: bool
 
 
+class Hidden(Message):
+    """The program listens at this port of its loopback, which no other node can reach."""
+
+    port: int
+
+
 class Connect(Message):
     """Opens a stream from the own `port`."""
 
@@ -261,8 +267,9 @@ class Terminated(Message):
     """The program gets SIGTERM."""
 
 
-Call = Bytes | End | Room | Packet | Sync | Port | Connect | Close | Store | Print | Offer | Reply | Exit | Refuse
-News = Bytes | End | Room | Packet | Sync | Accepted | Connected | Broken | Request | Terminated
+Both = Bytes | End | Room | Packet | Sync
+Call = Both | Port | Hidden | Connect | Close | Store | Print | Offer | Reply | Exit | Refuse
+News = Both | Accepted | Connected | Broken | Request | Terminated
 
 Question = tuple[int, int, list[News]]
 """The time since the node's boot, its wall clock, and what has happened."""

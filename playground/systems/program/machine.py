@@ -274,5 +274,6 @@ NETWORK: dict[type, Callable[[Network, Any], None]] = {
     calls.Close: Network.close,
     calls.Connect: Network.connect,
     calls.Port: Network.open_port,
+    calls.Hidden: Network.hide_port,
     calls.Packet: Network.post,
 }

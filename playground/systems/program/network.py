@@ -8,7 +8,7 @@ from __future__ import annotations
 import errno
 from collections import deque
 
-from algorithms.machine import Answer, Effect, Record, Send
+from algorithms.machine import Answer, Effect, Note, Record, Send
 from nodes.dice import Dice
 from playground.serving.gateway import OUTSIDE, HungUp, Written
 from playground.session.language.sockets import SocketData, SocketEnded, SocketReset
@@ -21,6 +21,7 @@ from playground.systems.program.calls import (
     Connect,
     Connected,
     End,
+    Hidden,
     Launch,
     News,
     Packet,
@@ -79,6 +80,8 @@ class Network:
         self._launch, self._news, self._effects = launch, news, effects
         self._ports: dict[tuple[bool, int], None] = {}
         """The program's open ports, each after whether it is for TCP. The tasks of a test may have others."""
+        self._hidden: list[int] = []
+        """The ports of the loopback, until another node has tried one."""
         self._streams: dict[int, Stream] = {}
         self._by_connection: dict[Connection, Stream] = {}
         self._touched: dict[Connection, None] = {}
@@ -104,6 +107,10 @@ class Network:
         else:
             self._ports.pop((call.is_tcp, call.port), None)
             table.pop(call.port, None)
+
+    def hide_port(self, call: Hidden) -> None:
+        if call.port not in self._hidden:
+            self._hidden.append(call.port)
 
     def connect(self, call: Connect) -> None:
         launch = self._launch
@@ -174,6 +181,9 @@ class Network:
         transport, port = self.transport, segment.target_port
         transport.receive(source, segment, now)
         if (connection := transport.connections.get((source, port, segment.connection))) is None:
+            if port in self._hidden and port not in transport.backlogs:
+                self._hidden.remove(port)
+                self._effects.append(Note(f"refuses {source}: port {port} is bound to 127.0.0.1, not to 0.0.0.0"))
             return
         self._touched[connection] = None
         if connection not in self._by_connection and (True, port) in self._ports and transport.backlogs[port]:

@@ -46,7 +46,8 @@ class Process:
         except fresh.Stuck as stuck:
             raise self.refusal(self._why_stuck(stuck)) from None
         except fresh.Ended as ended:
-            raise self.refusal(f"has ended in code that Python does not control ({ended}); {ALTERNATIVE}") from None
+            how = f"({ended})" if ended.output.strip() else "(it may have opened a real socket)"
+            raise self.refusal(f"has ended in code that Python does not control {how}; {ALTERNATIVE}") from None
         return result
 
     def refusal(self, predicate: str) -> Refused:
@@ -63,6 +64,8 @@ class Process:
 
     def _why_stuck(self, stuck: fresh.Stuck) -> str:
         where = place((file, line) for file, line, _ in stuck.stack)
+        if "Current thread" not in stuck.output and "Stack (most" in stuck.output:  # See `guards._trap_system_calls`.
+            return f"opens a real socket or starts a process in C{where}, which cannot be simulated; {ALTERNATIVE}"
         frames = [each for each in stuck.stack if place([each[:2]])][-FRAMES:]
         stack = "".join(f"\n  {file}, line {line}, in {function}" for file, line, function in frames)
         limit = self._launch.compute_limit / 1e6

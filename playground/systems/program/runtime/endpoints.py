@@ -21,6 +21,7 @@ from playground.systems.program.calls import (
     Connect,
     Connected,
     End,
+    Hidden,
     Launch,
     Packet,
     Port,
@@ -149,6 +150,8 @@ class Stream(Endpoint):
             self.bind((ANY, 0))
         if self.backlog is None:
             self.backlog = deque()
+        if self.family == AF_INET and is_loopback(self.local[0]):
+            SCHEDULER.calls.append(Hidden(self.local[1]))
         self._expose()
         self.refresh()
 

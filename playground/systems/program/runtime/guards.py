@@ -2,19 +2,29 @@
 
 from __future__ import annotations
 
+import _thread
 import ctypes
 import ctypes.util
+import faulthandler
 import os
 import platform
+import re
+import signal
 import ssl
 import subprocess
 import sys
+from _socket import AF_INET, AF_INET6
 from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any
 
 from playground.systems.program.runtime.ending import refuse
 from playground.systems.program.runtime.stand_ins import replace
+
+if sys.platform == "linux":
+    import resource
+
+    from playground.io import sandbox
 
 WITH_OWN_IO = {
     "uvloop": "uvloop", "winloop": "winloop", "confluent_kafka": "librdkafka", "grpc": "gRPC", "zmq": "ZeroMQ",
@@ -39,6 +49,7 @@ FILE_EVENTS = {
     "os.mkdir", "os.remove", "os.rename", "os.rmdir", "os.link", "os.symlink", "os.truncate", "os.chmod", "os.chown",
     "os.utime",
 }  # fmt: skip
+HARMLESS_DATABASE = re.compile(r"^(file:)?:memory:|^$|^file:.*[?&]mode=(memory|ro)\b")
 CHANGING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 
 
@@ -70,7 +81,7 @@ def _audit_with_files(event: str, arguments: tuple[Any, ...]) -> None:
         refuse(EVENTS[event])
     elif event in FILE_EVENTS or (event == "open" and arguments[2] & CHANGING and not isinstance(arguments[0], int)):
         refuse("changes a real file")
-    elif event == "sqlite3.connect" and os.fsdecode(arguments[0]) != ":memory:":
+    elif event == "sqlite3.connect" and not HARMLESS_DATABASE.search(os.fsdecode(arguments[0])):
         refuse("opens a file with SQLite, which does its own I/O")
 
 
@@ -89,6 +100,7 @@ def install() -> None:
     replace(subprocess.Popen, "__init__", lambda *arguments, **options: refuse(PROCESS))
     replace(subprocess.Popen, "__del__", lambda self: None)
     replace(sys.modules.get("_posixsubprocess"), "fork_exec", lambda *arguments: refuse(PROCESS))
+    replace(_thread, "start_joinable_thread", lambda *arguments, **options: refuse("starts a thread past `threading`"))
     replace(ssl.SSLContext, "wrap_socket", lambda *arguments, **options: refuse("gives a socket to OpenSSL for TLS"))
     if sys.platform == "linux":
         replace(ctypes.util, "find_library", _find_library)
@@ -99,4 +111,28 @@ def install() -> None:
 
 def begin(has_real_files: bool) -> None:
     """The warm parent must be able to fork, so only a program's own process gets the audit hook."""
+    if sys.platform == "linux":
+        _trap_system_calls()
     sys.addaudithook(_audit if has_real_files else _audit_with_files)
+
+
+def _trap_system_calls() -> None:
+    """Let the kernel end the process when any code in C opens a socket for the Internet or starts a program.
+
+    The stack of the thread is printed first. The C library tries local sockets to look up users, so those only fail.
+    """
+
+    def rules(column: int) -> list[sandbox.Instruction]:
+        trap, if_equal = sandbox.TRAP, sandbox.IF_EQUAL
+        starting = [sandbox.CALLS[each][column] for each in ("execve", "execveat")]
+        return [
+            *(each for number in starting for each in ((if_equal, 0, 1, number), trap)),
+            (if_equal, 0, 6, sandbox.CALLS["socket"][column]),
+            (sandbox.LOAD, 0, 0, 16),  # The first argument, which is the family.
+            *((if_equal, 0, 1, AF_INET), trap, (if_equal, 0, 1, AF_INET6), trap),
+            sandbox.REFUSE,
+        ]
+
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    faulthandler.register(signal.SIGSYS, 2, all_threads=False, chain=True)
+    sandbox.filter_system_calls(rules)

@@ -10,7 +10,7 @@ from __future__ import annotations
 import _imp
 import _thread
 import gc
-from _thread import allocate_lock, start_new_thread
+from _thread import allocate_lock, get_ident, start_new_thread
 from collections import deque
 from collections.abc import Callable
 from itertools import count
@@ -19,7 +19,8 @@ from random import Random
 from typing import Any, NoReturn, TypeVar
 
 from playground.io.fresh.line import Line
-from playground.systems.program.calls import EPOCH, Call, decode_question, encode
+from playground.systems.program.calls import EPOCH, Call, Refuse, decode_question, encode
+from playground.systems.program.failures import ALTERNATIVE
 
 T = TypeVar("T")
 
@@ -53,10 +54,10 @@ def always() -> bool:
 class Strand:
     """One thread. It can continue when `is_ready()` is true, or at the time `due`."""
 
-    __slots__ = ("baton", "due", "found", "has_ended", "ident", "is_ready")
+    __slots__ = ("baton", "due", "found", "has_ended", "ident", "is_ready", "real_ident")
 
     def __init__(self, ident: int) -> None:
-        self.ident = ident
+        self.ident, self.real_ident = ident, get_ident()
         self.baton = allocate_lock()
         self.baton.acquire()
         self.is_ready: Callable[[], Any] = always
@@ -102,6 +103,10 @@ class Scheduler:
     def wait(self, is_ready: Callable[[], T], timeout: float | None = None) -> T:
         """Let the others run until `is_ready()` is true or `timeout` (s) has passed. Returns its last result."""
         me = self.current
+        if me.real_ident != get_ident():
+            self.finish(
+                Refuse(f"waits in a thread that code in C has started, which cannot be simulated; {ALTERNATIVE}")
+            )
         if timeout is None or timeout > LONGEST_WAIT:
             due = None
         else:
@@ -215,17 +220,22 @@ class Scheduler:
     def _escort(self, strand: Strand, function: list[Callable[[], object]]) -> None:
         """Python drops a thread's local data after its last line, which may run finalizers. The baton must not move on
         before that, so the work is done in a second thread, for whose real end this one waits."""
+
+        def work() -> None:
+            strand.real_ident = get_ident()
+            function.pop()()  # What it refers to is dropped in this thread too.
+
         strand.baton.acquire()
         if _start_joinable is not None:
-            _start_joinable(lambda: function.pop()()).join()
+            _start_joinable(work).join()
         else:
-            _join_by_sentinel(function)
+            _run_and_join(work)
         strand.has_ended = True
         self._strands.remove(strand)
         self._pass_on(None)
 
 
-def _join_by_sentinel(function: list[Callable[[], object]]) -> None:
+def _run_and_join(function: Callable[[], object]) -> None:
     """Before Python 3.13, the interpreter releases a thread's sentinel when the thread is gone."""
     has_begun, sentinels = allocate_lock(), []
 
@@ -233,7 +243,7 @@ def _join_by_sentinel(function: list[Callable[[], object]]) -> None:
         sentinels.append(_set_sentinel())
         sentinels[0].acquire()
         has_begun.release()
-        function.pop()()
+        function()
 
     has_begun.acquire()
     start_new_thread(work, ())

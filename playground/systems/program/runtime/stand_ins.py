@@ -38,7 +38,7 @@ def remove(owner: object, *names: str) -> None:
 
 
 def rebind() -> None:
-    """Give the stand-ins to the modules that were imported earlier, and have said `from time import monotonic`."""
+    """Give the stand-ins to the modules that were imported earlier, and have kept real things, also as defaults."""
     for name, module in list(sys.modules.items()):
         if name.startswith(OURS) or not str(getattr(module, "__file__", "")).endswith(".py"):
             continue
@@ -47,7 +47,13 @@ def rebind() -> None:
             for attribute, value in list(vars(owner).items()):
                 kept = value.__func__ if type(value) is staticmethod else value
                 if id(kept) in _replaced:
-                    setattr(owner, attribute, _replaced[id(kept)][1])
+                    setattr(owner, attribute, _stand_in_for(kept))
+                elif isinstance(kept, FunctionType) and kept.__defaults__:
+                    kept.__defaults__ = tuple(map(_stand_in_for, kept.__defaults__))
+
+
+def _stand_in_for(thing: object) -> object:
+    return _replaced[id(thing)][1] if id(thing) in _replaced else thing
 
 
 def failure(number: int, *paths: object) -> OSError:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import _thread
+import logging
 import queue
 import sys
 import threading
@@ -12,7 +13,7 @@ from typing import Any
 
 from playground.systems.program.runtime.ending import end_if_assertion
 from playground.systems.program.runtime.scheduler import SCHEDULER, Strand
-from playground.systems.program.runtime.stand_ins import replace
+from playground.systems.program.runtime.stand_ins import OURS, replace
 
 # `threading` has no public way to tell it of a thread that it has not started itself.
 _threading: Any = threading
@@ -139,7 +140,21 @@ def join_all() -> None:
         others[0].join()
 
 
+def _replace_earlier_locks() -> None:
+    """A thread may lose the baton while it holds one of these. The next would block on it, and keep the baton."""
+    for name, module in list(sys.modules.items()):
+        for attribute, value in list(getattr(module, "__dict__", {}).items()) if not name.startswith(OURS) else ():
+            if type(value) in _REAL_LOCKS:
+                setattr(module, attribute, _REAL_LOCKS[type(value)]())
+    for each in (logging.lastResort, *logging.root.handlers):
+        vars(each)["lock"] = RLock()
+
+
+_REAL_LOCKS: dict[type, type] = {_thread.LockType: Lock, type(threading.RLock()): RLock}
+
+
 def install() -> None:
+    _replace_earlier_locks()
     main: Any = threading.main_thread()
     _threading._active.clear()
     main._strand, main._ident, main._native_id = SCHEDULER.main, get_ident(), get_ident()

@@ -1,0 +1,85 @@
+"""Nothing leaves the simulation in silence. The only real address here is a listener of the test's own."""
+
+from __future__ import annotations
+
+import socket
+import sys
+from pathlib import Path
+
+import pytest
+from helpers.programs import printed
+
+from playground.io.errors import BadInput
+
+ADVICE = ', which cannot be simulated; to test it in real time, use "playground serve"'
+
+
+@pytest.fixture
+def port():
+    """That of a real listener, which nothing may have reached when the test ends."""
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        yield listener.getsockname()[1]
+        listener.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            listener.accept()
+
+
+def refusal(server, **options):
+    with pytest.raises(BadInput) as raised:
+        printed(server, **options)
+    return str(raised.value)
+
+
+def test_the_loopback_is_not_the_real_one(port):
+    assert printed(f"import socket\nprint(socket.socket().connect_ex(('127.0.0.1', {port})) == 0)") == ["False"]
+
+
+def test_a_real_socket_ends_the_run(port):
+    real = "next(each for each in object.__subclasses__() if repr(each) == \"<class '_socket.socket'>\")"
+    found = refusal(f"\n{real}().connect(('127.0.0.1', {port}))")
+    assert found == f"server.py on n1 uses a real socket (server.py, line 2){ADVICE}"
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux filters system calls")
+def test_a_socket_in_c_ends_the_run(port):
+    server = f"""
+    import ctypes, struct
+    c, address = ctypes.CDLL(None), struct.pack("=H", 2) + struct.pack("!H4B8x", {port}, 127, 0, 0, 1)
+    c.connect(c.socket(2, 1, 0), address, len(address))
+    """
+    assert (
+        refusal(server) == f"server.py on n1 opens a real socket or starts a process in C (server.py, line 4){ADVICE}"
+    )
+
+
+@pytest.mark.parametrize(
+    ("code", "action"),
+    [
+        ("subprocess.run([sys.executable, '-c', 'open(\"mark\", \"w\")'])", "starts another process"),
+        ("os.system('echo > mark')", "starts another process"),
+        ("multiprocessing.Process(target=open, args=('mark', 'w')).start()", "starts another process"),
+        ("sqlite3.connect('mark').execute('create table t(x)')", "opens a file with SQLite, which does its own I/O"),
+        ("_io.FileIO('mark', 'w')", "changes a real file"),
+        ("ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).wrap_socket(socket.socket())", "gives a socket to OpenSSL for TLS"),
+    ],
+)
+def test_a_program_cannot_catch_its_refusal(code, action):
+    server = f"import _io, multiprocessing, os, socket, sqlite3, ssl, subprocess, sys\ntry: {code}\nexcept: pass"
+    assert refusal(server) == f"server.py on n1 {action} (server.py, line 2){ADVICE}"
+    assert not Path("mark").exists()
+
+
+@pytest.mark.parametrize(
+    ("name", "library"), [("uvloop", "uvloop"), ("confluent_kafka", "librdkafka"), ("grpc", "gRPC")]
+)
+def test_a_library_with_its_own_io_is_missing_and_ends_a_program_that_needs_it(name, library):
+    Path(f"{name}.py").write_text("print('this stand-in was imported')", encoding="utf-8")
+    assert printed(f"try: import {name}\nexcept ImportError: print('without')") == ["without"]
+    action = f"imports {name}, in which {library} does its own I/O"
+    assert refusal(f"\nimport {name}") == f"server.py on n1 {action} (server.py, line 2){ADVICE}"
+
+
+def test_a_program_that_never_waits_is_reported_with_its_stack():
+    found = refusal("def spin():\n    while True: pass\nspin()", settings="compute_limit = '200ms'").splitlines()
+    assert found[0].startswith("server.py on n1 has run for 0.2 s without waiting (server.py, line 2), so virtual time")
+    assert [each.rpartition("server.py, ")[2] for each in found[1:]] == ["line 3, in <module>", "line 2, in spin"]
