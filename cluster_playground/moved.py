@@ -129,6 +129,7 @@ MOVED = {
     "playground.systems.synod.checks.lemmas": "playground.systems.synod.checks.invariants",
     "playground.systems.system": "playground.session.plugin.system",
     "playground.titles": "playground.runs.titles",
+    "playground.runs.titles:scenario_list": "playground.runs.listing",
     "playground.travel": "playground.debug.travel",
     "algorithms.lives:MILLISECOND": "algorithms.units:MS",
     "playground.checks.histories.formats:EXAMPLE": "playground.checks.histories.events",

@@ -181,7 +181,7 @@ def _bar(operation: Operation, ticks: dict[int, int], width: int) -> str:
 
 def _reasons(witness: Witness) -> list[str]:
     last, key = witness.last, "the register" if witness.key == NO_KEY else value_text(witness.key)
-    possible = f"can only have been {_either(witness.possible)}" if witness.possible else "can have had no value"
+    possible = f"can only have been {either(witness.possible)}" if witness.possible else "can have had no value"
     alone = "this operation" if len(witness.operations) == 1 else "these operations"
     lines = [f"According to {alone} alone, {key} {possible} while the {words(last)} of line {last.began} ran."]
     if witness.since:
@@ -198,7 +198,8 @@ def _reasons(witness: Witness) -> list[str]:
     return lines
 
 
-def _either(values: tuple[str, ...]) -> str:
+def either(values: tuple[str, ...]) -> str:
+    """`1, 2 or 3`. Long values and long lists are cut."""
     *most, last = map(_clipped, values[:8])
     if len(values) > 8:
         last = f"{last} or one of {len(values) - 8} others"

@@ -154,7 +154,9 @@ class _Search:
                 self.tombstones[partition, offset] = None
             elif value in self.place:
                 first = self.place[value]
-                self.findings.add(DUPLICATE, f"{value} is at {_at(*first)} and at {_at(partition, offset)}")
+                self.findings.add(
+                    DUPLICATE, f"{value} is stored twice: at {_at(*first)} and at {_at(partition, offset)}"
+                )
             else:
                 self.place[value] = (partition, offset)
             following[previous] = offset
@@ -164,7 +166,7 @@ class _Search:
     def _report(self, partition: Partition, offset: int, value: str, who: str, at: int | None = None) -> None:
         known = self.at.setdefault((partition, offset), value)
         if known != value:
-            sentence = f"{_at(partition, offset)} is {known}, and {who} says {value}"
+            sentence = f"{_at(partition, offset)} holds {known}, but {value} according to {who}"
             self.findings.add(INCONSISTENT_OFFSETS, sentence, at=at)
 
     # ------------------------------------------------------------ one operation

@@ -8,7 +8,7 @@ from typing import Literal
 from msgspec.structs import force_setattr
 
 from algorithms.machine import Record
-from playground.checks.drawing import counted, draw, words
+from playground.checks.drawing import counted, draw, either, short, words
 from playground.checks.histories.history import Operation
 from playground.checks.holds import Holds, Verdict, as_holds, as_verdict
 from playground.checks.linearizability import check_linearizable
@@ -118,9 +118,12 @@ def _misplaced(witness: Witness) -> Finding:
     """The operation that cannot be placed, with the clients whose operations prove it and the server that answered."""
     last = witness.last
     clients = dict.fromkeys(str(each.process).partition("/")[0] for each in witness.operations)
-    possible = f"can only have been {', '.join(witness.possible)}" if witness.possible else "had no possible value"
+    possible = f"could only have been {either(witness.possible)}" if witness.possible else "had no possible value"
     server = dict(last.details).get("node")
-    answered = f", answered by {server}" if server else ""
-    sentence = f"{words(last)} by {last.process}{answered}, when {value_text(witness.key)} {possible}"
+    client, key, through = str(last.process).partition("/")[0], short(witness.key), f" through {server}" * bool(server)
+    if last.f == "get":
+        sentence = f"{client} read {short(last.result)} from key {key}{through}, but the value {possible}"
+    else:
+        sentence = f"{client}'s operation on key {key}{through} ({words(last)}) is impossible: the value {possible}"
     nodes = (*clients, str(server)) if server else tuple(clients)
     return Finding(sentence, last.ended_at, nodes, evidence=tuple(witness.operations))

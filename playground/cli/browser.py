@@ -15,7 +15,7 @@ from playground.cli.commands import RUN, a_seed, plantable
 @plantable
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
-    """Write a page that plays a run in any browser.
+    """Write an HTML page that plays a run in any browser.
 
     The page is one file and needs no network. It has the map, the timeline, the events and the verdict. Further runs
     become branches, between which the page switches at the same moment.
@@ -28,9 +28,9 @@ def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None
 @click.command()
 @click.argument("scenario", required=False, metavar="[NAME|FILE]")
 @click.option("--seed", type=a_seed, metavar="NUMBER", help="The seed; by default the scenario's own.")
-@click.option("--port", type=click.IntRange(0, 65_535), default=8000, show_default=True, help="0 is any free port.")
+@click.option("--port", type=click.IntRange(0, 65_535), default=8000, show_default=True, help="0 picks a free port.")
 def web(scenario: str | None, seed: int | None, port: int) -> None:
-    """Serve the screen to a browser on this computer.
+    """Show the screen in a browser on this computer.
 
     Each tab gets a cluster of its own, as from `playground play`. Ctrl-C ends the server.
     """

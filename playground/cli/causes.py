@@ -36,7 +36,7 @@ def why(
     unfair: bool = False,
     given: str | None = None,
 ) -> int:
-    """Explain how something came about, newest step first.
+    """Trace a failure or any other state back to its causes.
 
     SUBJECT is a question or condition like "role(n3)", a field like n3.term, a message like "#48", a node (for the last
     thing that it did), or the name of a check that fails. By default it is the check that failed the run.
@@ -64,8 +64,10 @@ def why(
     "--check", default="", metavar="NAME", help="The check that fails; by default the one that failed the run."
 )
 @click.option("--plant", metavar="BUG", help=PLANT)
-@click.option("--futures", type=click.IntRange(96, 100_000), default=400, show_default=True, help="The most to play.")
-@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Number of processes.")
+@click.option(
+    "--futures", type=click.IntRange(96, 100_000), default=400, show_default=True, help="The most runs to try."
+)
+@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use.")
 @run_options
 @node_options
 def blame(
@@ -79,10 +81,10 @@ def blame(
     unfair: bool = False,
     given: str | None = None,
 ) -> int:
-    """Find when a violation became likely, and the commands that cause it.
+    """Find the faults and requests that a failure depends on.
 
-    Plays other futures from moments before it, and the run without each command. Each takes as long as the run itself,
-    so shrink a long run first.
+    It repeats the run without each command in turn. It also continues the run from earlier moments with other random
+    choices, to show when the failure became likely. Every attempt takes as long as the run, so shrink a long run first.
     """
     from playground.cli.handlers.causes import blamed
     from playground.cli.handlers.opening import opened
@@ -100,8 +102,8 @@ def blame(
 @click.command(epilog=RUN)
 @click.argument("run")
 @another_seed
-@click.option("--since", default="0s", metavar="TIME", help="The left edge; by default the start.")
-@click.option("--until", metavar="TIME", help="The right edge; by default the end.")
+@click.option("--since", default="0s", metavar="TIME", help="Begin at this time; by default at the start.")
+@click.option("--until", metavar="TIME", help="End at this time; by default at the end.")
 @click.option("--only", default="", metavar="WORDS", help="Services, nodes, messages or keys, as in raft,n3,-Ping.")
 @click.option("--format", "form", type=click.Choice(list(SUFFIXES.values())), help="By default from --output, or svg.")
 @click.option("--output", "-o", metavar="FILE", help="Write FILE.svg, FILE.log (ShiViz) or FILE.json (Perfetto).")
@@ -118,7 +120,10 @@ def trace(
     output: str | None,
     force: bool,
 ) -> int:
-    """Draw a run as a space-time diagram, or export it for ShiViz or Perfetto."""
+    """Draw a run's messages as a space-time diagram.
+
+    It can also export them for ShiViz or Perfetto.
+    """
     from playground.cli.handlers.causes import traced
     from playground.cli.handlers.opening import opened
     from playground.io.output_file import Output

@@ -14,7 +14,7 @@ Models:
   collections   set, set-full, broadcast, queue, total-queue, fifo-queue
   locks         mutex, fencing-lock, fencing-lease
   others        counter, pn-counter, unique-ids, echo, kafka
-The names of Maelstrom's workloads, such as lin-kv, will do too.
+The names of Maelstrom's workloads, such as lin-kv, work too.
 Your own model is a Python file with init() and step(state, op)."""
 
 
@@ -51,15 +51,15 @@ Your own model is a Python file with init() and step(state, op)."""
 @click.option("--fail-fast", is_flag=True, help="Stop at the first key and the first file with a violation.")
 @click.option("--quiet", "-q", is_flag=True, help="Print only the verdict, as soon as it is certain.")
 @click.option("--json", is_flag=True, help="Print JSON, one line for each file.")
-@click.option("--svg", metavar="FILE", help="Write the drawing as a picture.")
-@click.option("--html", metavar="FILE", help="Write verdict and drawing as a page.")
+@click.option("--svg", metavar="FILE", help="Draw the operations of the violation as SVG.")
+@click.option("--html", metavar="FILE", help="Write the verdict and the drawing as a page.")
 @click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
 def check(**options: Any) -> int:
-    """Check histories of any system by a model.
+    """Check a real system's history for consistency anomalies.
 
     Reads the EDN, JSON and logs of Jepsen, Knossos, Elle, Porcupine and Maelstrom, and the files of `run --history`.
-    FILE may be the folder of a run in a store, or - for standard input. Exit code 0 if all are valid, 1 if one is not,
-    2 for bad input, 3 if one could not be decided or has nothing to check.
+    FILE may be a test's folder in Jepsen's store, or - for standard input. Exit code 0 if all are valid, 1 if one is
+    not, 2 for bad input, 3 if one could not be decided or has nothing to check.
     """
     from playground.cli.handlers.check import check_files
 

@@ -2,21 +2,35 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import click
 
 from playground.io.errors import BadInput, nearest
 from playground.io.ranges import WHOLE
 
-a_seed = click.IntRange(int(WHOLE.least), int(WHOLE.most))
+
+class Seed(click.types.IntParamType):
+    """A number of 64 bits. With `click.IntRange`, every help text would spend a line on these bounds."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        number: int = super().convert(value, param, ctx)
+        if not WHOLE.least <= number <= WHOLE.most:
+            self.fail(f"{number} is not in the range of a seed, which has 64 bits.", param, ctx)
+        return number
 
 
-RUN = "A run is a scenario, SCENARIO@SEED[:PROFILE], the file of a recording, or a line of `playground share`."
-PLANT = 'Plant a bug first; "playground museum" lists them.'
+a_seed = Seed()
+
+
+RUN = "A run is a scenario, SCENARIO@SEED[:PROFILE], a file from --save, or a line from `playground share`."
+PLANT = 'Run with this bug planted in the system; "playground museum" lists them.'
 
 
 PROFILE = (
-    "The storm: swarm, calm, leaders, partitions, disks, clocks, clients, membership or uniform, "
-    "perhaps with options, as in swarm,fixed=nodes."
+    "Inject random faults: leaders, partitions, disks, clocks, clients, membership, calm (only delays and duplicates), "
+    "uniform (one mix for all seeds) or swarm (each seed picks its own mix and settings). "
+    "Options follow after a comma, as in swarm,fixed=nodes."
 )
 
 
@@ -56,7 +70,7 @@ class Commands(click.Group):
         return super().resolve_command(context, arguments)
 
 
-unfair_option = click.option("--unfair", is_flag=True, help="Put any number of servers out; judge only safety.")
+unfair_option = click.option("--unfair", is_flag=True, help="Let faults stop any number of servers; check only safety.")
 
 
 def profile_of(profile: str | None, unfair: bool) -> str | None:

@@ -15,7 +15,7 @@ VARIABLE = "_PLAYGROUND_COMPLETE"
 @click.argument("shell", type=click.Choice(("bash", "zsh", "fish")))
 @click.pass_context
 def completion(context: click.Context, shell: str) -> None:
-    """Print the script with which a shell completes commands.
+    """Print a tab-completion script for bash, zsh or fish.
 
     \b
     In ~/.bashrc:    eval "$(playground completion bash)"

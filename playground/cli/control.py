@@ -20,7 +20,7 @@ as_json = click.option("--json", "as_json", is_flag=True, help="Print the reply 
 @which_cluster
 @as_json
 def do(commands: tuple[str, ...], control: str | None, as_json: bool) -> int:
-    """Give commands such as "kill n1" to a served cluster.
+    """Send commands such as "kill n1" to a running `serve`.
 
     Put each command in quotes. Exit code 2 if one is mistyped or impossible, 1 if a client's request does not succeed.
     """
@@ -47,10 +47,10 @@ def do(commands: tuple[str, ...], control: str | None, as_json: bool) -> int:
 @which_cluster
 @as_json
 def ask(question: str | None, within: str | None, verdict: bool, control: str | None, as_json: bool) -> int:
-    """Ask a served cluster a question, or wait for a condition.
+    """Ask a running `serve` a question, or wait for a condition.
 
-    A question is written like "up(n1)" or "leader(raft)". Exit code 1 if the answer is false or nothing, if the wait
-    is in vain, or if the verdict is not "pass".
+    A question is written like "up(n1)" or "leader(raft)". Exit code 1 if the answer is false or empty, if the wait
+    times out, or if the verdict is not "pass".
     """
     from playground.serving.running import call
 

@@ -19,7 +19,7 @@ from playground.cli.node_options import node_options
 @click.option("--gradescope", metavar="FILE", help="Write a lab's marks as Gradescope's results.json.")
 @node_options
 def grade(**options: Any) -> int:
-    """Grade a learner's work without a screen.
+    """Grade a learner's solution to a lesson or a lab.
 
     SOLUTION is a file of commands for the lesson's goals, or the output of `playground learn --record`. Exit code 1 if
     the commands miss something, or if the record claims other marks than it earns; 3 if another release made the

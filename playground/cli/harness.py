@@ -28,7 +28,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 @click.group(OWN_CODE, cls=Commands, invoke_without_command=True)
 @click.pass_context
 def harness(context: click.Context) -> None:
-    """Test a program with Maelstrom's own command line."""
+    """Test a Maelstrom node, with Maelstrom's own options."""
     if context.invoked_subcommand is None:
         say(context.get_help())
 
@@ -66,24 +66,26 @@ def _number(name: str, default: float | None, least: float, most: float, help: s
 @_number("--nemesis-interval", 10, 0.001, DAY, "Mean seconds between two steps of the nemesis.")
 @click.option("--topology", type=click.Choice(TOPOLOGIES), default="grid", help="The neighbours in broadcast.")
 @click.option("--availability", metavar="total|0..1", help="The share of requests that must succeed.")
-@click.option("--consistency-models", default="strict-serializable", metavar="NAME,...", help="Of transactions.")
+@click.option(
+    "--consistency-models", default="strict-serializable", metavar="NAME,...", help="What transactions promise."
+)
 @_number("--key-count", None, 1, 100_000, "Keys in use at once, in transactions and logs; by default 10.")
 @_number("--max-txn-length", 4, 1, 1_000, "The most reads and writes of a transaction.")
-@_number("--max-writes-per-key", 16, 1, 1_000_000, "Writes after which a key is left, on average.")
+@_number("--max-writes-per-key", 16, 1, 1_000_000, "Mean number of writes before a key is retired.")
 @_number("--test-count", 1, 1, 100_000, "Run so many tests, each with the next seed, until one does not pass.")
 @click.option("--log-stderr", is_flag=True, help="Print what the nodes log, and how each request ends.")
 @click.option("--log-net-send", is_flag=True, help="Print each message when it is sent.")
 @click.option("--log-net-recv", is_flag=True, help="Print each message when it arrives.")
 @click.option("--seed", type=a_seed, default=1, metavar="NUMBER", help="Decides requests, latencies and partitions.")
-@click.option("--lockstep", is_flag=True, help="Stop time while the program works, so that a seed repeats a run.")
+@click.option("--lockstep", is_flag=True, help="Pause simulated time while your program works, so that runs repeat.")
 @click.option("--with", "varied", multiple=True, metavar="KEY=VALUE,...", help="Further changes, such as cas=0.")
-@click.option("--json", metavar="FILE", help="Report as JSON; - is standard output.")
+@click.option("--json", metavar="FILE", help="Write the report as JSON; - is standard output.")
 @click.option("--junit", metavar="FILE", help="Write JUnit XML, with a test for each check.")
 @click.option("--html", metavar="FILE", help="Write the report as one page, with diagrams.")
 @click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
 @click.option("--save", metavar="FILE", help="Save the run, for `playground replay`.")
 @click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
-@click.option("--verbose", "-v", is_flag=True, help="Report every check, not only those that fail.")
+@click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
 @_ignoring
 def test(program: str, arguments: tuple[str, ...], seed: int, test_count: int, lockstep: bool, **given: Any) -> int:
     """Run a program as the nodes of one of Maelstrom's workloads.

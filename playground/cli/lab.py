@@ -9,9 +9,9 @@ import click
 @click.argument("name", required=False)
 @click.argument("folder", required=False)
 def lab(name: str | None, folder: str | None) -> None:
-    """List the labs, in which you write the servers, or start one.
+    """Write a server yourself in a lab, or list the labs.
 
-    With a NAME, prints the lab's handout. With a FOLDER too, puts the handout and a skeleton there.
+    With a NAME, it prints the lab's handout. With a FOLDER too, it puts the handout and starter code there.
     """
     from playground.cli.handlers.lab import show_or_start
 

@@ -10,16 +10,16 @@ from playground.cli.commands import PROFILE, Commands, a_seed
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say
 
-VARY = "Keep the seeds that reach something new, and vary their draws and faults."
+VARY = "Guide the search by coverage: vary the seeds that reached something new."
 
 
 @click.group(cls=Commands, invoke_without_command=True)
 @click.pass_context
 def museum(context: click.Context) -> None:
-    """List bugs of distributed systems, and plant them.
+    """Plant known bugs to see which checks catch them.
 
-    Some come from real systems, and others break a rule of a paper. Each changes one rule of one system.
-    Without a command, lists them.
+    This is mutation testing: each bug changes one rule of one system. Some come from real systems, and others break a
+    rule of a paper. Without a command, it lists the bugs.
     """
     if context.invoked_subcommand is None:
         from playground.session.planted_bugs.catalogue import catalogue
@@ -43,22 +43,22 @@ def show(bug: str) -> None:
 @click.argument("bugs", nargs=-1, metavar="[BUG...]")
 @click.option("--seeds", type=click.IntRange(1), default=200, show_default=True, help="The most seeds for each bug.")
 @click.option("--from", "first", type=a_seed, metavar="NUMBER", default=1, show_default=True, help="The first seed.")
-@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Number of processes.")
-@click.option("--scenario", metavar="NAME|FILE", help="Play this scenario; by default the storm of the bug's system.")
+@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use.")
+@click.option("--scenario", metavar="NAME|FILE", help="Run this scenario instead of the usual random faults.")
 @click.option("--json", metavar="FILE", help="Write the results as JSON; - is standard output.")
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @click.option("--profile", "profiles", multiple=True, metavar="NAME", help=f"{PROFILE} May be repeated.")
 @click.option("--heat-map", "picture", metavar="FILE", help="Draw the results as SVG.")
 @click.option("--vary", is_flag=True, help=VARY)
-@click.option("--ablate", is_flag=True, help="Also hunt without each feature of the storm, and with `uniform`.")
-@click.option("--ignore", multiple=True, metavar="CHECK", help="Let this check catch nothing. May be repeated.")
-@click.option("--repeat", type=click.IntRange(1, 1_000), default=1, help="Hunts for each bug, with different seeds.")
+@click.option("--ablate", is_flag=True, help="Also search with each feature of `swarm` off, and with `uniform`.")
+@click.option("--ignore", multiple=True, metavar="CHECK", help="Do not count failures of this check. May be repeated.")
+@click.option("--repeat", type=click.IntRange(1, 1_000), default=1, help="Searches for each bug, with different seeds.")
 def run(**options: Any) -> int:
     """Plant bugs one at a time, and see which check catches each.
 
-    Plays one seed after another until a check fails that holds without the bug. BUG is a name from the list, a system,
-    or `benchmark`; by default all are planted. The storm is a swarm, unless a scenario or a profile is given. Exit code
-    1 if a bug is not caught.
+    It tries one seed after another until a check fails that passes without the bug. BUG is a name from the list, a
+    system, or `benchmark`; by default all are planted. The faults are those of the profile `swarm`, unless you give a
+    scenario or another profile. Exit code 1 if a bug is not caught.
     """
     from playground.cli.handlers.museum import hunt_bugs
 
@@ -69,10 +69,10 @@ def run(**options: Any) -> int:
 @click.argument("scenario", metavar="NAME|FILE")
 @click.option("--seeds", type=click.IntRange(1, 10**6), default=20, show_default=True, help="Number of seeds, from 1.")
 @click.option("--profile", metavar="NAME", help=PROFILE)
-@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Number of processes.")
+@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use.")
 @click.option("--vary", is_flag=True, help=VARY)
 def coverage(scenario: str, seeds: int, profile: str | None, jobs: int, vary: bool) -> int:
-    """Show which rules a scenario reaches, and under which faults.
+    """Show which protocol rules a scenario exercises.
 
     Each cell counts the runs in which a rule was followed while a kind of fault was under way. Rules, roles, settings
     and `sometimes` conditions that no run reached are listed below. Exit code 1 if a check fails.

@@ -14,14 +14,18 @@ from playground.io.errors import BadInput
 def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add them to a command. It gets no parameters for them: `scenario.load` applies them."""
 
-    @click.option("--node", metavar="COMMAND|FILE.py", help="Your servers: a Maelstrom program, or a Python class.")
-    @click.option("--lockstep", is_flag=True, help="Stop time while the program works, so that a seed repeats a run.")
+    @click.option(
+        "--node", metavar="COMMAND|FILE.py", help="Run your own servers: a Maelstrom program or a Python class."
+    )
+    @click.option(
+        "--lockstep", is_flag=True, help="Pause simulated time while your program works, so that runs repeat."
+    )
     @click.option(
         "--with",
         "varied",
         multiple=True,
         metavar="KEY=VALUE,...",
-        help="For Maelstrom's workloads: nodes, rate, time, latency, faults, cas and more.",
+        help="Change a Maelstrom workload: nodes, rate, time, latency, faults, cas and more.",
     )
     @wraps(command)
     def with_options(*arguments: Any, node: str | None, lockstep: bool, varied: tuple[str, ...], **others: Any) -> Any:

@@ -50,11 +50,11 @@ def placement(
     json: str | None,
     force: bool,
 ) -> None:
-    """Compare ways to place keys on nodes.
+    """Compare consistent hashing with other ways to place keys.
 
     Compares a hash ring (with virtual nodes, with and without bounded loads), ketama, rendezvous hashing, jump hash and
-    Maglev with the remainder of a division. Each places the same keys before and after nodes join and leave. The table
-    shows how many keys moved, how even the loads are, and what a lookup costs.
+    Maglev with hash mod N. Each places the same keys before and after nodes join and leave. The table shows
+    how many keys moved, how even the loads are, and what a lookup costs.
 
     Example: playground placement --nodes 10 --add 1 --strategy modulo --strategy ring --plot
     """

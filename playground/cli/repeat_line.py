@@ -13,7 +13,7 @@ from playground.cli.commands import PROFILE, unfair_option
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 
-EPILOG = 'The "repeat:" line of a report will do as well, with or without quotes around it.'
+EPILOG = 'You can also paste the "repeat:" line of a report.'
 
 _LABEL = "repeat:"
 _BEGINNINGS = (["playground", "run"], ["playground", "replay"], ["pytest"])
@@ -51,7 +51,7 @@ def _split(argument: str) -> list[str]:
 def run_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """The options of `playground run` that such a line may have besides a seed, a bug and a user's code."""
     profile = click.option("--profile", metavar="NAME", help=PROFILE)
-    given = click.option("--input", "given", metavar="PATH", help="The file that the scenario stores.")
+    given = click.option("--input", "given", metavar="PATH", help="For scenarios that store a file: use this one.")
     return profile(unfair_option(given(command)))
 
 

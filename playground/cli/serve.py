@@ -26,9 +26,11 @@ class WithProgram(click.Command):
 @click.option("--nodes", type=click.IntRange(1, int(NODES.most)), help="Number of servers; 3 by default.")
 @click.option("--set", "settings", multiple=True, metavar="KEY=VALUE", help="A setting, as in raft.reads=local.")
 @click.option("--seed", type=a_seed, metavar="NUMBER", help="The seed of all random numbers.")
-@click.option("--chaos", metavar="PROFILE", help="Random faults from the first connection on, such as leaders.")
+@click.option("--chaos", metavar="PROFILE", help="Inject random faults, such as leaders, once a client connects.")
 @click.option("--chaos-for", metavar="TIME", help='End the random faults after this time, such as "20s".')
-@click.option("--control-port", type=click.IntRange(0, 65_535), default=0, help="Of the control API; by default any.")
+@click.option(
+    "--control-port", type=click.IntRange(0, 65_535), default=0, help="The control API's port; by default any."
+)
 @click.option("--host", default="127.0.0.1", show_default=True, metavar="ADDRESS", help="Where to listen.")
 @click.option(
     "--port",
@@ -40,13 +42,14 @@ class WithProgram(click.Command):
 @click.option("--save", metavar="FILE", help="Save the run, for `playground replay`.")
 @click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
 @click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
-@click.option("--verbose", "-v", is_flag=True, help="Report every check, not only those that fail.")
+@click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
 def serve(what: tuple[str, ...], **options: Any) -> int:
-    """Open ports for real Redis, Kafka and ZooKeeper clients.
+    """Let real Kafka, ZooKeeper and Redis clients connect.
 
-    Every server gets a port: Redis' protocol for raft, paxos, ring and primary_backup, Kafka's for broker, ZooKeeper's
-    for keeper. Name systems, or a scenario, whose steps then happen in real time. Leaving the screen, or Ctrl-C without
-    one, ends the run and checks it. Exit code 0 if all checks pass, 1 if one fails or a script gave a wrong command.
+    Every simulated server gets a port. SYSTEM is kafka (or broker), zookeeper (or keeper), redis, or a system that
+    speaks the Redis protocol: raft, paxos, ring or primary_backup. With a scenario instead, its steps happen in real
+    time. When you leave the screen or press Ctrl-C, the run is checked. Exit code 0 if all checks pass, 1 if one fails
+    or a script gave a wrong command.
 
     A COMMAND after -- is run with the addresses in its environment, and the run ends with it. The exit code is
     then also 1 if it fails, or if no client has connected.

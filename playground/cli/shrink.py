@@ -44,8 +44,8 @@ def shrink(
 ) -> int:
     """Reduce a failing run to a small scenario.
 
-    Leaves out faults, operations, time, nodes, clients and settings for as long as the same check fails, and names the
-    random choices that it needs, so that it fails under any seed. Ctrl-C keeps the best so far.
+    It removes faults, operations, time, nodes, clients and settings for as long as the same check fails. The scenario
+    fixes the random choices that the failure needs, so it fails under any seed. Ctrl-C keeps the best one so far.
     """
     from playground.cli.handlers.opening import opened
     from playground.cli.handlers.shrink import shrink_run
@@ -85,11 +85,12 @@ def _shrink_test(test: str, seed: int | None, limit: float, schedule: str | None
 @click.option("--seeds", type=click.IntRange(1), default=20, show_default=True, help="The most seeds for each bug.")
 @click.option("--from", "first", type=a_seed, default=1, show_default=True, metavar="NUMBER", help="The first seed.")
 @a_limit(help="Processor time for each bug, such as 60s.")
-@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Number of processes.")
+@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use.")
 def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: float, jobs: int, first: int = 1) -> None:
     """Measure how small the failures of planted bugs become.
 
-    Shrinks the first swarm that each bug breaks. BUG is a name from the list, or a system; by default all are planted.
+    For each bug, it shrinks the first run with random faults that fails. BUG is a name from the list, or a system; by
+    default all are planted.
     """
     from playground.cli.handlers.shrink import museum_lines, shrunk
     from playground.io.processes import spread

@@ -11,7 +11,10 @@ from playground.cli.node_options import node_options
 from playground.io.ranges import MOST_JOBS
 
 a_store = click.option(
-    "--store", envvar="PLAYGROUND_STORE", metavar="FILE", help="The SQLite file of results; by default your own."
+    "--store",
+    envvar="PLAYGROUND_STORE",
+    metavar="FILE",
+    help="The SQLite file of results; by default in your data folder.",
 )
 as_json = click.option("--json", is_flag=True, help="Print JSON.")
 a_count = click.IntRange(1, 10**9)
@@ -36,9 +39,9 @@ a_count = click.IntRange(1, 10**9)
 @click.option("--no-store", is_flag=True, help="Do not keep the results.")
 @node_options
 def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: bool, **options: Any) -> int:
-    """Run scenarios under many seeds.
+    """Run scenarios under many seeds to find rare failures.
 
-    Prints each failure at once, with the command that repeats it. Without --seeds there are 100, or no end of them
+    Prints each failure at once, with the command that repeats it. It tries 100 seeds by default, and has no limit
     with --time or --until-failure. Ctrl-C keeps and reports the results so far.
 
     Exit code 0 if all seeds pass, 1 if one fails or a `sometimes` never holds, 3 if no seed has ended in time,
@@ -81,10 +84,10 @@ def show(number: int | None, failed: bool, store: str | None, json: bool) -> Non
 @a_store
 @as_json
 def flaky(store: str | None, json: bool) -> int:
-    """Compare the digests of equal runs.
+    """Find runs that should have been identical, but were not.
 
-    Runs are equal if they have the same scenario, seed and version of the playground, on whichever machine and Python.
-    Exit code 1 if any digests differ.
+    Runs with the same scenario, seed and version of the playground must have the same digest on every machine. Exit
+    code 1 if any digests differ.
     """
     from playground.cli.handlers.history import list_flaky
 

@@ -30,6 +30,7 @@ from playground.session.language.names import no_such
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
 from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
+from playground.session.plugin.registry import INTRODUCTIONS, other_names, system_called
 from playground.session.spec import Spec, read_spec, with_workloads
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
@@ -137,12 +138,22 @@ def _find(name: str) -> Scenario:
     if name in built_in():
         found = read_scenario(source_of(name), name, name + SUFFIX)
         return replace(found, typed=name)
+    if (system := system_called(name)) and not os.path.isfile(name):
+        first = INTRODUCTIONS[system].scenario
+        inform(f'"{name}" stands for the scenario {first}; "playground list {name}" shows the others')
+        return _find(first)
     if not os.path.exists(name):
-        raise BadInput(f'there is no scenario and no file "{visible(name)}"{nearest(name, built_in())}')
+        raise BadInput(f'there is no scenario and no file "{visible(name)}"{_nearest_scenario(name)}')
     found = read_scenario(read_text(name), visible(Path(name).stem), visible(name))
     if programs := programs_of(found.spec):
         inform(f"{visible(name)} starts {listed(programs)}")
     return replace(found, typed=as_argument(name))
+
+
+def _nearest_scenario(name: str) -> str:
+    """A hint that knows the names of products: `kafka-leader-crash` is close to `broker-leader-crash`."""
+    first, dash, rest = name.partition("-")
+    return nearest(f"{system_called(first) or first}{dash}{rest}", (*built_in(), *other_names()))
 
 
 # ---------------------------------------------------------------- reading one
@@ -213,7 +224,7 @@ def read_chaos(table: Table, spec: Spec) -> Chaos:
         UNIFORM,
     )
     if not chaos.kinds:
-        raise table.wrong("without", "nothing is left that this storm could be made of")
+        raise table.wrong("without", "this leaves no kind of fault to inject")
     return chaos
 
 

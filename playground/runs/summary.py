@@ -70,7 +70,7 @@ def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
             *((sentence, *drawing) if verbose or not check.is_expected_failure else ()),
         ]
     if first.nodes and not any(node in first.sentence for node in first.nodes):
-        when = f"{when} on {listed(first.nodes)}"
+        when = f"{when} ({', '.join(first.nodes)})"
     others = detail.removeprefix(str(first)).replace(" in total)", " violations in total)")
     return [f"{when}: {first.sentence}{others}", *([f"cause: {first.cause}"] if first.cause else [])]
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import tomllib
 from functools import cache
 from pathlib import Path
@@ -27,13 +26,3 @@ def source_of(name: str) -> str:
 def titles() -> dict[str, str]:
     """The title of each built-in scenario, by name."""
     return {name: tomllib.loads(source_of(name))["title"] for name in built_in()}
-
-
-def scenario_list(as_json: bool) -> str:
-    """The built-in scenarios with their titles, for `playground list`."""
-    found = titles()
-    if as_json:
-        listed = [{"name": name, "title": title} for name, title in found.items()]
-        return json.dumps(listed, ensure_ascii=False, separators=(",", ":"))
-    width = max(map(len, found))
-    return "\n".join(f"{name:<{width}}  {title}" for name, title in found.items())

@@ -184,12 +184,13 @@ class Coverage:
         """A table of the runs in which each rule was followed during each kind of fault, and what is missing."""
         rules = sorted({rule for rule, _ in self.pairs})
         width = max(map(len, (*rules, "rule")))
+        pairs = f"{len(self.pairs)} of {len(self._rules) * len(TROUBLES)} pairs of a rule and a kind of fault"
+        yield f"{counted(self._runs, 'run')} reached {len(rules)} of {len(self._rules)} rules, and {pairs}."
+        yield "Each cell counts the runs in which a rule was applied during that kind of fault (calm: during none).\n"
         yield f"{'rule':<{width}}{''.join(f'{each:>6}' for each in TROUBLES)}"
         for rule in rules:
             yield f"{rule:<{width}}" + "".join(f"{self.pairs[rule, each] or '.':>6}" for each in TROUBLES)
-        pairs = f"{len(self.pairs)} of {len(self._rules) * len(TROUBLES)} pairs"
-        yield f"\n{counted(self._runs, 'run')} reached {len(rules)} of {len(self._rules)} rules, and {pairs}."
-        yield f"Seeds that reached something new: {' '.join(map(str, self.kept)) or 'none'}"
+        yield f"\nSeeds that reached something new: {' '.join(map(str, self.kept)) or 'none'}"
         if self.never:
             yield "Never reached:"
             yield from (f"  {each}" for each in self.never)

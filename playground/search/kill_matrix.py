@@ -46,7 +46,7 @@ def summary(hunts: Sequence[HuntResult]) -> str:
     found = [each for each in hunts if each.result != "equivalent"]
     caught = [each for each in found if each.result == "caught"]
     soon, took = sum(each.seeds <= FEW_SEEDS for each in caught), sum(each.cpu_seconds for each in found)
-    what = "bugs caught" if len({each.name for each in found}) == len(found) else "hunts succeeded"
+    what = "bugs caught" if len({each.name for each in found}) == len(found) else "searches found their bug"
     share = f", {soon} within {FEW_SEEDS} seeds" if soon < len(caught) else ""
     median = f"; {medians(found)}" if found[1:] and medians(found) else ""
     return f"{len(caught)} of {len(found)} {what}{share}, in {took:.0f} s of processor time{median}"
@@ -60,11 +60,11 @@ def row(hunts: Sequence[HuntResult], width: int) -> str:
         return f"= {name}  harmless here; `museum show` has the proof"
     if len(hunts) > 1:
         median = medians(hunts) or "too few for a median"
-        return f"{'✓' if caught else '✗'} {name}  caught in {caught} of {len(hunts)} hunts, {median}"
+        return f"{'✓' if caught else '✗'} {name}  caught in {caught} of {len(hunts)} searches, {median}"
     if caught:
-        more = f" and {len(first.checks) - 1} more" if len(first.checks) > 1 else ""
+        more = f" and {counted(len(first.checks) - 1, 'other check')}" if len(first.checks) > 1 else ""
         varied = f" of {first.profile}" if "like=" in first.profile else ""
-        return f"✓ {name}  {first.checks[0]}{more}, seed {first.seed}{varied}, {took}"
+        return f"✓ {name}  caught by {first.checks[0]}{more} with seed {first.seed}{varied}, after {took}"
     return f"✗ {name}  not caught in {counted(first.seeds, 'seed')}: {WHY_NOT[first.result]}, {took}"
 
 

@@ -11,7 +11,7 @@ from playground.debug.travel.comparison import with_settings
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
 from playground.runs.scenario import Scenario, built_in, load
-from playground.session.plugin.registry import names, system_of
+from playground.session.plugin.registry import names, other_names, system_called, system_of
 from playground.session.spec import ServiceSpec, Spec, service_of, with_gateways
 
 NODES = 3
@@ -24,6 +24,7 @@ def served_scenario(
     what: Sequence[str], nodes: int | None, settings: Sequence[str], notice: Callable[[str], None]
 ) -> Scenario:
     """The scenario with gateways; one without steps if `what` are systems, or nothing. Raises BadInput."""
+    what = [_system_for(each, notice) for each in what]
     if len(what) == 1 and what[0] not in names() and (what[0] in built_in() or os.path.exists(what[0])):
         if nodes is not None:
             raise BadInput("--nodes is for systems; a scenario has its own cluster")
@@ -44,6 +45,23 @@ def names_a_cluster(word: str) -> bool:
     return word in names() or word in built_in() or word.endswith(".toml")
 
 
+def _system_for(word: str, notice: Callable[[str], None]) -> str:
+    """The system to serve for the name of a product, which is the first that speaks its protocol; else the word."""
+    alike = system_called(word)
+    if not alike or word in names() or os.path.isfile(word):
+        return word
+    if not system_of(alike).adapter:
+        return alike
+    protocol = system_of(alike).load_adapter().protocol
+    if protocol.casefold() != word.casefold():
+        notice(f'"{word}" stands for {alike}, whose servers speak only the protocol of {protocol}')
+        return alike
+    first = next(each for each in _usual(lambda _: None) if system_of(each).load_adapter().protocol == protocol)
+    if first != alike:
+        notice(f"{first} serves the protocol of {protocol}; {alike} speaks it too, and is closer to {protocol} itself")
+    return first
+
+
 def without_steps(spec: Spec) -> Scenario:
     """The scenario in which this cluster only serves."""
     title = f"real clients on {', '.join(each.name for each in spec.services)}"
@@ -53,7 +71,7 @@ def without_steps(spec: Spec) -> Scenario:
 def for_real_clients(spec: Spec, only_limits: bool = False) -> Spec:
     """The cluster with links like TCP, and with the settings that real clients expect wherever it has the default.
 
-    `only_limits` leaves what a story may rest on, and only raises the limits on the timeouts that clients ask for.
+    `only_limits` leaves what a scenario may rely on, and only raises the limits on the timeouts that clients ask for.
     """
     services = tuple(_suited(each, only_limits) for each in spec.services)
     return replace(spec, services=services, network=replace(spec.network, tcp=True))
@@ -98,8 +116,5 @@ def _why_not(name: str) -> str:
         return f"{name} does not speak to real clients; {', '.join(speaking)} do"
     if name in built_in() or os.path.exists(name):
         return f'"{brief(name)}" is a scenario, which has its own cluster; name it alone'
-    meant = [each for each in _usual(lambda _: None) if system_of(each).load_adapter().protocol.lower() == name.lower()]
-    if meant:
-        return f'"{name}" is a protocol; name a system that speaks it: {", ".join(meant)}'
-    hint = nearest(name, (*speaking, *built_in())) or f"; the systems are {', '.join(speaking)}"
+    hint = nearest(name, (*speaking, *other_names(), *built_in())) or f"; the systems are {', '.join(speaking)}"
     return f'there is no system, no scenario and no file "{brief(name)}"{hint}'

@@ -145,7 +145,7 @@ def read(content: bytes, where: str, size: int | None = None) -> StoredRun:
     if times != sorted(times) or recording.until not in TIME_OR_NONE:
         raise BadInput(f"{where}: the times of what was done must go up from 0 to its end, {recording.until} us")
     if isinstance(recording.seed, int) and recording.seed not in WHOLE:
-        raise BadInput(f"{where}: the seed has no room in 64 bits")
+        raise BadInput(f"{where}: the seed does not fit in 64 bits")
     return StoredRun(recording, origin or Origin(RELEASE_0BE8155 if "format" in found else RELEASE_F575810))
 
 

@@ -141,7 +141,7 @@ class Inquest:
         first, given = self._first, self._item.config.option.chaos_schedule
         chaos, climate = first.scenario.chaos, first.scenario.climate
         yield f"seed {first.scenario.seed}{f', profile {chaos.profile}' if chaos else ''}"
-        yield from (f"drawn: {each}" for each in (climate.lines() if climate else ()))
+        yield from (f"chosen at random: {each}" for each in (climate.lines() if climate else ()))
         yield f"repeat: {self._repeat}{f' --chaos-schedule {shlex.quote(given)}' if given else ''}"
         if self._item.config.getoption("usepdb", False):  # Every attempt would open the debugger.
             return
@@ -183,7 +183,7 @@ class Inquest:
 
     def _schedule_lines(self, schedule: Schedule) -> Iterator[str]:
         if not schedule:
-            yield "it fails without any fault of the storm"
+            yield "it fails without any of the random faults"
             return
         early = " (--chaos-shrink gives it more time)" if time.monotonic() >= self._end else ""
         yield f"schedule, shrunk from {counted(len(self._first.schedule), 'command')} to {len(schedule)}{early}:"

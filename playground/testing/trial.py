@@ -71,7 +71,7 @@ class Trial:
         """What tells this failure from another one: an exception's type and places, or a check. Empty if none."""
         self._error: BaseException | None = None
         storm = self.scenario.storm(scenario.seed) if schedule is None else _lines(schedule)
-        self._script = Script(self.running.session, (), "the storm", storm)
+        self._script = Script(self.running.session, (), "the random faults", storm)
 
     def _begin(self, observers: tuple[Observer | Watch, ...]) -> Session:
         self.running = Run(replace(self.scenario, chaos=None), observers=observers)
@@ -123,7 +123,7 @@ class Trial:
             self.schedule += tuple(f"at {write_duration(at)} {each.text}" for each in session.interventions[before:])
         if chaos is not None:
             await host.sleep(chaos.start + chaos.duration - host.now)
-            session.do("calm", "the end of the storm")
+            session.do("calm", "the end of the random faults")
             self.cluster.calmed.set()
 
     async def _look(self) -> None:

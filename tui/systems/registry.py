@@ -65,7 +65,8 @@ def _loaded(entry: EntryPoint) -> Pane:
         raise BadInput(f"the pane {entry.name} ({entry.value}) cannot be loaded: {error}") from error
     seam = getattr(found, "seam", None)
     if seam != SEAM or not isinstance(found, Pane):
-        raise BadInput(f"the pane {entry.name} ({entry.value}) was made for seam {seam}, and this is seam {SEAM}")
+        made = f"was made for version {seam} of the plug-in API, and this is version {SEAM}"
+        raise BadInput(f"the pane {entry.name} ({entry.value}) {made}")
     return found
 
 

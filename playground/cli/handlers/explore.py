@@ -91,7 +91,7 @@ def _save(search: Search, output: Output, planting: str) -> None:
         tell("Nothing was saved: there is no violation in a cluster.")
         return
     if output.path.endswith(".toml"):
-        output.write(as_scenario(search.recording, f"A shortest way: {search.violation}").encode())
+        output.write(as_scenario(search.recording, f"A shortest counterexample: {search.violation}").encode())
     else:
         output.write(save(search.recording, origin_of(search.recording)))
         planting = ""  # A recording plants its bug itself.

@@ -14,8 +14,10 @@ import msgspec
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.input_file import lines, standard_input
+from playground.io.notices import inform
 from playground.io.output_file import Output
 from playground.io.terminal import confirm, say, say_json, tell
+from playground.session.plugin.registry import INTRODUCTIONS, system_called
 from playground.teaching.lessons.catalogue import HOME, drift, template
 from playground.teaching.lessons.check import Flaw, prove
 from playground.teaching.lessons.consent import ask_about_programs
@@ -35,6 +37,8 @@ ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("che
 def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     """Do what the mode among the `options` asks for. Returns the exit code."""
     mode, course = _mode(options), Course(options["course"], options["lang"])
+    if mode != "new" and options["course"] is None:
+        lessons = tuple(map(_lesson_for, lessons))
     if mode == "check":
         return _check(course, lessons, options["seeds"], options["json"])
     if len(lessons) > 1:
@@ -52,6 +56,15 @@ def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
     else:
         return _play(course, lessons[0], options)
     return 0
+
+
+def _lesson_for(word: str) -> str:
+    """The first lesson about a system such as `kafka`; any other word as it is."""
+    if not (system := system_called(word)):
+        return word
+    lesson = INTRODUCTIONS[system].lesson
+    inform(f'"{word}" stands for the lesson {lesson}; "playground learn" lists the others')
+    return lesson
 
 
 def _mode(options: dict[str, Any]) -> str:
@@ -135,7 +148,7 @@ def _new(folder: str, name: str) -> None:
         raise BadInput(f"{visible(path)} exists already; choose another name")
     Output("--new", path).write((HOME / "en" / "skeleton.md").read_bytes())
     command = f"playground learn {as_argument(path)}"
-    say(f"wrote {visible(path)}\nsee it while you edit: {command} --watch\nprove it: {command} --check")
+    say(f"wrote {visible(path)}\nsee it while you edit: {command} --watch\nverify it: {command} --check")
 
 
 def _text(course: Course, name: str) -> None:

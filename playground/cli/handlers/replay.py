@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from algorithms.machine import counted
 from algorithms.units import SECOND
 from playground.checks.histories.lines import write_histories
 from playground.cli.handlers.events import Recorder, chosen_events, hand_out
@@ -133,7 +134,7 @@ class _Replay:
         if HISTORY in files and self._shows_saved and origin.history is not None:
             files[HISTORY].write(origin.history.content("the saved history"))
             if origin.history.omitted:
-                tell(f"The file has no room for the last {origin.history.omitted:,} lines of the saved history.")
+                tell(f"The last {origin.history.omitted:,} lines of the history were too many to be saved.")
         elif HISTORY in files and running is not None:
             self._warn("This history is")
             files[HISTORY].write(f"{line}\n".encode() for line in write_histories(running.histories))
@@ -155,32 +156,32 @@ class _Replay:
             yield f"Today's run from the same seed and {how}:"
             yield from (f"  {each}" for each in self._changes)
         assert running is not None, "Only a run that has diverged may end early."
-        yield from _state(running)
-        if self.divergence is not None:
-            yield from (f"  {each}" for each in verdict_lines(*verdict_of(of_the_systems(running.result().checks))))
-        elif origin.verdict and self._end == self._stored.recording.until:
+        if self.divergence is None and origin.verdict and self._end == self._stored.recording.until:
             first, *others = verdict_lines(origin.verdict, origin.checks)
             yield f"This is the saved run ({about(self._stored)}); its {first}"
             yield from (f"  {each}" for each in others)
             yield from self._second_opinion(running)
+        yield from _state(running)
+        if self.divergence is not None:
+            yield from (f"  {each}" for each in verdict_lines(*verdict_of(of_the_systems(running.result().checks))))
         yield f"digest {running.digest}"
 
     def _second_opinion(self, running: Run) -> Iterator[str]:
-        """Another release may have corrected a check, or added one, and so judge the same run otherwise."""
+        """Another release may have corrected a check, or added one, and so give another verdict."""
         origin = self._stored.origin
         if origin.release == this_release():
             return
         verdict, checks = verdict_of(of_the_systems(running.result().checks))
         before = {each.name for each in origin.checks if each.held is False} - {LIVENESS, STEPS}
         if before != {each.name for each in checks if each.held is False}:
-            yield "Today's checks judge this run otherwise:"
+            yield "This release's checks give another verdict on this run:"
             yield from (f"  {each}" for each in verdict_lines(verdict, checks))
 
 
 def _state(running: Run) -> Iterator[str]:
     session = running.session
     seed = visible(str(session.seed))
-    yield f"seed {seed}, {len(session.interventions)} interventions, {session.world.now / SECOND:.6f} s"
+    yield f"seed {seed}, {counted(len(session.interventions), 'command')}, {session.world.now / SECOND:.6f} s"
     for service in session.spec.services:
         before = f"{service.name}, " if len(session.spec.services) > 1 else ""
         yield from (

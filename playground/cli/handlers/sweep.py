@@ -109,6 +109,8 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
         files.speak(totals_text(summary))
         if store.path is not None:
             files.speak(f"stored: {show_command(summary, store.path)}")
+        if follower.first_failure is not None:
+            files.speak(f"next: {follower.first_failure.repeat}")
         files.write(store, summary, scenarios)
     if trouble is not None:
         raise trouble
@@ -158,6 +160,7 @@ class Follower:
         self._scenarios = {each.typed: each for each in scenarios}
         self._store, self._progress, self._speak = store, progress, speak
         self._printed = 0
+        self.first_failure: SeedResult | None = None
 
     def follow(self, sweep: Sweep, workers: Workers, until_failure: bool) -> str:
         """Returns how the sweep has ended."""
@@ -199,5 +202,6 @@ class Follower:
         name = f"{failure.scenario}, " if len(self._scenarios) > 1 else ""
         self._speak(f"✗ {name}seed {failure.seed}: {failure.complaint}\n  repeat: {failure.repeat}")
         self._printed += 1
+        self.first_failure = self.first_failure or failure
         if self._printed <= MOST_ANNOTATIONS:
             annotate(self._scenarios[failure.scenario], as_case(failure), self._speak)

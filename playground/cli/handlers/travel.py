@@ -71,7 +71,7 @@ def _compare(
     if settings or pairs > 1:
         say(f"This is seed {one.seed} only; the differences may be chance.")
     if found is None:
-        say("The histories are equal.")
+        say("The runs are identical.")
     else:
         say(f"The runs diverge at {found.at / 1e6:.3f} s, after {counted(found.turns, 'equal turn')}:")
         say(f"  A  {found.one}\n  B  {found.other}")
@@ -87,7 +87,7 @@ def _effect(one: Recording | Scenario, other: Recording | Scenario, pairs: int, 
     a, b = measured[::2], measured[1::2]
     names = dict.fromkeys(name for each in measured for name in each)
     failures = [name for name in names if name.endswith(" fails")]
-    say(f"\nMedians of {pairs} pairs, with the seeds 1 to {pairs}:")
+    say(f"\nMedians over the seeds 1 to {pairs}:")
     rows = [(name, *_medians(name, a, b), _interval(name, a, b)) for name in names if name not in failures]
     _table(("", "A", "B", "B - A", "95% interval"), rows)
     for name in failures:
@@ -106,7 +106,7 @@ def _medians(name: str, a: list[Figures], b: list[Figures]) -> tuple[str, ...]:
 
 def _interval(name: str, a: list[Figures], b: list[Figures]) -> str:
     bounds = median_interval(_differences(name, a, b))
-    return " to ".join(number_text(each, "+") for each in bounds) if bounds else "too few pairs"
+    return " to ".join(number_text(each, "+") for each in bounds) if bounds else "needs 6 seeds"
 
 
 def _table(heading: tuple[str, ...], rows: list[tuple[str, ...]]) -> None:

@@ -174,7 +174,7 @@
     if (having("fail")) return ["fail", `violated: ${having("fail")}`];
     if (having("expected")) return ["expected", `violated, as this scenario expects: ${having("expected")}`];
     if (having("unknown")) return ["unknown", `no violation; undecided: ${having("unknown")}`];
-    return ["pass", `all ${checks.length} checks hold`];
+    return ["pass", `all ${checks.length} checks pass`];
   }
 
   // ---------------------------------------------------------------- pictures of cells

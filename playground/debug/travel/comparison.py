@@ -164,11 +164,11 @@ def recording_and_figures(run: Recording | Scenario) -> tuple[Recording, Figures
     has_workload = any(run.spec.work(service) for service in running.histories)
     recording = run if isinstance(run, Recording) else running.recording
     return recording, {
-        **({"longest time without an ok, ms": stats.longest_outage / 1_000} if has_workload else {}),
+        **({"longest outage, ms": stats.longest_outage / 1_000} if has_workload else {}),
         "elections": sum(each.elections for each in log.services.values()),
-        "operations ok": stats.operations_ok,
-        "operations refused": stats.operations_refused,
-        "operations unknown": stats.operations_unknown,
+        "requests that succeeded": stats.operations_ok,
+        "requests that failed": stats.operations_refused,
+        "with unknown outcome": stats.operations_unknown,
         "latency p50, ms": percentile(took, 50) / 1_000,
         "latency p99, ms": percentile(took, 99) / 1_000,
         "messages": stats.messages_sent,

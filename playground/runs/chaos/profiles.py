@@ -123,7 +123,7 @@ def with_profile(chaos: Chaos, text: str) -> Chaos:
         else:
             raise BadInput(no_such("option of a profile", each, known, known))
     if name == UNIFORM and {*options} - {"unfair"}:
-        raise BadInput(f'the profile "{UNIFORM}" draws nothing that could be fixed or varied; "swarm" does')
+        raise BadInput(f'the profile "{UNIFORM}" makes no random choices that could be fixed or varied; use "swarm"')
     return replace(chaos, profile=name)
 
 

@@ -76,7 +76,7 @@ class ExtraRequests:
         """Errands need no preparation."""
 
     def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
-        step = parse_step(weather.any(self._texts), "an errand", 1, names_of(self._spec))
+        step = parse_step(weather.any(self._texts), "an extra request", 1, names_of(self._spec))
         assert isinstance(step, Now), f"An errand begins at once, unlike {step}."
         return step.deeds
 

@@ -81,16 +81,16 @@ class SearchReport:
         if search.unrealised:
             lines.append(f"  {counted(len(search.unrealised), 'violation')} did not count: {search.unrealised[0]}")
         if search.violation:
-            because = f", as it must here: {self.model.fails}" if self.model.fails else ""
+            because = f", as this model expects: {self.model.fails}" if self.model.fails else ""
             lines += [f"{'✓' if self.model.fails else '✗'} {search.violation}{because}", *self._steps()]
             if search.recording is not None:
-                lines.append(f"  realised in a cluster, in {write_duration(search.recording.until)}")
+                lines.append(f"  reproduced in a simulated cluster, in {write_duration(search.recording.until)}")
         elif search.complete:
             mark = "✗" if self.model.fails else "✓"
             missing = ", but there should be one" if self.model.fails else ""
             lines.append(f"{mark} no violation{missing}; these are all states within the bounds of the model")
         elif search.unrealised:
-            lines.append("? the model has violations, but none was realised in a cluster")
+            lines.append("? the model has violations, but none could be reproduced in a simulated cluster")
         else:
             lines.append(f"? no violation so far; {self.stop} has stopped the search")
         return "\n".join(lines)

@@ -76,7 +76,7 @@ def _row(summary: Summary) -> tuple[str, ...]:
 
 def run_lines(store: Store, summary: Summary, failed: bool) -> Iterator[str]:
     """A line for each run, or for each that `failed`; then the totals."""
-    yield f"sweep {summary.id}, begun at {summary.began} by the playground {summary.version}"
+    yield f"sweep {summary.id}, started at {summary.began} with playground {summary.version}"
     for total in summary.totals:
         width = max(len(str(seed)) for seed in (total.first_seed, total.last_seed, "seed"))
         yield f"{total.scenario}\n  {'seed':>{width}}  verdict  {'digest':<16}  {'CPU':>9}  Python   host"

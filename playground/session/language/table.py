@@ -20,7 +20,9 @@ _FAULTS: tuple[Form, ...] = (
     Form("resume", "resume NODES", "let a paused process continue", "resume n2"),
     Form("stop", "stop SERVICE on NODES", "end one service of a node; the others continue", "stop raft on n1"),
     Form("start", "start SERVICE on NODES", "start a service that was stopped, from its disk", "start raft on n1"),
-    Form("slow-node", "slow-node NODES TIME|off", "let each turn take this long", "slow-node n2 5ms"),
+    Form(
+        "slow-node", "slow-node NODES TIME|off", "make the node take this long to handle each event", "slow-node n2 5ms"
+    ),
     Form(
         "skew",
         "skew NODES TIME [--monotonic]",
@@ -39,7 +41,7 @@ _FAULTS: tuple[Form, ...] = (
         "disk n2 corrupt",
     ),
     Form("disk", "disk NODES unreadable", "let reads fail; the node does not start", "disk n2 unreadable"),
-    Form("disk", "disk NODES full", "leave no room: the process lives, and its writes wait", "disk n2 full"),
+    Form("disk", "disk NODES full", "fill the disk: the process keeps running, and its writes wait", "disk n2 full"),
     Form("disk", "disk NODES wipe", "erase the disk of a node that is down", "disk n2 wipe"),
     Form("disk", "disk NODES ok", "end all faults of the disk", "disk n2 ok"),
     Form(
@@ -237,7 +239,7 @@ _QUESTIONS: tuple[Question, ...] = (
         1,
         1,
         "broken(CHECK)",
-        "whether the check would fail if the run were judged now",
+        "whether the check would fail if the run ended now",
         "broken(linearizable)",
     ),
 )

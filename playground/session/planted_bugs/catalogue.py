@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from playground.io.errors import BadInput, nearest
 from playground.session.planted_bugs.mutation import Collection, Mutation, diff, planted, planted_now
-from playground.session.plugin.registry import BUILT_IN, from_elsewhere, system_of
+from playground.session.plugin.registry import BUILT_IN, from_elsewhere, system_called, system_of
 
 
 class PlantedBug(NamedTuple):
@@ -60,7 +60,8 @@ def chosen(names: Iterable[str]) -> tuple[str, ...]:
     systems = dict.fromkeys(each.system for each in known.values())
     found: dict[str, None] = {}
     for name in tuple(names) or systems:
-        own = [bug for bug, each in known.items() if name in (each.system, each.in_benchmark and "benchmark")]
+        meant = system_called(name) or name
+        own = [bug for bug, each in known.items() if meant in (each.system, each.in_benchmark and "benchmark")]
         found.update(dict.fromkeys(own or [planted_bug(name).mutation.name]))
     return tuple(found)
 
@@ -89,7 +90,7 @@ def description(name: str) -> str:
             f"  source  {bug.source}",
             f"  rule    {bug.rule.source or system} ({bug.rule.id})",
             f"  checks  {', '.join(bug.checks)}",
-            f"  storm   {storm}",
+            f"  chaos   {storm}",
             f"  see it  playground museum run {bug.name}{scenario}",
             *([f"  harmless here: {bug.equivalent}"] if bug.equivalent else []),
             "",

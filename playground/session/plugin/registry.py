@@ -15,7 +15,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 
 from playground.io.errors import BadInput, nearest
 
@@ -49,6 +49,61 @@ OWN_CODE = "maelstrom"
 GROUP = "cluster_playground.systems"
 
 
+class Introduction(NamedTuple):
+    """How a newcomer finds a built-in system. It is here so that `playground list` need not load any."""
+
+    summary: str
+    scenario: str
+    """The scenario to begin with."""
+    lesson: str
+    """The lesson to begin with."""
+    products: tuple[str, ...] = ()
+    """Well-known products of the same design, in lower case. The command line takes them for the system's name."""
+
+
+INTRODUCTIONS = {
+    "raft": Introduction("Raft consensus, as in etcd", "raft-leader-crash", "raft-election", ("etcd",)),
+    "broker": Introduction(
+        "a partitioned log with consumer groups, like Kafka", "broker-leader-crash", "partitions-and-order", ("kafka",)
+    ),
+    "keeper": Introduction(
+        "a coordination service with sessions, watches and locks, like ZooKeeper",
+        "keeper-leader-crash",
+        "keeper-tree",
+        ("zookeeper",),
+    ),
+    "ring": Introduction(
+        "a leaderless store on a hash ring, like Dynamo and Cassandra",
+        "ring-crash-hinted-handoff",
+        "quorums-and-hints",
+        ("dynamo", "cassandra"),
+    ),
+    "paxos": Introduction("Multi-Paxos, a replicated log", "paxos-leader-crash", "multi-paxos"),
+    "synod": Introduction("single-decree Paxos, which chooses one value", "paxos-happy-path", "paxos-for-one-value"),
+    "primary_backup": Introduction(
+        "primary-backup replication without a quorum; its asynchronous mode resembles Redis",
+        "primary-backup-lost-write",
+        "why-a-majority",
+        ("redis",),
+    ),
+    "balancer": Introduction("load balancers and their workers", "balancer-policies", "hot-keys"),
+    "maelstrom": Introduction("Maelstrom's workloads, for servers that you write", "maelstrom-echo", "your-own-server"),
+}
+"""In the order of `playground list`."""
+SEVERAL = Introduction("Several systems under the same faults", "one-cut-five-reactions", "one-cut-five-reactions")
+
+
+def other_names() -> dict[str, str]:
+    """The built-in system for each well-known product."""
+    return {product: name for name, each in INTRODUCTIONS.items() for product in each.products}
+
+
+def system_called(word: str) -> str:
+    """The built-in system that a person means by its name or by a product such as `Kafka`; empty if there is none."""
+    word = word.casefold().replace("-", "_")
+    return word if word in INTRODUCTIONS else other_names().get(word, "")
+
+
 @cache
 def _from_elsewhere() -> dict[str, EntryPoint]:
     """Those of installed packages. None takes the place of a built-in one."""
@@ -79,7 +134,8 @@ def load_system(name: str) -> System:
         found: System = import_module(f"playground.systems.{name}.system").SYSTEM
         return found
     if name not in _from_elsewhere():
-        hint = nearest(name, (*names(), *HOSTS)) or f"; there are {', '.join(names())}"
+        meant = nearest(system_called(name) or name, (*names(), *HOSTS))
+        hint = meant or f"; there are {', '.join(names())}"
         raise BadInput(f'there is no service of kind "{name}"{hint}')
     return _loaded(_from_elsewhere()[name])
 
@@ -101,11 +157,10 @@ def _loaded(entry: EntryPoint) -> System:
         found = entry.load()
     except Exception as error:
         raise BadInput(f"the system {entry.name} ({entry.value}) cannot be loaded: {error}") from error
-    seam = getattr(found, "api_version", getattr(found, "seam", None))
-    if seam != API_VERSION or not isinstance(found, System):
-        raise BadInput(
-            f"the system {entry.name} ({entry.value}) was made for seam {seam}, and this is seam {API_VERSION}"
-        )
+    version = getattr(found, "api_version", getattr(found, "seam", None))
+    if version != API_VERSION or not isinstance(found, System):
+        made = f"was made for version {version} of the plug-in API, and this is version {API_VERSION}"
+        raise BadInput(f"the system {entry.name} ({entry.value}) {made}")
     return found
 
 

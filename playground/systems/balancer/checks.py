@@ -24,7 +24,7 @@ ANSWERED_ONCE, NO_SILENT_LOSS, QUEUES_DRAIN = "answered-once", "no-silent-loss",
 NEWEST_POOL, RETRIES_ROTATE = "newest-pool", "retries-rotate"
 
 PROMISES = {
-    ANSWERED_ONCE: "a balancer answers no request twice in one life",
+    ANSWERED_ONCE: "a balancer answers no request twice between restarts",
     NO_SILENT_LOSS: "a balancer that stays up answers every request that it receives, if only with an error",
     QUEUES_DRAIN: "a worker with jobs is working, and a balancer counts only the jobs that it still waits for",
     NEWEST_POOL: "a balancer does not replace a client's pool by one that the client had sent before it",

@@ -171,7 +171,7 @@ class BalancerChecking(Checking):
 
 SYSTEM = System(
     name="balancer",
-    guarantee="stores nothing; a request is served while one balancer and one worker with room can be reached",
+    guarantee="stores nothing; a request is served while one balancer and one free worker can be reached",
     glossary={
         "balancer": "A server that passes each request on to a worker.",
         "worker": "A server that does jobs one at a time, and stores nothing.",

@@ -79,7 +79,9 @@ class Conduct:
         if status.role == "leader" and status.term is not None:
             other, self._leaders[status.term] = self._leaders.get(status.term, node), node
             if other != node:
-                self._findings.add(ONE_LEADER, f"both are leaders of term {status.term}", (other, node))
+                self._findings.add(
+                    ONE_LEADER, f"{other} and {node} are both leaders of term {status.term}", (other, node)
+                )
         if status.last_applied is not None and status.store is not None:
             other, store = self._stores.setdefault(status.last_applied, (node, status.store))
             if store != status.store:

@@ -190,7 +190,7 @@ class MaelstromChecking(Checking):
 
 SYSTEM = System(
     name=NAME,
-    guarantee="whatever your code guarantees; the workload says what it is judged by",
+    guarantee="whatever your code guarantees; the workload decides what is checked",
     machines=MaelstromMachines(),
     user_code=MaelstromCode(),
     requests=MaelstromRequests(),

@@ -114,7 +114,7 @@ class PrimaryBackupChecker:
         elif not machine.is_primary:
             self._reigns.pop(turn.node, None)
             if not self._is_made_from(now, before):
-                whose = f"took over the state of {now[1]}" if now[1] else "came back with an empty disk"
+                whose = f"replaced its state with that of {now[1]}" if now[1] else "restarted with an empty disk"
                 self._find_lost(f"{turn.node} {whose}")
         elif isinstance(turn.event, Received) and isinstance(turn.event.message, ClientRequest):
             self._applied(turn.event.message, now)
@@ -135,7 +135,7 @@ class PrimaryBackupChecker:
                     ONE_PRIMARY,
                     f"{' and '.join(both)} both acknowledge requests as the primary",
                     both,
-                    f"{max((ours.began, turn.node), (theirs.began, name))[1]} took over while the other one lived",
+                    f"{max((ours.began, turn.node), (theirs.began, name))[1]} took over while the other was up",
                 )
 
     # ------------------------------------------------------------ writes

@@ -80,6 +80,8 @@ def _rule_result(rule: Rule, violations: list[Violation]) -> CheckResult:
     name = rule_name(rule)
     if not violations:
         return CheckResult(name, "pass", SOURCES[rule])
-    more = f" ({len(violations) - 1} more)" if len(violations) > 1 else ""
-    findings = tuple(Finding(each.sentence, each.at, each.nodes, each.cause) for each in violations[:MOST])
-    return CheckResult(name, "fail", f"{violations[0]}{more}", findings, promise=SOURCES[violations[0].rule])
+    more = f" ({len(violations)} in total)" if len(violations) > 1 else ""
+    findings = tuple(
+        Finding(each.sentence.removesuffix("."), each.at, each.nodes, each.cause) for each in violations[:MOST]
+    )
+    return CheckResult(name, "fail", f"{findings[0]} [{SOURCES[rule]}]{more}", findings, promise=SOURCES[rule])

@@ -255,7 +255,7 @@ class RaftInvariants:
         if known[1] != entry:
             what = f"{value_words(known[1].payload)} in one log and {value_words(entry.payload)} in the other"
         else:
-            what = f"behind an entry of term {known[0]} in one log and of term {before} in the other"
+            what = f"after an entry of term {known[0]} in one log and of term {before} in the other"
         self._tell(Rule.LOG_MATCHING, nodes, f"The entry {index} of term {entry.term} is {what} ({name}'s).")
 
     # ------------------------------------------------------------ what is committed
@@ -271,7 +271,7 @@ class RaftInvariants:
         for index in range(max(first, log.first_index), min(watched.last_index, binding) + 1):
             entry = self._committed.get(index)
             if entry is not None and watched.term_at(index) == entry.term != log.term_at(index):
-                self._lost(watched.name, state, index, entry, f"the word of {state.leader or 'nobody'}")
+                self._lost(watched.name, state, index, entry, f"{state.leader or 'a leader'} told it to")
                 return
 
     def _came_back(self, name: str) -> None:
@@ -289,7 +289,7 @@ class RaftInvariants:
     def _lost(self, name: str, state: State, index: int, entry: Entry, cause: str) -> None:
         term = state.log.term_at(index)
         now = f"has one of term {term} there" if term else f"ends at {state.log.last_index}"
-        sentence = f"{name} held the committed entry {index} of term {entry.term}, and its log {now} now."
+        sentence = f"{name} held the committed entry {index} of term {entry.term}, but its log now {now}."
         self._tell(Rule.COMMITTED_IS_KEPT, [name], sentence, cause)
 
     def _commit(self, watched: ServerState, state: State) -> None:
@@ -342,9 +342,7 @@ class RaftInvariants:
         others = [
             each.name for each in self._watched.values() if each.state.commit_index >= index and each.name != name
         ]
-        sentence = (
-            f"{name} takes its entry {index} of term {term} for committed, where another of term {committed} was."
-        )
+        sentence = f"{name} commits entry {index} of term {term}, but one of term {committed} was committed there."
         self._tell(Rule.STATE_MACHINE_SAFETY, [name, *others], sentence)
 
     def _check_durability(self, watched: ServerState, state: State) -> None:
@@ -378,5 +376,5 @@ class RaftInvariants:
             others = [each.name for each in self._watched.values() if each.state.snapshot_index == index]
             nodes = [name, *(other for other in others if other != name)]
             self._tell(
-                Rule.STATE_MACHINE_SAFETY, nodes, f"{name}'s store behind the entry {index} is not what others' was."
+                Rule.STATE_MACHINE_SAFETY, nodes, f"{name}'s store after entry {index} differs from the others'."
             )

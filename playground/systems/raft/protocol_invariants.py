@@ -109,7 +109,7 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         if state.commit_index > self.commit_indexes[turn.node]:
             known = min(request.leader_commit, request.prev_log_index + len(request.entries))
             if state.commit_index > known:
-                what = f"commits up to {state.commit_index}, though its leader vouches only for {known}"
+                what = f"commits up to {state.commit_index}, but matches the leader's log only up to {known}"
                 self.broken(turn.node, what, "Raft Figure 2")
 
     def _refuses(self, turn: Turn, state: State, request: AppendEntries) -> None:

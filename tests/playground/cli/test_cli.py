@@ -115,7 +115,7 @@ def test_a_saved_run_can_be_replayed_up_to_a_time(folder: Path, capsys: pytest.C
     _main(["run", "raft-leader-crash", "--save", "run.json"])
     capsys.readouterr()
     assert _main(["replay", "run.json", "--until", "100ms"]) == 0
-    assert "0 interventions, 0.100000 s" in capsys.readouterr().out
+    assert "0 commands, 0.100000 s" in capsys.readouterr().out
 
 
 # ---------------------------------------------------------------- list and sweep
@@ -123,7 +123,8 @@ def test_a_saved_run_can_be_replayed_up_to_a_time(folder: Path, capsys: pytest.C
 
 def test_the_list_names_every_built_in_scenario(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["list"]) == 0
-    assert [line.split()[0] for line in capsys.readouterr().out.splitlines()] == list(built_in())
+    rows = [line for line in capsys.readouterr().out.splitlines() if line.startswith("  ")]
+    assert sorted(row.split()[0] for row in rows) == list(built_in())
 
 
 def test_the_list_can_be_json(capsys: pytest.CaptureFixture[str]) -> None:

@@ -38,7 +38,6 @@ def test_it_serves_obeys_its_input_and_reports_after_a_signal(tmp_path: Path) ->
     ("arguments", "words"),
     [
         ("keper", 'did you mean "keeper"'),
-        ("zookeeper", "name a system that speaks it: keeper"),
         ("synod", "synod does not speak to real clients"),
         ("raft raft-leader-crash", "name it alone"),
         ("raft-leader-crash --nodes 3", "a scenario has its own cluster"),

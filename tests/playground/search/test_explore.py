@@ -236,7 +236,7 @@ def test_the_last_turn_and_the_order_of_arrival_make_no_other_state() -> None:
 def test_the_command_tells_the_way_to_a_violation(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["explore", "synod-small-quorums"]) == 0
     out = capsys.readouterr().out
-    assert "✓ two values are chosen: red in 1.n1, blue in 1.n2, as it must here" in out
+    assert "✓ two values are chosen: red in 1.n1, blue in 1.n2, as this model expects" in out
     assert "   8  n1 receives Accept(1.n2, blue) from n2\n" in out
     assert _main(["explore", "synod-small-quorums", "--json"]) == 0
     assert len(json.loads(capsys.readouterr().out)["steps"]) == 10
@@ -255,7 +255,7 @@ def test_a_violation_happens_in_a_real_cluster_too(tmp_path: Path, capsys: pytes
     way = str(tmp_path / "way.json")
     assert _main(["explore", "synod-small-quorums", "--save", way]) == 0
     assert _main(["replay", way, "--events"]) == 0
-    assert "✗ n1 n3: agreement: blue was chosen in 1.n2 by n1, n2" in capsys.readouterr().out
+    assert "✗ n1 n3: agreement: blue was chosen in ballot 1.n2 by n1, n2" in capsys.readouterr().out
 
 
 def test_an_unexpected_verdict_and_a_limit_have_exit_codes_of_their_own() -> None:

@@ -234,7 +234,7 @@ def test_the_kill_matrix_can_be_kept(tmp_path: Path, capsys: pytest.CaptureFixtu
     assert _main([*asked, "--jobs", "1", "--json", str(path)]) == 1
     first, second, last = capsys.readouterr().out.splitlines()
     assert first.startswith("✗ joint-phase-skipped  not caught in 1 seed: it was never reached")
-    assert second.startswith("✓ old-term-committed   leader-completeness and ")
+    assert second.startswith("✓ old-term-committed   caught by leader-completeness and ")
     assert last.startswith("1 of 2 bugs caught")
     rows = [msgspec.convert(row, HuntResult) for row in map(typed, json.loads(path.read_bytes())["museum"])]
     assert [row.result for row in rows] == ["never reached", "caught"]

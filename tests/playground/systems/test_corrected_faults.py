@@ -64,7 +64,7 @@ OLD_BEHAVIOUR = [
         "waiter-at-read-only-server",
         (f"{KEEPER}.state:Tenancy.needs_quorum", "self.may_have_znode and", "False and"),
         "read-only-clients",
-        "c1 took /l on the word of a read-only server",
+        "c1 took /l although its server was read-only",
     ),
     (
         "read-only-client-never-moves-on",

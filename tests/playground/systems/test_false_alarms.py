@@ -22,8 +22,8 @@ WITHOUT_EXEMPTION = {
         "committed-is-kept",
         "n2 held the committed entry 2",
     ),
-    "paxos-replaced-after-the-choice": (OLDER_BALLOT, "chosen-is-kept", "comes back with put x 2"),
-    "paxos-replaced-before-the-choice": (OLDER_BALLOT, "chosen-is-kept", "comes back with put x 2"),
+    "paxos-replaced-after-the-choice": (OLDER_BALLOT, "chosen-is-kept", "restarted with put x 2"),
+    "paxos-replaced-before-the-choice": (OLDER_BALLOT, "chosen-is-kept", "restarted with put x 2"),
     "broker-only-replica-waits-for-its-disk": (
         ("broker.checks.replication:Replication._compare", "known is None and", "False and"),
         "equal-replicas",

@@ -110,5 +110,5 @@ def test_the_pane_of_another_package_is_found(tmp_path: Path, monkeypatch: pytes
 def test_a_pane_for_another_seam_is_refused_in_one_sentence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     installed(tmp_path, "late", 'from tui.systems.pane import Pane\nPANE = Pane("late", seam=2)\n')
     monkeypatch.syspath_prepend(tmp_path)
-    with pytest.raises(BadInput, match=r"the pane late .* was made for seam 2, and this is seam 1"):
+    with pytest.raises(BadInput, match=r"the pane late .* was made for version 2 of the plug-in API, and this is"):
         pane_of("late")

@@ -21,6 +21,7 @@ from algorithms.machine import Microseconds, Record
 from playground import PROVISIONAL, STABLE
 from playground.checks.invariants import INVARIANTS, PROMISE
 from playground.cli.handlers.docs.api import described
+from playground.cli.handlers.docs.command_line import command_line
 from playground.cli.handlers.docs.limits import limits
 from playground.io.errors import BadInput, nearest
 from playground.io.ranges import COUNT, TIME, Ranges, range_of
@@ -188,6 +189,7 @@ def served(package: str) -> str:
 
 
 TABLES: Mapping[str, Callable[[], str]] = {
+    "command line": lambda: command_line(table),
     "commands": lambda: language("command"),
     "selectors": lambda: language("selector"),
     "steps": lambda: language("step"),

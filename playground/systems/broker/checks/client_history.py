@@ -151,7 +151,7 @@ class Collector:
 
     def _process(self, client: str) -> str:
         life = self._life[client]
-        return client if life == 1 else f"{client} in life {life}"
+        return client if life == 1 else f"{client} after restart {life - 1}"
 
     # ------------------------------------------------------------ beginning
 

@@ -257,7 +257,7 @@ class GroupRules:
             if self._sought.get((group, log[0])):
                 self._sought[group, log[0]] -= 1
             elif not self._replication.why_lost(log, known - 1, since):  # Otherwise the group follows a truncation.
-                sentence = f"{group} went from {known} back to {offset} in {log[0]}"
+                sentence = f"the committed offset of group {group} in {log[0]} went back from {known} to {offset}"
                 self._findings.add(COMMITTED_OFFSETS, sentence, (coordinator,), self._late.get((group, log), ""))
         self._offsets[group, log] = offset, since if self._is_beyond(log, offset) else self._world.now
 

@@ -78,7 +78,7 @@ class BrokerInvariants(ProtocolInvariants[State]):
             if request.broker_epoch < known.broker_epoch:
                 following = leading.followers.get(request.replica)
                 if following and (following.last_fetch, following.broker_epoch) == (state.now, request.broker_epoch):
-                    self.broken(turn.node, f"believes a fetch from an earlier life of {request.replica}", "KIP-903")
+                    self.broken(turn.node, f"accepts a fetch from before {request.replica} restarted", "KIP-903")
 
     def _inherits(self, name: str, state: State, replica: Replica) -> None:
         """A decision of the last coordinator that is not committed yet may still be lost."""

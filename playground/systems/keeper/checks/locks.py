@@ -212,8 +212,8 @@ class LockRules:
         newest, whose = self._newest.get(request.name, (0, ""))
         if request.token < newest:
             value = value_words(request.value)
-            what = f"{request.name} accepted {value} of {request.client_id} with {zxid_of(request.token)}"
-            sentence = f"{what} after {whose} with {zxid_of(newest)}: an update is lost"
+            what = f"{request.name} accepted {value} from {request.client_id} with token {zxid_of(request.token)}"
+            sentence = f"{what} after {whose} with the newer token {zxid_of(newest)}: an update is lost"
             self._findings.add(FENCING, sentence, (request.client_id,))
         else:
             self._newest[request.name] = request.token, f"{value_words(request.value)} of {request.client_id}"

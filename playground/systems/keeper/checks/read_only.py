@@ -57,7 +57,7 @@ class ReadOnlyRules:
         if isinstance(command, Lock | Elect) and isinstance(outcome, Ok):
             key = client, type(command), command.path
             if self._sessions.of(client).read_only and self._tokens.get(key) != outcome.value:
-                what = f"{client} took {command.path} on the word of a read-only server"
+                what = f"{client} took {command.path} although its server was read-only"
                 self._findings.add(READ_ONLY, what, (client,))
             self._tokens[key] = outcome.value
 

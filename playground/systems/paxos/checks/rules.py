@@ -182,7 +182,7 @@ class PaxosRules:
         """Rule P1a: a promise that another node has received is never withdrawn."""
         told, now = self._told.get(name, NO_BALLOT), self._watched[name].state.promised
         if now < told:
-            sentence = f"{name} had promised {told}, and stands at {_promise(now)}"
+            sentence = f"{name} had promised {told}, but now has {_promise(now)}"
             self.findings.add(KEPT, sentence, (name, told.proposer), "its disk has lost the promise")
             self._told[name] = now
 
@@ -212,7 +212,7 @@ class PaxosRules:
         first = self._begun.get(ballot, ours)
         self._begun[ballot] = ours
         if first != ours and ballot in self._heard_of:
-            who = first[0] if first[0] != name else "itself in an earlier life"
+            who = first[0] if first[0] != name else "itself before it restarted"
             sentence = f"{name} uses the ballot {ballot}, and so did {who}"
             self.findings.add(UNIQUE, sentence, (name,), "its disk has lost the promise that came before it")
 
@@ -261,7 +261,7 @@ class PaxosRules:
         """Judge what a server newly knows to be chosen."""
         name = watched.name
         if state.commit_index < watched.commit_index:
-            sentence = f"{name} knew {watched.commit_index} slots to be chosen, and knows {state.commit_index}"
+            sentence = f"{name} knew {watched.commit_index} slots to be chosen, but now only {state.commit_index}"
             self.findings.add(MONOTONE, sentence, (name,))
             return
         first = max(watched.commit_index, state.acceptor.base_slot, self._floor - 1) + 1
@@ -307,7 +307,7 @@ class PaxosRules:
                 self._durable.setdefault(each, {})[slot] = None
         if len(having) < needed:
             there = ", ".join(having) or "nobody"
-            sentence = f"{name} holds slot {slot} for chosen by {ballot}, and only {there} has its value on disk"
+            sentence = f"{name} considers slot {slot} chosen by {ballot}, but only {there} has its value on disk"
             self.findings.add(DURABLE, f"{sentence}; a quorum is {needed} of {len(acceptors)}", (name,))
 
     def _replaces(self, watched: ServerState, record: Proposal, choice: Choice) -> None:
@@ -328,7 +328,7 @@ class PaxosRules:
             if slot > state.snapshot_index and (proposal is None or proposal.value != choice.value):
                 has = f"with {describe(proposal.value)}" if proposal is not None else "without it"
                 what = f"{describe(choice.value)}, chosen in slot {slot} by {choice.ballot}"
-                sentence = f"{name} had {what}, and comes back {has}"
+                sentence = f"{name} had {what}, but restarted {has}"
                 self.findings.add(CHOSEN_KEPT, sentence, (name,), "its disk has lost what it had synced")
                 return
 

@@ -15,7 +15,7 @@ from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Written
 from playground.systems.ring.checks.replicas import CONVERGE_WITHIN
-from playground.systems.ring.checks.sentences import moment, more, names, version
+from playground.systems.ring.checks.sentences import moment, names, version
 
 ACKNOWLEDGED_WRITES = "acknowledged-writes"
 PROMISE = "Dynamo 4.5: R + W > N"
@@ -41,9 +41,7 @@ def watch_for_drops(evidence: Evidence, node: str, key: str, held: Versions) -> 
             if evidence.covered(written, held.siblings) or not held.siblings:
                 continue
             winner = version(key, held.siblings[-1])
-            written.dropped = (
-                f"{node} had dropped it by {moment(evidence.world.now)} for {winner}, which did not know it"
-            )
+            written.dropped = f"{node} overwrote it at {moment(evidence.world.now)} with the concurrent write {winner}"
 
 
 class Findings:
@@ -93,9 +91,8 @@ class Findings:
         word = "lost" if missing is self.lost else "still on its way"
         assert written.acked_at is not None, "only acknowledged writes are judged"
         return (
-            f"{len(missing):,} {word}: {version(written.key, written.version)}, acknowledged to {written.client} by "
-            f"{written.coordinator} at {moment(written.acked_at)}, {written.dropped or self._missing(written)}"
-            f"{more(len(missing))}"
+            f"{len(missing):,} {word}: {version(written.key, written.version)} was acknowledged to {written.client} "
+            f"by {written.coordinator} at {moment(written.acked_at)}, but {written.dropped or self._missing(written)}"
         )
 
     def _finding(self, written: Written) -> Finding:
@@ -107,7 +104,7 @@ class Findings:
         others = _others(self.evidence, written)
         where = f"; {names(others)} has it" if others else ""
         homes = names(self.evidence.tables.homes(written.key))
-        return f"is not at its homes {homes}, nor is anything that replaced it{where}"
+        return f"is not on its replicas {homes}, and neither is a newer write{where}"
 
 
 def _others(evidence: Evidence, written: Written) -> list[str]:

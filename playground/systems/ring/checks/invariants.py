@@ -84,7 +84,7 @@ class RingInvariants(ProtocolInvariants[State]):
             for home in state.homes(cell.removeprefix(KEY)):
                 theirs = self.states.get(home)
                 if theirs and theirs.ring.epoch <= state.ring.epoch and not self._has(theirs, turn.node, cell):
-                    what = f"erases {key_of(cell)} on the word of {source_of(turn)}, though its home {home} lacks it"
+                    what = f"erases {key_of(cell)} as {source_of(turn)} asked, though its replica {home} lacks it"
                     self.broken(turn.node, what, "Dynamo 4.9")
 
     def turn(self, turn: Turn, state: State) -> None:

@@ -67,7 +67,7 @@ class Quorums:
 
     def result(self) -> CheckResult:
         """The verdict so far."""
-        size = f"{counted(self.count, 'request')} answered, each on the word of R or W different replicas"
+        size = f"{counted(self.count, 'request')} answered, each confirmed by R or W different replicas"
         return self.found.result(DISTINCT_REPLICAS, size)
 
 
@@ -98,6 +98,6 @@ def _written_on(homes: tuple[str, ...], heard: tuple[str, ...], stand_ins: dict[
 def _sentence(coordinator: str, request: ReadRequest | WriteRequest, have: int, wanted: int) -> str:
     what, letter = ("write", "W") if isinstance(request, WriteRequest) else ("read", "R")
     return (
-        f"{coordinator} said ok to {request.client_id}'s {what} of {request.key} on the word of "
-        f"{counted(have, 'replica')}, and {letter} is {wanted}"
+        f"{coordinator} acknowledged {request.client_id}'s {what} of {request.key} after hearing from "
+        f"{counted(have, 'replica')}, but {letter} is {wanted}"
     )

@@ -17,7 +17,7 @@ from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Asking, Written
 from playground.systems.ring.checks.revivals import Revivals
-from playground.systems.ring.checks.sentences import found, moment, names, version
+from playground.systems.ring.checks.sentences import as_hint, found, moment, names, version
 
 FRESH_READS = "fresh-reads"
 NO_RESURRECTION = "no-resurrection"
@@ -51,8 +51,8 @@ class Reads:
     def _where(self, written: Written) -> str:
         """The nodes that had the write."""
         cells = self.evidence.holdings.cells_of(written.key)
-        holders = names(f"{node} (in {cell})" for node, cell, held in cells if knows(held.clock, written.dot))
-        return f"of all disks {holders} had it"
+        holders = [f"{node}{as_hint(cell)}" for node, cell, held in cells if knows(held.clock, written.dot)]
+        return f"only {names(holders)} had the write" if holders else "no node had the write"
 
     # ------------------------------------------------------------ what was gone
 
@@ -99,10 +99,9 @@ class Reads:
 def _stale(asking: Asking, source: str, versions: Versions, written: Written) -> str:
     assert written.acked_at is not None, "a read must only see what was acknowledged"
     return (
-        f"{asking.client} read {asking.key} through {source} from {moment(asking.at)} on and found "
-        f"{found(versions.siblings)}, not {version(written.key, written.version)}, acknowledged to {written.client} by "
-        f"{written.coordinator} at {moment(written.acked_at)}, nor what replaced it "
-        f"(R+W>N: {asking.r}+{written.w}>{max(asking.n, written.n)})"
+        f"{asking.client} read {asking.key} through {source} and found {found(versions.siblings)}, although "
+        f"{version(written.key, written.version)} was acknowledged at {moment(written.acked_at)} "
+        f"(R={asking.r}, W={written.w}, N={max(asking.n, written.n)})"
     )
 
 
@@ -113,4 +112,4 @@ def _holders(copies: dict[str, Versions], version: Version) -> list[str]:
 def _replaced(dead: Version, by: Written) -> str:
     assert by.acked_at is not None, "only an acknowledged write replaces for good"
     what = version(by.key, by.version)
-    return f"{version(by.key, dead)}, which {what}, acknowledged to {by.client} at {moment(by.acked_at)}, had replaced"
+    return f"{version(by.key, dead)}, although {what} had replaced it (acknowledged at {moment(by.acked_at)})"

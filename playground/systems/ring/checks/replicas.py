@@ -176,13 +176,13 @@ def _on_the_way(keys: int) -> str:
 def _misplaced(homes: tuple[str, ...], holders: tuple[str, ...], zones: dict[str, str], n: int) -> str:
     """What is wrong with the key's locations; empty if nothing."""
     if len(set(homes)) < min(n, len(zones)):
-        return f"has the homes {names(homes)}, and not {min(n, len(zones))} nodes"
+        return f"has the replicas {names(homes)} instead of {min(n, len(zones))} nodes"
     far_apart = min(len(homes), len(set(zones.values())))
     if len({zones[node] for node in homes}) < far_apart:
         lie = names(f"{node} ({zones[node]})" for node in homes)
         return f"lies on {lie}, and could be in {far_apart} zones"
     if missing := [node for node in homes if node not in holders]:
-        return f"is not on {names(missing)}; its homes are {names(homes)}"
+        return f"is not on {names(missing)}; its replicas are {names(homes)}"
     if extra := [node for node in holders if node not in homes]:
-        return f"is on {names(extra)} too; its homes are {names(homes)}"
+        return f"is on {names(extra)} too; its replicas are {names(homes)}"
     return ""

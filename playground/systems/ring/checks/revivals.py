@@ -12,7 +12,7 @@ from nodes.observation import Turn
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Written
-from playground.systems.ring.checks.sentences import moment
+from playground.systems.ring.checks.sentences import as_hint, moment
 
 
 class Revivals:
@@ -51,22 +51,22 @@ class Revivals:
             if node == source != turn.node and _has(held, dot)
         ]
         cell = min(cells, key=lambda cell: (not cell.startswith(f"hint/{turn.node}/"), cell), default="")
-        return f"{source} brought it back {to} out of its cell {cell}" if cell else f"{source} brought it back {to}"
+        return f"{source} brought the old value back {to}{as_hint(cell)}"
 
     def cause(self, dot: Dot, by: Written) -> str:
         """How this version, which `by` replaced, can have come back; empty if `by` is still stored."""
         if not self.is_forgotten(by):
             return ""
         forgotten = (
-            f"the delete was forgotten by {by.forgotten}" if by.forgotten else "no disk remembers what replaced it"
+            f"the tombstone was dropped by {by.forgotten}" if by.forgotten else "no disk remembers what replaced it"
         )
         return f"{forgotten}, and {self._how.get((by.key, dot)) or self._asleep(by.key, dot)}"
 
     def _asleep(self, key: str, dot: Dot) -> str:
         """The version was never gone: some cell missed its replacement."""
         cells = self.evidence.holdings.cells_of(key)
-        found = (f"{node} still has it in {cell}" for node, cell, held in cells if _has(held, dot))
-        return next(found, "nobody has it any more")
+        found = (f"{node} still has the old value{as_hint(cell)}" for node, cell, held in cells if _has(held, dot))
+        return next(found, "nobody has the old value any more")
 
 
 def _has(held: Versions, dot: Dot) -> bool:

@@ -44,6 +44,11 @@ def version(key: str, what: Version) -> str:
     return f"the delete of {key}" if what.deleted else f"{key} = {value(what.value)}"
 
 
+def as_hint(cell: str) -> str:
+    """` (as a hint for n3)` if this cell of a disk is a hint; empty if it is the node's own copy."""
+    return f" (as a hint for {cell.split('/', 2)[1]})" if cell.startswith("hint/") else ""
+
+
 def found(siblings: Iterable[Version]) -> str:
     """The result of a read: `"a" | "b"`, or `nothing`."""
     return " | ".join(value(each.value) for each in siblings if not each.deleted) or "nothing"
@@ -51,7 +56,7 @@ def found(siblings: Iterable[Version]) -> str:
 
 def table(ring: Ring) -> str:
     """The members, `n1 n2 n3`, and any pending change."""
-    coming = f", coming: {_members(ring.coming)}" if ring.coming else ""
+    coming = f" (changing to {_members(ring.coming)})" if ring.coming else ""
     return f"{_members(ring.members)}{coming}"
 
 

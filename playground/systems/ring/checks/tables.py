@@ -68,8 +68,8 @@ class Tables:
         who, when, other = first
         a, b = (other.members, ring.members) if other.members != ring.members else (other.goal, ring.goal)
         sentence = (
-            f"epoch {ring.epoch} has two tables: {who} had {table(other)} at {moment(when)}, {node} has {table(ring)} "
-            f"at {moment(at)}; {share_apart(a, b, self.settings):.0%} of the ring would have two owners"
+            f"epoch {ring.epoch} has two tables: {who} had {table(other)} at {moment(when)}, and {node} has "
+            f"{table(ring)} at {moment(at)}; {share_apart(a, b, self.settings):.0%} of the ring would have two owners"
         )
         self._conflict = Finding(sentence, at, (who, node))
 

@@ -85,7 +85,7 @@ class SynodRules:
                 state = saved.cell("acceptor")
                 found = state.promised if isinstance(state, AcceptorState) else NO_BALLOT
                 if found < promised:
-                    sentence = f"{turn.node} had promised {promised} and comes back with {_told(found)}"
+                    sentence = f"{turn.node} had promised ballot {promised}, but restarted with {_told(found)}"
                     self.findings.add(KEPT, sentence, (turn.node,))
             case Received(_, Prepare(ballot) | Accept(ballot)) if ballot < promised:
                 if any(
@@ -115,7 +115,7 @@ class SynodRules:
         first = self._begun.get(ballot, ours)
         self._begun[ballot] = ours
         if first != ours and ballot in self._heard_of:
-            who = first[0] if first[0] != name else "itself in an earlier life"
+            who = first[0] if first[0] != name else "itself before it restarted"
             nodes = tuple(dict.fromkeys((first[0], name)))
             self.findings.add(UNIQUE, f"{name} uses the ballot {ballot}, and so did {who}", nodes)
 
@@ -186,7 +186,7 @@ class SynodRules:
 
 def _words(choice: Choice) -> str:
     who = ", ".join(choice.acceptors)
-    return f"{choice.value} was chosen in {choice.ballot} by {who} at {choice.at // MS} ms"
+    return f"{choice.value} was chosen in ballot {choice.ballot} by {who} at {choice.at // MS} ms"
 
 
 def _told(ballot: Ballot) -> str:

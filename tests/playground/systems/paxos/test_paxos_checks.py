@@ -167,7 +167,7 @@ def test_what_an_acceptor_has_lost_from_its_disk_is_caught() -> None:
     run_of.session.do("restart n2")
     (sentence,) = (each for each in run_of.watcher.violations if each.startswith("chosen-is-kept"))
     assert "n2 had put x" in sentence
-    assert "comes back without it; cause: its disk has lost what it had synced" in sentence
+    assert "restarted without it; cause: its disk has lost what it had synced" in sentence
 
 
 def test_a_removed_acceptor_may_be_wiped() -> None:
@@ -215,7 +215,7 @@ def test_a_ballot_that_is_made_in_two_lives_is_caught(monkeypatch: pytest.Monkey
     run_of.session.do(f"isolate {leader}")
     run_of.session.do(f"restart {leader}")
     run_of.session.run_until(1_000_000)
-    assert any("itself in an earlier life" in each for each in run_of.watcher.violations)
+    assert any("itself before it restarted" in each for each in run_of.watcher.violations)
 
 
 def test_a_read_by_a_lease_that_has_ended_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -383,7 +383,7 @@ def test_a_committed_entry_that_is_dropped_later_is_reported() -> None:
     run(world, 2)
     first = next(each for each in invariants.violations if each.rule is Rule.COMMITTED_IS_KEPT)
     assert "held the committed entry 9 of term 1, and its log ends at 8 now" in first.sentence
-    assert "the word of" in first.cause
+    assert "told it to" in first.cause
 
 
 def test_a_log_that_comes_back_shorter_than_it_was_on_disk_is_reported() -> None:

@@ -78,8 +78,8 @@ def test_nothing_is_found_whatever_happens(seed: int) -> None:
 def test_two_values_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Proposer, "choice", lambda self: self.wanted)
     trial = two_majorities(Trial())
-    assert "red was chosen in 1.n1 by n1, n2 at 1" in trial.failed["agreement"]
-    assert "; and blue was chosen in 1.n3" in trial.failed["agreement"]
+    assert "red was chosen in ballot 1.n1 by n1, n2 at 1" in trial.failed["agreement"]
+    assert "; and blue was chosen in ballot 1.n3" in trial.failed["agreement"]
     assert any(each.startswith("agreement: ") for each in trial.watcher.violations)
 
 
@@ -120,7 +120,7 @@ def test_disks_that_lied_are_caught_when_the_power_fails() -> None:
         assert trial.failed == {}
         found |= trial.do("power-loss n1 n2", "restart n1 n2").failed
     assert set(found) == {"chosen-is-durable", "promises-kept"}
-    assert "comes back" in found["promises-kept"]
+    assert "restarted with" in found["promises-kept"]
 
 
 def test_a_ballot_of_two_proposers_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -143,7 +143,7 @@ def test_a_ballot_of_two_lives_is_caught(monkeypatch: pytest.MonkeyPatch) -> Non
 
     monkeypatch.setattr(SynodMachine, "_start", forget)
     trial = Trial().do("isolate n1", "propose red at n1", "kill n1", "restart n1", "propose blue at n1 on c2", then=4)
-    assert "and so did itself in an earlier life" in trial.failed["ballots-unique"]
+    assert "and so did itself before it restarted" in trial.failed["ballots-unique"]
 
 
 def test_an_acceptor_that_breaks_its_promise_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:

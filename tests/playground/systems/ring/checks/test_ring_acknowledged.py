@@ -33,8 +33,8 @@ def test_a_write_that_no_replica_saved_is_lost(stage) -> None:
     play.put("k", "a", at=())
     homes = play.homes("k")
     assert play.failed()[CHECK] == (
-        f'1 lost: k = "a", acknowledged to c1 by n1 at 0.026 s, is not at its homes {homes[0]}, {homes[1]} and '
-        f"{homes[2]}, nor is anything that replaced it; "
+        f'1 lost: k = "a" was acknowledged to c1 by n1 at 0.026 s, but is not on its replicas '
+        f"{homes[0]}, {homes[1]} and {homes[2]}, and neither is a newer write; "
         "1 acknowledged write: 0 stable, 0 stale, 0 never read [Dynamo 4.5: R + W > N]"
     )
 
@@ -121,7 +121,7 @@ def test_what_the_last_write_has_pushed_out_is_lost_though_a_later_write_seems_t
     assert play.failed()[CHECK].startswith(
         f'1 lost: k = "b", acknowledged to c2 by n1 at 0.066 s, {homes[0]} had dropped it by'
     )
-    assert 'for k = "a", which did not know it' in play.failed()[CHECK]
+    assert 'with the concurrent write k = "a"' in play.failed()[CHECK]
 
 
 def test_siblings_are_both_there_with_vector_clocks(stage) -> None:

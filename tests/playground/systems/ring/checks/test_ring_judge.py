@@ -211,7 +211,7 @@ def test_replicas_that_save_nothing_lose_writes() -> None:
     play.inject(*(Kill(name) for name in NODES))
     play.run(0.1, working=False)
     found = play.end()
-    assert "is not at its homes" in found["acknowledged-writes"]
+    assert "is not on its replicas" in found["acknowledged-writes"]
     assert found["durable-copies"].split(" (")[0].endswith("has no durable copy on any disk at that moment")
 
 
@@ -253,7 +253,7 @@ def test_a_source_that_erases_before_the_target_has_it_leaves_no_copy() -> None:
     found = play.end()
     assert "has no durable copy on any disk when n" in found["durable-copies"]
     assert "erases key/k" in found["durable-copies"]
-    assert "is not at its homes n6, nor is anything that replaced it" in found["acknowledged-writes"]
+    assert "is not on its replicas n6, and neither is a newer write" in found["acknowledged-writes"]
 
 
 def test_a_replica_that_overwrites_and_does_not_join_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -287,9 +287,7 @@ def test_a_grace_time_that_is_too_short_lets_the_dead_return() -> None:
     play.run(4, working=False)
     found = play.end()
     assert set(found) == {"no-resurrection"}
-    told = (
-        r'hold (k\d) = "alive", which the delete of \1, .* and n1 brought it back to n\d at .* out of its cell key/\1 '
-    )
+    told = r'hold (k\d) = "alive", although the delete of \1 .* and n1 brought the old value back to n\d at [\d.]+ s '
     assert re.search(told, found["no-resurrection"])
 
 
@@ -297,7 +295,7 @@ def test_last_write_wins_loses_writes() -> None:
     play = Play(1, conflicts="last_write_wins")
     play.run(2, keys=2)
     found = play.end()
-    assert "which did not know it" in found["acknowledged-writes"]
+    assert "with the concurrent write" in found["acknowledged-writes"]
     assert "fresh-reads" in found
 
 
@@ -340,7 +338,7 @@ def test_one_replica_that_counts_twice_is_no_quorum(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(Operation, "count_in", counts_twice)
     play = Play(1, **settings)
     play.run(1)
-    assert "on the word of 1 replica, and" in play.end()[DISTINCT]
+    assert "after hearing from 1 replica, but" in play.end()[DISTINCT]
 
 
 def test_a_stand_in_counts_only_for_the_home_it_keeps_a_hint_for(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -352,7 +350,7 @@ def test_a_stand_in_counts_only_for_the_home_it_keeps_a_hint_for(monkeypatch: py
     play.run(3)
     found = play.end()[DISTINCT]
     assert "write of" in found
-    assert "on the word of 1 replica, and W is 2" in found
+    assert "after hearing from 1 replica, but W is 2" in found
 
 
 def stands_in_whatever_it_has(state: State, operation: Operation) -> str | None:
@@ -365,7 +363,7 @@ def test_a_home_node_with_a_hint_is_still_one_replica(monkeypatch: pytest.Monkey
     play = Play(1, sloppy_quorum=True)
     play.inject(Kill(NODES[0]))
     play.run(3)
-    assert "on the word of 1 replica, and W is 2" in play.end()[DISTINCT]
+    assert "after hearing from 1 replica, but W is 2" in play.end()[DISTINCT]
 
 
 @pytest.mark.parametrize("settings", [{}, {"sloppy_quorum": True}, {"sloppy_quorum": True, "n": 2}])

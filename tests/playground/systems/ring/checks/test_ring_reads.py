@@ -33,9 +33,9 @@ def test_a_read_of_two_stand_ins_is_stale(stage) -> None:
     play.put("k", "b", at=(homes[0], outsider), via=homes[0], by="c1")
     play.get("k", homes[1:], via=homes[1])
     assert play.failed() == {
-        FRESH: f'0.071 s, c2, {homes[1]}: c2 read k through {homes[1]} from 0.065 s on and found "a", not k = "b", '
-        f"acknowledged to c1 by {homes[0]} at 0.061 s, nor what replaced it (R+W>N: 2+2>3); cause: of all disks "
-        f"{homes[0]} (in key/k) and {outsider} (in key/k) had it"
+        FRESH: f'0.071 s, c2, {homes[1]}: c2 read k through {homes[1]} and found "a", although k = "b" '
+        f"was acknowledged at 0.061 s (R=2, W=2, N=3); cause: only "
+        f"{homes[0]} and {outsider} had the write"
     }
 
 
@@ -104,8 +104,9 @@ def test_a_tombstone_collected_before_every_replica_had_it_lets_the_dead_return(
     homes = collected_too_early(play)
     play.get("k", homes[1:], via=homes[1])
     assert play.failed()[GONE] == (
-        f'2.171 s, c2, {homes[1]}: c2 read k = "a", which the delete of k, acknowledged to c1 at 0.061 s, had replaced'
-        f"; cause: the delete was forgotten by {homes[1]} at 2.065 s, and {homes[2]} still has it in key/k"
+        f'2.171 s, c2, {homes[1]}: c2 read k = "a", although the delete of k had replaced it '
+        "(acknowledged at 0.061 s)"
+        f"; cause: the tombstone was dropped by {homes[1]} at 2.065 s, and {homes[2]} still has the old value"
     )
     assert FRESH not in play.failed()
 
@@ -132,9 +133,9 @@ def test_the_cell_that_brought_it_back_is_named(stage, cell: str) -> None:
     play.act(away, Send(homes[0], Store(1, 7, "k", old)))
     play.run(0.005)
     play.get("k", homes[:1])
-    assert "the delete was forgotten by" in play.failed()[GONE]
-    assert f"{away} brought it back to {homes[0]} at 2.1" in play.failed()[GONE]
-    assert f"out of its cell {cell}" in play.failed()[GONE]
+    assert "the tombstone was dropped by" in play.failed()[GONE]
+    assert f"{away} brought the old value back to {homes[0]} at 2.1" in play.failed()[GONE]
+    assert ("(as a hint for" in play.failed()[GONE]) == cell.startswith("hint/")
 
 
 def test_a_read_that_only_missed_the_delete_is_stale_and_no_more(stage) -> None:
@@ -154,7 +155,7 @@ def test_what_a_read_knows_to_be_replaced_must_not_come_with_it(stage) -> None:
     play.put("k", "b", seen=seen)
     new = play.held(play.homes("k")[0], "k")
     play.get("k", found=Versions(new.clock, (*old.siblings, *new.siblings)))
-    assert 'read k = "a", which k = "b", acknowledged to c1 at 0.066 s, had replaced' in play.failed()[GONE]
+    assert 'read k = "a", although k = "b" had replaced it (acknowledged at 0.066 s)' in play.failed()[GONE]
 
 
 def test_a_home_that_hands_a_delete_on_has_not_forgotten_it(stage) -> None:

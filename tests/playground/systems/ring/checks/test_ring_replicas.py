@@ -24,7 +24,7 @@ def test_a_replica_that_is_missing_is_missed(stage) -> None:
     play.put("k", "a", at=homes[:2])
     play.run(2)
     assert play.failed()[PLACED] == (
-        f"at 2.040 s k is not on {homes[2]}; its homes are {homes[0]}, {homes[1]} and {homes[2]}"
+        f"at 2.040 s k is not on {homes[2]}; its replicas are {homes[0]}, {homes[1]} and {homes[2]}"
     )
 
 
@@ -33,7 +33,7 @@ def test_a_stand_in_that_keeps_its_copy_is_one_too_many(stage) -> None:
     play = stage()
     play.put("k", "a", at=(*play.homes("k"), play.outsider("k")))
     play.run(2)
-    assert f"k is on {play.outsider('k')} too; its homes are" in play.failed()[PLACED]
+    assert f"k is on {play.outsider('k')} too; its replicas are" in play.failed()[PLACED]
 
 
 def test_replicas_in_one_zone_are_wrong_where_there_are_more(stage, monkeypatch) -> None:

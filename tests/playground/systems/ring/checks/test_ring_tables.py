@@ -34,7 +34,7 @@ def test_two_tables_of_one_epoch_are_reported(stage) -> None:
     play.run(0.1)
     sentence = play.failed()[CHECK]
     assert sentence.startswith(
-        "epoch 2 has two tables: n1 had n1 n2 n3 n4 n5 n6 at 0.020 s, n4 has n2 n3 n4 n5 at 0.12"
+        "epoch 2 has two tables: n1 had n1 n2 n3 n4 n5 n6 at 0.020 s, and n4 has n2 n3 n4 n5 at 0.12"
     )
     assert sentence.endswith("% of the ring would have two owners")
 

@@ -1,0 +1,56 @@
+"""The list of commands in `playground --help`, grouped by what a person wants to do."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import click
+
+from playground.cli.commands import Commands
+from playground.io.errors import BadInput
+from playground.session.plugin.registry import system_called
+
+GROUPS = {
+    "Watch and learn": ("play", "learn", "list", "lab", "placement", "web"),
+    "Inject faults and check the result": ("run", "sweep", "history", "explore", "museum", "coverage"),
+    "Test your own code": ("test", "serve", "do", "ask", "maelstrom", "check"),
+    "Understand a failure": ("why", "shrink", "blame", "trace", "diff"),
+    "Repeat and share a run": ("replay", "open", "share", "export"),
+    "Other": ("grade", "completion"),
+}
+"""Every command that is not hidden is in one group."""
+
+WHOLE_SENTENCE = 200
+"""Click would cut off a summary at the edge of the terminal. With this limit it is wrapped instead."""
+
+
+def summary(command: click.Command) -> str:
+    """The first sentence of a command's help."""
+    return command.get_short_help_str(WHOLE_SENTENCE)
+
+
+class MainCommands(Commands):
+    """The commands of `playground` itself."""
+
+    def grouped(self) -> Iterator[tuple[str, dict[str, click.Command]]]:
+        """Each heading with its commands."""
+        for heading, names in GROUPS.items():
+            yield heading, {name: self.commands[name] for name in names if name in self.commands}
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """The commands come before the options, and the summaries of all groups line up."""
+        width = max(map(len, self.commands))
+        for heading, commands in self.grouped():
+            with formatter.section(heading):
+                formatter.write_dl([(name.ljust(width), summary(each)) for name, each in commands.items()])
+        click.Command.format_options(self, ctx, formatter)
+
+    def resolve_command(
+        self, context: click.Context, arguments: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        """Raises BadInput for an unknown command. For a name such as `kafka` it says which commands take that."""
+        name = arguments[0]
+        if name not in self.commands and system_called(name) and not context.resilient_parsing:
+            ways = f'"playground play {name}", "playground learn {name}" or "playground list {name}"'
+            raise BadInput(f'"{name}" is a system, not a command; try {ways}')
+        return super().resolve_command(context, arguments)

@@ -1,0 +1,76 @@
+"""The reference of the command line, made from the same definitions as `--help`."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable, Iterable, Iterator
+
+import click
+
+from playground.cli.contents import summary
+from playground.cli.main import app
+
+Table = Callable[[Iterable[str], Iterable[Iterable[str]]], str]
+
+
+def command_line(table: Table) -> str:
+    """A table of all commands, and then a section for each, with its description and its options."""
+    root = click.Context(app, info_name="playground")
+    groups = list(app.grouped())
+    rows = (
+        (heading if not place else "", f"[`{name}`](#playground-{name})", summary(command))
+        for heading, commands in groups
+        for place, (name, command) in enumerate(commands.items())
+    )
+    parts = [table(("purpose", "command", "what it does"), rows)]
+    for heading, commands in groups:
+        parts.append(f"## {heading}\n")
+        for name, command in commands.items():
+            parts += _section(click.Context(command, root, name), table)
+    return "\n".join(parts)
+
+
+def _section(context: click.Context, table: Table) -> Iterator[str]:
+    command = context.command
+    path = " ".join(reversed([each.info_name or "" for each in _lineage(context)]))
+    yield f"### {path}\n"
+    yield f"`{' '.join((path, *command.collect_usage_pieces(context)))}`\n"
+    yield from _paragraphs(command.help)
+    options = [each for each in command.params if isinstance(each, click.Option) and not each.hidden]
+    if options:
+        yield table(("option", "meaning"), (_option(each) for each in options))
+    yield from _paragraphs(command.epilog)
+    for name, each in command.commands.items() if isinstance(command, click.Group) else ():
+        yield from _section(click.Context(each, context, name), table)
+
+
+def _lineage(context: click.Context | None) -> Iterator[click.Context]:
+    while context is not None:
+        yield context
+        context = context.parent
+
+
+def _paragraphs(text: str | None) -> Iterator[str]:
+    """Click leaves a paragraph that begins with a backspace character as it is."""
+    for paragraph in filter(None, inspect.cleandoc(text or "").split("\n\n")):
+        if paragraph.startswith("\b"):
+            lines = paragraph.removeprefix("\b").strip("\n")
+            yield f"```text\n{lines}\n```\n"
+        else:
+            yield f"{_as_markdown(paragraph.strip())}\n"
+
+
+def _option(option: click.Option) -> tuple[str, str]:
+    """Click's own text for an option is not used, because it differs between its versions."""
+    choices = "|".join(option.type.choices) if isinstance(option.type, click.Choice) else ""
+    is_number = isinstance(option.type, click.types.IntParamType | click.types.FloatParamType)
+    value = "" if option.is_flag else option.metavar or choices or ("NUMBER" if is_number else "TEXT")
+    has_default = option.show_default is not False and not option.is_flag and type(option.default) in (int, float, str)
+    default = f" Default: `{option.default}`." if has_default and option.default else ""
+    return f"`{', '.join(option.opts)} {value}".rstrip() + "`", _as_markdown(option.help or "") + default
+
+
+def _as_markdown(text: str) -> str:
+    """Outside code, escape what Markdown would take for markup."""
+    return re.sub(r"(`[^`]*`)|([\\*<\[])", lambda found: found[1] or f"\\{found[2]}", text)
