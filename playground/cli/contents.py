@@ -8,12 +8,12 @@ import click
 
 from playground.cli.commands import Commands
 from playground.io.errors import BadInput
-from playground.session.plugin.registry import system_called
+from playground.session.plugin.registry import OWN_CODE, system_called
 
 GROUPS = {
     "Watch and learn": ("play", "learn", "list", "lab", "placement", "web"),
     "Inject faults and check the result": ("run", "sweep", "history", "explore", "museum", "coverage"),
-    "Test your own code": ("test", "serve", "do", "ask", "maelstrom", "check"),
+    "Test your own code": ("test", "serve", "do", "ask", OWN_CODE, "check"),
     "Understand a failure": ("why", "shrink", "blame", "trace", "diff"),
     "Repeat and share a run": ("replay", "open", "share", "export"),
     "Other": ("grade", "completion"),

@@ -145,7 +145,7 @@ def test_of_many_nodes_that_say_the_same_the_first_are_named() -> None:
 
 def test_a_filter_without_a_match_says_so() -> None:
     page = paint_events(demo_frame(happenings=Happenings((), 9, "zebra")), Size(46, 9), Look())
-    assert "events with 'zebra'" in page.plain()
+    assert 'events with "zebra"' in page.plain()
     assert "nothing yet has these words" in page.plain()
 
 

@@ -10,6 +10,7 @@ from textual.message_pump import MessagePump
 from textual.timer import Timer
 
 from algorithms.machine import Failed, Ok, Record, Unknown
+from playground.io.wording import value_words
 from tui.config import Config
 from tui.control.voice import Voice
 from tui.input.key_commands import CannotNow
@@ -103,7 +104,7 @@ class Playback:
         match outcome:
             case Ok(value):
                 nothing = "null" if text.split(": ")[-1].startswith("get ") else "ok"
-                return f"{text}: {nothing if value is None else repr(value)}", True
+                return f"{text}: {nothing if value is None else value_words(value)}", True
             case Failed(reason):
                 return f"{text}: failed, {reason}", False
             case Unknown(reason):

@@ -137,7 +137,7 @@ def paint_events(frame: Frame, size: Size, look: Look, scroll: Scroll = NEWEST) 
     """Paint the pane."""
     happenings = frame.happenings
     whose = f"events · {happenings.service}" if happenings.service else "events"
-    title = f"events with {happenings.filter!r}" if happenings.filter else whose
+    title = f'events with "{happenings.filter}"' if happenings.filter else whose
     following = scroll == NEWEST
     page = panel(size, look, title, "newest" if following else "scrolled back", "" if following else look.palette.gold)
     for y, shown in enumerate(visible(frame, size, scroll), 1):

@@ -174,7 +174,7 @@ class _Replay:
         verdict, checks = verdict_of(of_the_systems(running.result().checks))
         before = {each.name for each in origin.checks if each.held is False} - {LIVENESS, STEPS}
         if before != {each.name for each in checks if each.held is False}:
-            yield "This release's checks give another verdict on this run:"
+            yield "Today's checks give another verdict:"
             yield from (f"  {each}" for each in verdict_lines(verdict, checks))
 
 

@@ -27,6 +27,7 @@ from playground.io.input_file import MB, RECORDING
 from playground.io.output_file import Output, outputs
 from playground.io.signals import handled, interrupts_noted
 from playground.io.terminal import say, say_json, tell
+from playground.io.wording import value_words
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.report import print_report
 from playground.runs.result import as_json
@@ -229,7 +230,9 @@ class Prompt:
 def _in_words(done: Done, how: str, value: object) -> str:
     if how != "ok":
         return f"{how}, {value}"
-    return repr(value) if value is not None else "null" if done.text.partition(": ")[2].startswith("get ") else "ok"
+    if value is not None:
+        return value_words(value)
+    return "null" if done.text.partition(": ")[2].startswith("get ") else "ok"
 
 
 def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Output]) -> int:

@@ -54,7 +54,7 @@ def test_a_page_escapes_what_a_scenario_says_and_loads_nothing(command: str) -> 
 def test_a_page_says_what_the_seed_has_drawn() -> None:
     Path("storm.toml").write_text('title = "Storm"\n[chaos]\nduration = "1s"\n', encoding="utf-8")
     page = page_of("run storm.toml --profile calm --seed 3", 0)
-    assert "The seed has drawn" in page
+    assert "Chosen at random" in page
     assert "playground run storm.toml --profile calm --seed 3" in page
 
 

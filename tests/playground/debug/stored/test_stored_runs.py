@@ -205,7 +205,7 @@ def test_a_check_that_has_changed_its_mind_is_reported_beside_the_saved_verdict(
     edit(lambda found: found["origin"].update(checks=[]))
     with other_code():
         ran = playground("replay", "run.json")
-    assert "its verdict: pass\nToday's checks judge this run otherwise:\n  verdict: fail\n  ✗ linearizable" in ran.out
+    assert "its verdict: pass\nToday's checks give another verdict:\n  verdict: fail\n  ✗ linearizable" in ran.out
 
 
 @patches_the_simulator

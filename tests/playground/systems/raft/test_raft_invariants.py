@@ -382,7 +382,7 @@ def test_a_committed_entry_that_is_dropped_later_is_reported() -> None:
     invariants = watch(world)
     run(world, 2)
     first = next(each for each in invariants.violations if each.rule is Rule.COMMITTED_IS_KEPT)
-    assert "held the committed entry 9 of term 1, and its log ends at 8 now" in first.sentence
+    assert "held the committed entry 9 of term 1, but its log now ends at 8" in first.sentence
     assert "told it to" in first.cause
 
 
@@ -459,8 +459,8 @@ def test_a_report_has_one_line_for_each_rule_and_tells_the_first_violation() -> 
         CheckResult(
             "log-matching",
             "fail",
-            "Log Matching (1.500000s, turn 77, n1, n2): They differ. "
-            "[Raft 5.3, Figure 3: two logs that have an entry of one index and term agree up to it] (1 more)",
+            "1.500 s, n1, n2: They differ "
+            "[Raft 5.3, Figure 3: two logs that have an entry of one index and term agree up to it] (2 in total)",
             (Finding("They differ.", 1_500_000, ("n1", "n2")),) * 2,
             promise="Raft 5.3, Figure 3: two logs that have an entry of one index and term agree up to it",
         )

@@ -104,7 +104,7 @@ def test_last_write_wins_loses_the_write_with_the_earlier_clock(stage) -> None:
     play = stage(conflicts="last_write_wins")
     play.put("k", "a", written_at=2_000_000)
     play.put("k", "b", by="c2", written_at=1_000_000)
-    assert play.failed()[CHECK].startswith('1 lost: k = "b", acknowledged to c2')
+    assert play.failed()[CHECK].startswith('1 lost: k = "b" was acknowledged to c2')
 
 
 def test_what_the_last_write_has_pushed_out_is_lost_though_a_later_write_seems_to_know_it(stage) -> None:
@@ -119,7 +119,7 @@ def test_what_the_last_write_has_pushed_out_is_lost_though_a_later_write_seems_t
         play.hold(node, "k", Versions(both, winner))
     play.put("k", "c", seen=both, written_at=3_000_000)
     assert play.failed()[CHECK].startswith(
-        f'1 lost: k = "b", acknowledged to c2 by n1 at 0.066 s, {homes[0]} had dropped it by'
+        f'1 lost: k = "b" was acknowledged to c2 by n1 at 0.066 s, but {homes[0]} overwrote it at'
     )
     assert 'with the concurrent write k = "a"' in play.failed()[CHECK]
 
@@ -135,7 +135,7 @@ def test_a_delete_is_a_write_too(stage) -> None:
     play = stage()
     seen = play.put("k", "a")
     play.delete("k", seen=seen, at=())
-    assert play.failed()[CHECK].startswith("1 lost: the delete of k, acknowledged to c1")
+    assert play.failed()[CHECK].startswith("1 lost: the delete of k was acknowledged to c1")
 
 
 @pytest.mark.parametrize(("grace", "verdict"), [(1_000_000, "pass"), (60_000_000, "fail")])

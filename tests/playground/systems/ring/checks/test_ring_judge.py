@@ -187,8 +187,8 @@ def test_without_agreement_two_sides_make_two_rings_of_one_epoch() -> None:
     play.run(5)
     sentence = play.end()["one-owner"]
     assert sentence.startswith("epoch 2 has two tables: ")
-    assert "n1 n2 n3 n4 n5, coming: n2 n3 n4 n5 at " in sentence
-    assert "n1 n2 n3 n4 n5, coming: n1 n2 n3 n4 at " in sentence
+    assert "n1 n2 n3 n4 n5 (changing to n2 n3 n4 n5) at " in sentence
+    assert "n1 n2 n3 n4 n5 (changing to n1 n2 n3 n4) at " in sentence
     assert "% of the ring would have two owners" in sentence
 
 

@@ -68,7 +68,7 @@ def test_moving_more_is_reported(move: Move) -> None:
     move.end()
     assert move.play.failed()[CHECK] == (
         f"epoch 3: n5 joined, and {least * 3:,} bytes of values moved in 0.1 s; the least possible was {least:,}, "
-        f"and {int(least * 1.1) + CHUNK:,} are allowed (what was written meanwhile, a tenth, a chunk for each life)"
+        f"and {int(least * 1.1) + CHUNK:,} are allowed (what was written meanwhile, a tenth, a chunk for each start)"
     )
 
 

@@ -45,7 +45,7 @@ def test_replicas_in_one_zone_are_wrong_where_there_are_more(stage, monkeypatch)
     monkeypatch.setattr(play.judge.evidence.tables, "homes", lambda key: ("n1", "n2", "n3"))
     assert "k lies on n1 (east), n2 (east) and n3 (east), and could be in 3 zones" in play.failed()[PLACED]
     monkeypatch.setattr(play.judge.evidence.tables, "homes", lambda key: ("n1", "n4"))
-    assert "k has the homes n1 and n4, and not 3 nodes" in play.failed()[PLACED]
+    assert "k has the replicas n1 and n4 instead of 3 nodes" in play.failed()[PLACED]
 
 
 def test_what_was_written_just_now_may_be_on_its_way(stage) -> None:

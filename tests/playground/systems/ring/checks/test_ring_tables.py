@@ -44,7 +44,7 @@ def test_two_goals_of_one_epoch_are_reported_too(stage) -> None:
     play.act("n1", Save("ring", with_node(play.ring, "n6")))
     play.act("n4", Save("ring", with_node(play.ring, "n7")))
     play.run(0.1)
-    assert "n4 has n1 n2 n3 n4 n5, coming: n1 n2 n3 n4 n5 n7" in play.failed()[CHECK]
+    assert "n4 has n1 n2 n3 n4 n5 (changing to n1 n2 n3 n4 n5 n7)" in play.failed()[CHECK]
 
 
 def test_another_weight_is_another_table(stage) -> None:
