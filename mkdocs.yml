@@ -52,6 +52,7 @@ nav:
       - guide/search.md
       - guide/museum.md
   - Test your own code:
+      - guide/programs.md
       - guide/clients.md
       - guide/client-tests.md
       - guide/kafka.md

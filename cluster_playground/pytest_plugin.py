@@ -1,12 +1,13 @@
 """What pytest loads in every project that has the playground installed: options, markers and fixtures.
 
-It imports the simulator only when a test asks for `cluster` or `served_cluster`, and only if no module of the project
-has the name of one of our packages: `import playground` would run a user's `playground.py`.
+It imports the simulator only when a test asks for `cluster` or `served_cluster` or is marked `simulated`, and only if
+no module of the project has the name of one of our packages: `import playground` would run a user's `playground.py`.
 """
 
 from __future__ import annotations
 
 import inspect
+import re
 from typing import TYPE_CHECKING
 
 import pytest
@@ -27,6 +28,8 @@ MARKERS = (
     "are those of a scenario's table [chaos]",
     "served_cluster(*systems_or_scenario, nodes=3, settings={}, chaos='', seed=1): what the fixture `served_cluster` "
     "serves, as for `playground serve`",
+    f"simulated(*programs, seeds={USUAL_SEEDS}, **settings): run this plain test in virtual time under faults, with "
+    "its real client libraries; the settings are the options of `playground test`",
 )
 
 
@@ -91,6 +94,13 @@ def _is_ours(item: pytest.Item | pytest.Metafunc) -> bool:
     return {"cluster", "chaos_seed"} <= {*getattr(item, "fixturenames", ())}
 
 
+def _simulated(item: pytest.Item) -> pytest.Mark | None:
+    """The marker, unless the project has registered one of that name for itself."""
+    marker = item.get_closest_marker("simulated")
+    registered = item.config.getini("markers") if marker else ()
+    return None if any(re.match(r"\s*simulated\b", each) and each not in MARKERS for each in registered) else marker
+
+
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Each seed is a test of its own, so it has fresh fixtures and pytest-xdist can spread them."""
     marker, option = metafunc.definition.get_closest_marker("chaos"), metafunc.config.option
@@ -108,8 +118,15 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
-    """Run an async test, unless pytest-trio has wrapped it."""
+    """Run a simulated test, or an async test with a cluster unless pytest-trio has wrapped it."""
     __tracebackhide__ = True
+    if (marker := _simulated(pyfuncitem)) is not None:
+        if sentence := clash():
+            pytest.fail(sentence, pytrace=False)
+        from playground.testing.programs.marker import call as call_as_program
+
+        call_as_program(pyfuncitem, marker)
+        return True
     if not _is_ours(pyfuncitem) or not inspect.iscoroutinefunction(pyfuncitem.obj):
         return None
     from playground.testing.protocol import call

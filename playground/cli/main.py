@@ -37,6 +37,7 @@ from playground.cli.node_options import node_options
 from playground.cli.placement import placement
 from playground.cli.serve import serve
 from playground.cli.shrink import shrink, shrink_museum
+from playground.cli.test import test
 from playground.io.errors import BUG, DEBUG, BadInput, RunFailed
 from playground.io.escaping import as_argument, brief, visible
 from playground.io.garbage import without_collector
@@ -184,6 +185,7 @@ def list_scenarios(json: bool, words: tuple[str, ...] = ()) -> None:
 
 
 app.add_command(check)
+app.add_command(test)
 
 
 app.add_command(sweep.sweep)

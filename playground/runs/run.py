@@ -325,7 +325,9 @@ class Run:
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         used = self._script.storm.used_its_budget
-        return (*self._script.sometimes.items(), *([] if used is None else [(AT_THE_BUDGET, used)]))
+        checkers = (checker for each in self._services for checker in each.checkers)
+        hoped = (pair for each in checkers for pair in getattr(each, "sometimes", {}).items())
+        return (*self._script.sometimes.items(), *hoped, *([] if used is None else [(AT_THE_BUDGET, used)]))
 
     def is_broken(self, check: str) -> bool:
         """Whether a check of `checks_of` fails on what has happened so far. Only its own checker is asked."""

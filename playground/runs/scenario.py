@@ -20,8 +20,9 @@ from playground.io.input_file import read_text
 from playground.io.notices import inform
 from playground.io.ranges import PERIOD, STEPS
 from playground.io.tables import Table, read_toml
-from playground.runs.chaos.profiles import CHOICES, PROFILES, SwarmDraw, draw, with_profile
-from playground.runs.chaos.schedule import UNIFORM, Chaos, kinds_for, storm
+from playground.runs.chaos.profiles import CHOICES, PROFILE_NAMES, SwarmDraw, draw, with_profile
+from playground.runs.chaos.programs import KINDS, USUAL, ProgramFaults
+from playground.runs.chaos.schedule import PROGRAMS, UNIFORM, Chaos, kinds_for, storm
 from playground.runs.chaos.swarm import Swarm
 from playground.runs.script import Line
 from playground.runs.titles import LABS, SUFFIX, built_in, source_of
@@ -30,13 +31,15 @@ from playground.session.language.names import no_such
 from playground.session.language.steps import requests
 from playground.session.language.validity import checks_of
 from playground.session.own_code import OPTIONS, hosting, is_hosted, listed, programs_of
-from playground.session.plugin.registry import INTRODUCTIONS, other_names, system_called
+from playground.session.plugin.registry import HOSTS, INTRODUCTIONS, PROGRAM, other_names, system_called
 from playground.session.spec import Spec, read_spec, with_workloads
 
 __all__ = ["Expectations", "Scenario", "built_in", "load", "read_scenario"]
 
 SETTLE = 5_000_000
 """Microseconds that a healed cluster has to make progress, unless its scenario says otherwise."""
+
+NO_PROGRAMS = f'the profile "{PROGRAMS}" aims at the programs of a service of kind "{PROGRAM}", and there are none'
 
 
 class Expectations(Record, frozen=True):
@@ -87,12 +90,15 @@ class Scenario(Record, frozen=True):
         """The scenario with this profile, if one is given; it gets a storm if it has none. Raises BadInput."""
         if profile is None:
             return self
-        chaos = with_profile(self.chaos or Chaos(kinds=kinds_for(self.spec)), profile)
+        usual = USUAL if profile == PROGRAMS else Chaos()
+        chaos = with_profile(self.chaos or replace(usual, kinds=kinds_for(self.spec)), profile)
+        if chaos.profile == PROGRAMS and not _has_programs(self.spec):
+            raise BadInput(f"{self.name}: {NO_PROGRAMS}")
         return replace(self, chaos=chaos, typed=f"{self.typed} --profile {profile}")
 
     def under(self, seed: int | str) -> Scenario:
         """The scenario with the cluster and the climate that this seed draws, if its profile draws any."""
-        if self.chaos is None or self.chaos.profile == UNIFORM or self.climate is not None:
+        if self.chaos is None or self.chaos.profile in (UNIFORM, PROGRAMS) or self.climate is not None:
             return self
         climate, spec = draw(self.chaos, self.spec, " ".join(write_step(each.step) for each in self.lines), seed)
         return replace(self, spec=spec, climate=climate)
@@ -101,6 +107,8 @@ class Scenario(Record, frozen=True):
         """The storm generated from this seed; empty if the scenario has no chaos."""
         if self.chaos is None:
             return iter(())
+        if self.chaos.profile == PROGRAMS:
+            return ProgramFaults(self.chaos, seed, self.spec)
         asked = tuple(ask for line in self.lines for ask in requests(line.step))
         if (climate := self.under(seed).climate) is not None:
             return Swarm(self.chaos, climate, seed, self.spec, asked)
@@ -210,9 +218,9 @@ def _first_line(root: Table, line: int) -> int:
     return line + 1 if opening.rstrip().endswith(('"""', "'''")) else line
 
 
-def read_chaos(table: Table, spec: Spec) -> Chaos:
+def read_chaos(table: Table, spec: Spec, usual: Chaos | None = None) -> Chaos:
     """Read the times and kinds of a uniform storm. The caller finishes the table. Raises BadInput."""
-    usual, kinds = Chaos(), kinds_for(spec)
+    usual, kinds = usual or Chaos(), kinds_for(spec)
     only = table.all_of("only", kinds, kinds)
     without = table.all_of("without", kinds, ())
     chaos = Chaos(
@@ -232,16 +240,30 @@ def _storm_of(root: Table, spec: Spec) -> Chaos:
     """The storm of a scenario. A file that has not asked for a profile keeps every value that it states."""
     table, cluster = root.table("chaos"), root.table("cluster")
     stated = tuple(each for each in CHOICES if any(each in place.values for place in (root, cluster, table)))
+    is_for_programs = any(each.kind == PROGRAM for each in spec.services)
+    profile = table.one_of("profile", PROFILE_NAMES, PROGRAMS if is_for_programs else Chaos().profile)
+    if profile == PROGRAMS and not _has_programs(spec):
+        raise table.wrong("profile", NO_PROGRAMS)
+    if table.has("spare") and profile != PROGRAMS:
+        raise table.wrong("spare", f'only the profile "{PROGRAMS}" can spare nodes')
     chaos = replace(
-        read_chaos(table, spec),
-        profile=table.one_of("profile", tuple(PROFILES), Chaos().profile),
+        read_chaos(table, spec, USUAL if profile == PROGRAMS else None),
+        profile=profile,
+        spare=table.all_of("spare", (*spec.nodes, *spec.clients), ()),
         fixed=table.all_of("fixed", CHOICES, ()),
         unfair=table.flag("unfair", False),
     )
     table.finish()
+    if profile == PROGRAMS and not {*chaos.kinds} & {*KINDS}:
+        sentence = f'the profile "{PROGRAMS}" has none of these kinds of fault; it has {", ".join(KINDS)}'
+        raise table.wrong("only" if table.has("only") else "without", sentence)
     if table.has("profile"):
         return chaos
     return replace(chaos, fixed=(*chaos.fixed, *stated, *(("kinds",) if table.has("only") else ())))
+
+
+def _has_programs(spec: Spec) -> bool:
+    return bool(programs_of(spec)) and any(each.kind in HOSTS for each in spec.services)
 
 
 def _expectations(table: Table, checks: tuple[str, ...]) -> Expectations:

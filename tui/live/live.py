@@ -113,11 +113,12 @@ class LiveRun:
         """When the story acts next, as it said before the horizon was raised to that instant."""
         self._open: dict[int, str] = {}
         self.judges = judges or [
-            system_of(each.kind).checking.watcher(session.world, each.name) for each in session.spec.services
+            system_of(each.kind).checking.watcher_in(session.world, each, session.spec.clients)
+            for each in session.spec.services
         ]
         """They report at once if an invariant of a system is broken."""
         for service, judge in zip(session.spec.services, self.judges, strict=True):
-            session.world.add_observer(Watch(judge.observe, service.name))
+            session.world.add_observer(Watch(judge.observe, None if hasattr(judge, "sees_all") else service.name))
         session.world.add_observer(self._count)
         if not defers_host:
             self.pump.run()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import textwrap
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -14,7 +13,7 @@ from typing import NamedTuple
 import tomli_w
 
 from algorithms.machine import counted
-from playground.debug.travel.sharing import as_scenario, named
+from playground.debug.travel.sharing import as_scenario, named, tidied
 from playground.debug.violations import expectations_of, judged, violation
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
@@ -99,7 +98,7 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
     paragraphs = (str(check.violations[0]), seeds + f" It needs{planting}." * bool(plant))
     story = "".join(f"{textwrap.fill(each, 116, break_on_hyphens=False)}\n" for each in paragraphs)
     what = "ends in an exception" if check.name == EXCEPTION else f"breaks {check.name}"
-    text = _tidied(as_scenario(shrinker.best, f"A small run that {what}", shrinker.settle, story))
+    text = tidied(as_scenario(shrinker.best, f"A small run that {what}", shrinker.settle, story))
     if lines := _expectations(shrinker):
         text += lines if "\n[expect]\n" in text else f"\n[expect]\n{lines}"  # It is the last table.
     if output is None:
@@ -122,13 +121,6 @@ def _expectations(shrinker: Shrinker) -> str:
     remark = "  # Once the bug is gone, other requests may be refused." * has_requests
     because = tomli_w.dumps({"because": shrinker.expect.because}) if kept and shrinker.expect.because else ""
     return f"may_fail = {json.dumps(names)}{remark}\n{because}" if names else ""
-
-
-def _tidied(toml: str) -> str:
-    """The same TOML as a person would write it: names on one line, and no needless backslashes in the steps."""
-    head, cluster, tables = toml.rpartition("\n[cluster]\n")
-    tables = re.sub(r'\[\n((?: +"\w+",\n)+)\]', lambda found: f"[{' '.join(found[1].split())[:-1]}]", tables)
-    return re.sub(r'(?<![\\"])\\"', '"', head) + cluster + tables
 
 
 # ---------------------------------------------------------------- the museum

@@ -84,6 +84,13 @@ def as_scenario(run: Recording, title: str, settle: int = Expectations().settle,
     return text.replace("\nseed = ", f"\n# Written by playground {this_release()}{planting}.\nseed = ", 1)
 
 
+def tidied(toml: str) -> str:
+    """The same TOML as a person would write it: names on one line, and no needless backslashes in the steps."""
+    head, cluster, tables = toml.rpartition("\n[cluster]\n")
+    tables = re.sub(r'\[\n((?: +"\w+",\n)+)\]', lambda found: f"[{' '.join(found[1].split())[:-1]}]", tables)
+    return re.sub(r'(?<![\\"])\\"', '"', head) + cluster + tables
+
+
 def settings_tables(spec: Spec) -> dict[str, dict[str, object]]:
     """The tables [cluster] and [workload] of a scenario."""
     spec = hosting().without_transcript(spec) if is_hosted(spec) else spec

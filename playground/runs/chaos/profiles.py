@@ -19,7 +19,7 @@ from algorithms.units import MS, SECOND
 from nodes.dice import Dice
 from playground.io.errors import BadInput
 from playground.runs.chaos.fault_kinds import FaultKind
-from playground.runs.chaos.schedule import UNIFORM, Chaos
+from playground.runs.chaos.schedule import PROGRAMS, UNIFORM, Chaos
 from playground.session.language import write_duration
 from playground.session.language.names import no_such
 from playground.session.plugin.registry import system_of
@@ -47,6 +47,7 @@ PROFILES: dict[str, str] = {
     UNIFORM: "",
 }
 """The kinds that each one draws from; none for all. `membership` adds those of the systems themselves."""
+PROFILE_NAMES = (*PROFILES, PROGRAMS)
 
 OF_THE_LEADER = {
     "kill-leader": "kill", "pause-leader": "pause", "leader-in-minority": "halves", "deaf-leader": "deafen",
@@ -110,8 +111,10 @@ class SwarmDraw(Record, frozen=True, tag="Climate"):
 def with_profile(chaos: Chaos, text: str) -> Chaos:
     """Read a profile with its options, as in `swarm,unfair,fixed=aim,like=7`. Raises BadInput."""
     name, *options = text.split(",")
-    if name not in PROFILES:
-        raise BadInput(no_such("profile", name, list(PROFILES), list(PROFILES)))
+    if name not in PROFILE_NAMES:
+        raise BadInput(no_such("profile", name, list(PROFILE_NAMES), list(PROFILE_NAMES)))
+    if name == PROGRAMS and options:
+        raise BadInput(f'the profile "{PROGRAMS}" has no options')
     known = ["unfair", "like=SEED", *(f"fixed={each}" for each in CHOICES)]
     for each in options:
         if re.fullmatch(r"like=-?[0-9]{1,19}", each):

@@ -38,6 +38,8 @@ from playground.session.spec import Spec
 
 UNIFORM = "uniform"
 """The profile of this module's storm: every kind in every run, on the scenario's own cluster."""
+PROGRAMS = "programs"
+"""The profile for users' programs, which the module of that name generates."""
 
 T = TypeVar("T")
 
@@ -63,6 +65,8 @@ class Chaos(Record, frozen=True):
     """Seeds whose draws are kept for the most part. Each is a variation of the one before."""
     nemesis: Nemesis | None = None
     """If there is one, it makes the partitions of the profile `uniform`."""
+    spare: tuple[str, ...] = ()
+    """Nodes that the profile `programs` never kills."""
 
 
 def kinds_for(spec: Spec) -> tuple[str, ...]:

@@ -21,6 +21,7 @@ from playground.io.errors import BadInput, NothingFails
 from playground.runs.run import check_names
 from playground.runs.scenario import Expectations
 from playground.search.shrinking.attempt import Attempt, Trial
+from playground.session.plugin.registry import PROGRAM
 from playground.session.recording import Recording
 from playground.session.spec import Spec
 
@@ -87,6 +88,8 @@ class Best:
 
     def offer(self, run: Recording, follows_leader: bool = False, same_finding: bool = False) -> bool:
         """Play the run, unless it has been tried, and accept it if it fails; with `same_finding`, in the same words."""
+        if _setting_of_programs(run.spec) != _setting_of_programs(self.attempt.run.spec):
+            return False
         leaders = self.attempt.leaders if follows_leader and not run.spec.draws else {}
         follows, key = any(leaders.values()), _identity(run)
         if key == _identity(self.attempt.run) or key + bytes(follows) in self._tried:
@@ -163,6 +166,11 @@ def _names_in(spec: Spec, names: tuple[str, ...]) -> tuple[str, ...]:
 def _rule(check: CheckResult) -> str:
     """The invariants are one check of many rules, and a finding ends with the source of its own."""
     return check.violations[0].sentence.rpartition("[")[2] if check.name.endswith(INVARIANTS) else check.rule
+
+
+def _setting_of_programs(spec: Spec) -> object:
+    """What must stay if users' programs run. Without its consumer or its brokers, any run loses records."""
+    return (spec.nodes, spec.clients, spec.services) if any(each.kind == PROGRAM for each in spec.services) else None
 
 
 def _identity(run: Recording) -> bytes:

@@ -57,6 +57,8 @@ class Adapter(NamedTuple):
     """Environment variables that tell a program where to connect. Their values are written like `example`."""
     witness: Callable[[str], Witness] | None = None
     """(service): what adds to the report on each client."""
+    durable: Mapping[str, Any] = {}
+    """Further settings with which three or more servers lose nothing that they have acknowledged."""
 
     def environment(self, addresses: Sequence[str]) -> dict[str, str]:
         """The `variables` for servers at these addresses, each of which is `host:port`."""

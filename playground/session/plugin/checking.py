@@ -104,6 +104,10 @@ class Checking:
         """What watches the service's invariants from now on, for the screen."""
         return NoWatcher()
 
+    def watcher_in(self, world: World, service: ServiceSpec, clients: tuple[str, ...]) -> Watcher:
+        """The same, for a watcher that needs the settings. One that has `sees_all` also gets other services' turns."""
+        return self.watcher(world, service.name)
+
     def settling(self, session: Session, service: str) -> Settling:
         """What waits until the service has recovered, once all faults have ended."""
         return AllUp(session, service)

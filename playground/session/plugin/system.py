@@ -64,6 +64,8 @@ class System(FlatSystem, frozen=True, kw_only=True):
 
     adapter: str = ""
     """The module whose `ADAPTER` speaks a real protocol to real clients. Only a cluster with gateways imports it."""
+    client_libraries: tuple[str, ...] = ()
+    """The Python packages that speak that protocol. `playground test` starts the system if a program uses one."""
     earlier_gateway: Mapping[str, Any] = {}
     """Client settings with which its gateways act as they did before these settings existed, for stored runs."""
 

@@ -178,5 +178,6 @@ SYSTEM = System(
         showing=SHOWING,
     ),
     adapter="playground.systems.broker.kafka.adapter",
+    client_libraries=("aiokafka", "kafka"),
     earlier_gateway={"kafka_version": "2.3"},
 )

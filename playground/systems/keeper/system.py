@@ -171,4 +171,5 @@ SYSTEM = System(
         showing=Showing(place=5, workload=replace(DEMO, rate=3, start=200_000), client={"connect_on_demand": True}),
     ),
     adapter="playground.systems.keeper.zookeeper.gateway",
+    client_libraries=("kazoo",),
 )

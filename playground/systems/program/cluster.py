@@ -47,6 +47,7 @@ def complete(table: Table, service: ServiceSpec, spec: Spec) -> Spec:
         if not all(alias := _alias(each)) or alias[1] not in (*spec.nodes, *spec.clients):
             sentence = f'each of "hosts" is a name and its node, like "db: {spec.nodes[0]}", not "{brief(each)}"'
             raise table.table(service.name).wrong("hosts", sentence)
+    table.table(service.name).all_of("ends", (*spec.nodes, *spec.clients), ())
     running = [each for each in spec.clients if getattr(service.client_settings(each), "program", "")]
     if set(running) <= set(spec.gateways) or not any(system_of(each.kind).adapter for each in spec.services):
         return spec

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
@@ -43,6 +43,7 @@ if TYPE_CHECKING:
 
 SLEEP, RETRANSMIT, START, REQUEST = "sleep", "retransmit", "start", "request "
 """The timers. That of a request ends with its id."""
+KEPT_LINES = 40
 
 
 class Durable(Record, frozen=True):
@@ -59,6 +60,8 @@ class ProgramMachine(WallClock):
     def __init__(self, launch: Launch) -> None:
         self.failure = ""
         """What has ended the program, if that was an exception or an exit code other than 0."""
+        self.printed = deque[str](maxlen=KEPT_LINES)
+        """The program's last lines, for the screen."""
         self._launch = launch
         self._role = "running" if launch.arguments else "idle"
         self._uptime, self._now, self._wall = Uptime(), 0, EPOCH
@@ -192,6 +195,7 @@ class ProgramMachine(WallClock):
         match call:
             case calls.Print(rule, line):
                 self._effects.append(Note(line, rule=rule))
+                self.printed.append(line)
             case calls.Store(change):
                 self._journal.add(change)
             case calls.Sync(number):

@@ -21,6 +21,7 @@ from playground.io.input_file import MB, read_bytes
 from playground.io.ranges import TIME, Range
 from playground.io.tables import Table
 from playground.session.own_code import RUN_PROGRAMS
+from playground.systems.program.checks.settings import PromiseSettings, check_promises
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
@@ -35,7 +36,7 @@ MOST_APPROVED = 200
 MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*")
 
 
-class ServerSettings(Record, frozen=True):
+class ServerSettings(PromiseSettings, frozen=True):
     """The programs of the servers, and what holds for all programs of the service."""
 
     program: str = ""
@@ -64,16 +65,22 @@ class ServerSettings(Record, frozen=True):
 
 
 class ClientSettings(Record, frozen=True):
-    """The program of a client. `program`, `env` and `path` are as for servers."""
+    """The program of a client."""
 
     program: str = ""
+    """Its command line, written as for a server."""
     timeout: Microseconds = 2_000_000
     """After this time a request is cancelled, and its outcome is unknown."""
     env: tuple[str, ...] = ()
+    """Environment variables, in addition to those of the service."""
     path: str = ""
+    """The folder in which `-m` looks first; by default that of the scenario."""
 
 
-RANGES = {"compute_limit": Range(100_000, 3_600_000_000), "start": Range(0, TIME.most), "restart": Range(0, TIME.most)}
+RANGES = {
+    "compute_limit": Range(100_000, 3_600_000_000),
+    **dict.fromkeys(("start", "restart", "run_time", "patience"), Range(0, TIME.most)),
+}
 
 
 def compiled(path: str) -> CodeType:
@@ -95,6 +102,7 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
                 "env", f'each of "env" is a name and its value, like "GROUP=billing", not "{brief(each)}"'
             )
     if isinstance(settings, ServerSettings):
+        check_promises(table, settings)
         settings = replace(settings, on=tuple(_exception(table, each, nodes) for each in settings.on))
     settings = replace(settings, program=_located(table, "program", settings.program))
     lines = (settings.program, *(each.partition(": ")[2] for each in getattr(settings, "on", ())))

@@ -27,7 +27,11 @@ from playground.session.plugin.system import (
     Workloads,
 )
 from playground.session.workload import KvWorkload
+from playground.systems.program import checks
 from playground.systems.program.calls import Launch
+from playground.systems.program.checks.checker import PromiseChecker, checker_of
+from playground.systems.program.checks.settling import PromiseSettling
+from playground.systems.program.checks.watcher import ProgramWatcher
 from playground.systems.program.cluster import complete, situated
 from playground.systems.program.machine import ProgramMachine
 from playground.systems.program.no_crash import NO_CRASH, NoCrash, Settling
@@ -99,6 +103,8 @@ class ProgramMessaging(Messaging):
 
 
 class ProgramInspection(Inspection):
+    reporter = "playground.systems.program.status"
+
     def status(self, world: World, service: str) -> tuple[str, ...]:
         views = ((name, world.view(name, service)) for name in world.names)
         return tuple(
@@ -110,18 +116,31 @@ class ProgramInspection(Inspection):
     def section(self, world: World, service: str, ledger: None) -> Section:
         """No check notices a script that ends at once, as one without `trio.run` does. The report shows it."""
         states = self.status(world, service)
-        return Section(service, (", ".join(states) or "no node has a program",), Programs(states))
+        stated = checker.summary() if (checker := checker_of(world, service)) else ""
+        lines = (", ".join(states) or "no node has a program", *filter(None, [stated]))
+        return Section(service, lines, Programs(states))
 
 
 class ProgramChecking(Checking):
-    names = (NO_CRASH, LINEARIZABLE)
+    names = (NO_CRASH, LINEARIZABLE, *checks.NAMES)
     watcher = staticmethod(NoCrash)
-    settling = staticmethod(Settling)
 
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
-        return NoCrash(world, service.name), OneCopy(history)
+        assert isinstance(service.settings, ServerSettings), "These are the system's settings."
+        promises = PromiseChecker(world, service.name, service.settings, clients).attach()
+        return NoCrash(world, service.name), OneCopy(history), promises
+
+    def watcher_in(self, world: World, service: ServiceSpec, clients: tuple[str, ...]) -> ProgramWatcher:
+        assert isinstance(service.settings, ServerSettings), "These are the system's settings."
+        return ProgramWatcher(world, service.name, service.settings, clients)
+
+    def settling(self, session: Session, service: str) -> PromiseSettling:
+        return PromiseSettling(session, service, Settling(session, service))
+
+    def repair_time(self, world: World, service: str) -> int:
+        return checker.longest_wait if (checker := checker_of(world, service)) else 0
 
 
 SYSTEM = System(

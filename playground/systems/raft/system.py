@@ -177,6 +177,7 @@ class RaftFaultModel(LogFaultModel):
 SYSTEM = store_on_a_log(
     "Raft",
     name="raft",
+    client_libraries=("redis",),
     machines=RaftMachines(),
     messaging=RaftMessaging(),
     inspection=RaftInspection("Raft"),

@@ -6,6 +6,7 @@ from playground.systems.program.packets import Ack, Data, Datagram, Fin, Reset, 
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
 from tui.systems.pane import Label, Pane
+from tui.systems.program.tile import tile
 
 LONGEST = 16
 """Characters of a packet's first line."""
@@ -35,4 +36,5 @@ PANE = Pane(
         Reset: Label(Kind.REFUSAL, "RST"),
     },
     legend=(Kind.CLIENT, Kind.ANSWER, Kind.ACK, Kind.REFUSAL, Kind.OTHER),
+    tile=tile,
 )

@@ -29,7 +29,7 @@ from playground.io.terminal import say
 from playground.runs.chaos.fault_kinds import OF_ALL, OF_LEADERS
 from playground.session.language import COMMANDS, QUESTIONS, SELECTORS, STEPS, Form, Question, write_duration
 from playground.session.language.keywords import RESERVED
-from playground.session.plugin.registry import BUILT_IN, system_of
+from playground.session.plugin.registry import BUILT_IN, PROGRAM, system_of
 from playground.session.spec import service_of
 from playground.teaching.lessons.glossary import general_terms
 
@@ -92,7 +92,7 @@ def terms() -> str:
 def settings() -> str:
     """A section for each system, with the settings of its servers and of its clients."""
     shown: dict[type[Record], str] = {}
-    return "\n".join(_settings_of(name, shown) for name in BUILT_IN)
+    return "\n".join(_settings_of(name, shown) for name in (*BUILT_IN, PROGRAM))
 
 
 def _settings_of(system: str, shown: dict[type[Record], str]) -> str:
@@ -121,7 +121,8 @@ def docstrings(record: type[Record]) -> Mapping[str, str]:
     """The docstring below each field. Python does not keep them, so they are read from the source."""
     (definition,) = ast.parse(inspect.getsource(record)).body
     assert isinstance(definition, ast.ClassDef), f"{record} is not a class."
-    return {
+    base = record.__bases__[0]
+    return (dict(docstrings(base)) if issubclass(base, Record) and base.__struct_fields__ else {}) | {
         field.target.id: " ".join(text.value.value.split())
         for field, text in pairwise(definition.body)
         if isinstance(field, ast.AnnAssign) and isinstance(field.target, ast.Name)
@@ -159,7 +160,8 @@ def _amount(number: float, is_time: bool) -> str:
 
 def checks() -> str:
     """A section for each system."""
-    return "\n".join(f"## {system}\n\n{table(('check', 'holds if'), _promises(system))}" for system in BUILT_IN)
+    systems = (*BUILT_IN, PROGRAM)
+    return "\n".join(f"## {system}\n\n{table(('check', 'holds if'), _promises(system))}" for system in systems)
 
 
 def _promises(system: str) -> Iterable[tuple[str, str]]:

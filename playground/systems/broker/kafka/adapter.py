@@ -348,4 +348,5 @@ ADAPTER = Adapter(
     vocabulary=VOCABULARY,
     variables={"KAFKA_BOOTSTRAP_SERVERS": "{addresses}"},
     witness=KafkaWitness,
+    durable={"min_insync_replicas": 2},
 )

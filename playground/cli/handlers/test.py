@@ -1,0 +1,131 @@
+"""The work of `playground test`."""
+
+from __future__ import annotations
+
+import math
+import os
+import shlex
+from typing import Any
+
+from rich.text import Text
+
+from algorithms.machine import counted
+from algorithms.units import SECOND
+from playground.io.console import Report
+from playground.io.errors import BadInput
+from playground.io.escaping import brief, visible
+from playground.io.output_file import Output
+from playground.io.processes import cores
+from playground.io.terminal import tell
+from playground.runs.scenario import Scenario
+from playground.search.sweeps.progress import SweepProgress, span
+from playground.session.language import read_duration
+from playground.session.plugin.registry import PROGRAM, system_of
+from playground.testing.programs.rehearsal import Plan, plan_of
+from playground.testing.programs.report import Row, as_toml, failure_rows, passed_rows
+from playground.testing.programs.search import Search
+from playground.testing.programs.setup import PROMISES, RECORD, Setup, stem_of
+
+SEEDS, ENDLESS = 100, 100_000
+STYLES = {"heading": "bold", "failure": "bold red", "fault": "yellow", "faint": "dim", "success": "bold green", "": ""}
+
+
+def test_programs(options: dict[str, Any]) -> int:
+    """Returns the exit code. Raises BadInput."""
+    setup = _setup(options)
+    stem = stem_of((*setup.programs, setup.server)[0])
+    output = Output("--to", options["to"] or f"{stem}-failure.toml", options["force"], (setup.scenario,))
+    limit = _time("--time", options["time"]) / SECOND if options["time"] else math.inf
+    count = options["seeds"] or (ENDLESS if options["time"] else SEEDS if options["seed"] is None else 1)
+    first = 1 if options["seed"] is None else options["seed"]
+    progress = SweepProgress(math.inf if options["time"] and not options["seeds"] else count, limit)
+    plan = plan_of(setup)
+    _print(_opening(setup, plan))
+    search, is_interrupted = Search(plan.scenario), False
+
+    def goes_on() -> bool:
+        progress.done = search.passed
+        progress.show()
+        return progress.elapsed < limit
+
+    try:
+        search.run(range(first, first + count), options["jobs"] or cores(), goes_on)
+        progress.hide()
+        if search.first is not None and len(search.first.run.interventions) > 1:
+            tell(f"Seed {search.failed_seed} fails after {span(progress.elapsed)}. Shrinking it...")
+        search.shrink()
+    except KeyboardInterrupt:
+        is_interrupted = True
+    finally:
+        progress.hide()
+    code = _conclude(search, plan, output, progress.elapsed, setup.restart is not None)
+    return 130 if is_interrupted else code
+
+
+def _setup(options: dict[str, Any]) -> Setup:
+    if not options["programs"] and not options["server"]:
+        raise BadInput('name the program to test, as in "playground test consumer.py"')
+    same = ("server", "scenario", "services", "nodes", "topics", "input", "env", "restart", "allow", "spare")
+    return Setup(
+        programs=tuple(map(_command_line, options["programs"])),
+        record=options["record"] or RECORD,
+        duration=_time("--duration", options["duration"]) if options["duration"] else None,
+        promises={key: options[key] for key in PROMISES if options[key]},
+        **{key: options[key] for key in same},
+    )
+
+
+def _command_line(argument: str) -> str:
+    """A path may have spaces or backslashes, and people put `python` before a script."""
+    if os.path.isfile(argument):
+        return shlex.quote(argument)
+    first, _, rest = argument.partition(" ")
+    return rest if rest and first in ("python", "python3") else argument
+
+
+def _time(option: str, text: str) -> int:
+    if (time := read_duration(text)) < 1_000:
+        raise BadInput(f"{option} takes a time such as 10s, not {brief(text)}")
+    return time
+
+
+def _opening(setup: Setup, plan: Plan) -> list[Row]:
+    programs = [*setup.programs, *([f"{setup.server} on each server"] if setup.server else [])]
+    return [
+        Row(visible(f"Testing {', '.join(programs)}{_cluster_words(plan.scenario)}, in virtual time."), "heading"),
+        *(Row(f"  {visible(each)}") for each in plan.conclusions),
+    ]
+
+
+def _cluster_words(scenario: Scenario) -> str:
+    systems = (system_of(each.kind) for each in scenario.spec.services)
+    protocols = " and ".join(each.load_adapter().protocol for each in systems if each.adapter)
+    return protocols and f" against {protocols} on {counted(len(scenario.spec.nodes), 'server')}"
+
+
+def _conclude(search: Search, plan: Plan, output: Output, seconds: float, knows_restart: bool) -> int:
+    if search.first is None or search.smallest is None:
+        _print([Row(""), *passed_rows(search, plan, seconds)])
+        return int(search.failed_seed is not None or bool(search.never_true))
+    path = output.path
+    try:
+        output.write(as_toml(search.smallest).encode())
+    except BadInput as error:  # The failure is worth more than its file.
+        path = ""
+        tell(f"playground: {error}")
+    rows = [Row(""), *failure_rows(search.first, search.smallest, path)]
+    is_assertion = AssertionError.__name__ in search.smallest.check.detail
+    if search.smallest.check.name == "no-crash" and search.smallest.faults and not knows_restart and not is_assertion:
+        rows.append(
+            Row("If a supervisor restarts this program, add --restart to look for worse than a crash.", "faint")
+        )
+    elif search.smallest.check.service not in ("", PROGRAM):
+        rows.append(Row(f"If your programs can bear this, add --allow {search.smallest.check.name}.", "faint"))
+    _print(rows)
+    return 1
+
+
+def _print(rows: list[Row]) -> None:
+    console = Report()
+    for text, style in rows:
+        console.print(Text(text, STYLES[style]), soft_wrap=True)

@@ -1,0 +1,75 @@
+"""The command `playground test`. As in `main`, modules are imported only when they are needed."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import click
+
+from playground.cli.commands import a_seed
+from playground.io.ranges import MOST_JOBS, NODES
+
+PATTERN = "PATTERN"
+EPILOG = """\b
+Examples:
+  playground test consumer.py
+  playground test producer.py "consumer.py --group g" --exactly-once \\
+      --acknowledged 'sent (\\S+)' --processed 'shipped (\\S+)'
+
+A PATTERN is a regular expression that is searched in each line of output. Its first group names the record or the lock.
+"""
+
+
+@click.command("test", epilog=EPILOG)
+@click.argument("programs", nargs=-1, metavar="PROGRAM...")
+@click.option("--seeds", type=click.IntRange(1, 100_000), metavar="N", help="How many seeds to try; 100 by default.")
+@click.option("--seed", type=a_seed, metavar="NUMBER", help="Try only this seed, or begin with it.")
+@click.option("--time", metavar="TIME", help="Stop after this much real time, such as 5min.")
+@click.option("--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="Processes; by default one for each core.")
+@click.option("--to", metavar="FILE", help="Where the shrunk failure goes; by default PROGRAM-failure.toml.")
+@click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
+@click.option(
+    "--service",
+    "services",
+    multiple=True,
+    metavar="NAME",
+    help="kafka, zookeeper or redis; by default what the programs import.",
+)
+@click.option("--server", default="", metavar="PROGRAM", help="A program that runs on each server node: n1, n2, ...")
+@click.option("--nodes", type=click.IntRange(1, int(NODES.most)), metavar="N", help="Server nodes; 3 by default.")
+@click.option(
+    "--scenario", default="", metavar="FILE", help="Take the cluster, the steps and the faults from a scenario."
+)
+@click.option("--env", multiple=True, metavar="NAME=VALUE", help="An environment variable for the programs.")
+@click.option("--topic", "topics", multiple=True, metavar="NAME", help="Create this topic before the programs start.")
+@click.option("--input", multiple=True, metavar="TOPIC", help="Produce records to it; by default if no program does.")
+@click.option("--record", metavar="TEXT", help="The value of those records, with {id} for the name of each.")
+@click.option("--duration", metavar="TIME", help="The virtual time in which faults begin.")
+@click.option("--restart/--no-restart", default=None, help="Whether a crash is followed by a restart, or is a failure.")
+@click.option(
+    "--spare", multiple=True, metavar="NODE", help="Never kill this node; a program's is named after its script."
+)
+@click.option("--allow", multiple=True, metavar="CHECK", help="Let this check fail.")
+@click.option("--acknowledged", metavar=PATTERN, help="Says that a record was accepted, and so must be processed.")
+@click.option("--processed", metavar=PATTERN, help="Says that the work for a record is done.")
+@click.option("--exactly-once", is_flag=True, help="No record may be processed twice.")
+@click.option("--in-order", is_flag=True, help="The records of a key must be processed in order.")
+@click.option("--acquired", metavar=PATTERN, help="Says that the program holds a lock, so no other may.")
+@click.option("--released", metavar=PATTERN, help="Says that it no longer does.")
+@click.option("--never", multiple=True, metavar=PATTERN, help="Must not be printed.")
+@click.option("--eventually", multiple=True, metavar=PATTERN, help="Must be printed in every run.")
+@click.option("--sometimes", multiple=True, metavar=PATTERN, help="Must be printed in some run.")
+@click.option("--progress", multiple=True, metavar=PATTERN, help="Must be printed again and again.")
+@click.option("--patience", metavar="TIME", help="How long recovery may take; by default the clients' timeouts decide.")
+def test(**options: Any) -> int:
+    """Test your unchanged Python programs under faults.
+
+    Each PROGRAM is a script, in quotes if it has arguments. It runs in virtual time on a node of its own, and reaches a
+    simulated Kafka, ZooKeeper or Redis at localhost with its real client library. The first failure is shrunk and
+    saved.
+
+    Exit code 0 if all seeds pass, 1 if one fails or a `sometimes` never holds, 130 after Ctrl-C.
+    """
+    from playground.cli.handlers.test import test_programs
+
+    return test_programs(options)

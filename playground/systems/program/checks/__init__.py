@@ -1,0 +1,19 @@
+"""The checks of users' programs. They read the programs' output, so they need nothing else from the runtime.
+
+`statements` turns a line into what it states, `records` and `locks` keep the books, and `disturbances` says how
+long the programs have had to recover.
+"""
+
+PROMISES = {
+    "no-crash": "no program ends with an exception, or with an exit code other than 0",
+    "linearizable": "the results of the clients' functions are possible with a single copy of the data",
+    "always": "every `always` holds, and no line matches a pattern in `never`",
+    "eventually": "every `eventually` comes true, every such pattern is printed, and the programs in `ends` end",
+    "progress": "each sign of progress comes again, unless more is wrong than one dead server",
+    "at-least-once": "every acknowledged record is processed",
+    "at-most-once": "with `exactly_once`, no record is processed twice",
+    "in-order": "with `in_order`, the records of a key are first processed in the order of their acknowledgement",
+    "one-holder": "a lock has one holder at a time, or its holders have different fencing tokens",
+}
+ALWAYS, EVENTUALLY, PROGRESS, AT_LEAST_ONCE, AT_MOST_ONCE, IN_ORDER, ONE_HOLDER = NAMES = tuple(PROMISES)[2:]
+"""The checks of the promises. The first two have checkers of their own."""

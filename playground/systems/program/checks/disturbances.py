@@ -1,0 +1,73 @@
+"""Which faults are in effect, and since when a program has had the chance to recover."""
+
+from __future__ import annotations
+
+from nodes import faults
+from nodes.observation import Booted, Crashed, Injected, Observation
+
+
+class Disturbances:
+    """Follows the faults of a world. `servers` are the nodes of which a minority may be dead without harm."""
+
+    def __init__(self, servers: tuple[str, ...]) -> None:
+        self._servers = servers
+        self._in_effect: set[tuple[str, ...]] = set()
+        self.changed_at = 0
+        """When a fault has last begun or ended (us)."""
+
+    @property
+    def are_over(self) -> bool:
+        return not self._in_effect
+
+    @property
+    def are_bearable(self) -> bool:
+        """Whether nothing is wrong but that a minority of the servers was killed.
+
+        Their ports refuse connections, so a client knows at once. A silent server may hold it up for a whole timeout at
+        each attempt.
+        """
+        dead = [each for each in self._in_effect if each[0] == "killed" and each[1] in self._servers]
+        return len(dead) == len(self._in_effect) and 2 * len(dead) < max(1, len(self._servers))
+
+    @property
+    def dead(self) -> list[str]:
+        return [each for each in self._servers if ("killed", each) in self._in_effect]
+
+    def observe(self, seen: Observation) -> None:
+        match seen:
+            case Injected(_, faults.Calm()) if self.are_over:
+                return
+            case Injected(_, fault):
+                self._follow(fault)
+            case Crashed(_, node):
+                self._in_effect.add(("silent", node))
+            case Booted(_, node):
+                self._in_effect -= {("killed", node), ("silent", node), ("paused", node)}
+            case _:
+                return
+        self.changed_at = seen.at
+
+    def _follow(self, fault: faults.Fault) -> None:
+        match fault:
+            case faults.Calm():
+                self._in_effect.clear()
+            case faults.Heal():
+                self._in_effect = {each for each in self._in_effect if each[0] != "link"}
+            case faults.HealLink(source, target) | faults.Release(source, target):
+                self._in_effect.discard(("link", source, target))
+            case faults.Resume(node):
+                self._in_effect.discard(("paused", node))
+            case faults.Kill(node):
+                self._in_effect.add(("killed", node))
+            case faults.PowerLoss(node):
+                self._in_effect.add(("silent", node))
+            case faults.Pause(node):
+                self._in_effect.add(("paused", node))
+            case faults.Restart() | faults.Skew() | faults.When():
+                pass
+            case _ if isinstance(fault, faults.LinkFault):
+                self._in_effect.add(("link", fault.source, fault.target))
+            case _ if isinstance(fault, faults.NetworkFault):
+                self._in_effect.add(("link",))
+            case _ if not isinstance(fault, faults.MessageFault | faults.TimerFault):
+                self._in_effect.add(("other",))  # It counts until `calm`.

@@ -1,0 +1,64 @@
+"""The records that were acknowledged and processed: is none lost, doubled or out of order?"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from playground.checks.findings import Findings
+from playground.io.escaping import brief
+from playground.systems.program.checks import AT_MOST_ONCE, IN_ORDER
+
+
+class Report(NamedTuple):
+    """Who has said something of a record, and when (us)."""
+
+    node: str
+    at: int
+
+
+class Records:
+    """Adds what it finds at once to `findings`. Whether a record is lost or only late is for the caller to say."""
+
+    def __init__(self, findings: Findings, exactly_once: bool, in_order: bool) -> None:
+        self._findings, self._exactly_once, self._in_order = findings, exactly_once, in_order
+        self.acknowledged: dict[str, Report] = {}
+        self.processed: dict[str, Report] = {}
+        """The first time for each record."""
+        self.waiting: dict[str, Report] = {}
+        """Those that are acknowledged and not processed, oldest first."""
+        self.repeats = 0
+        self._turn: dict[str, int] = {}
+        """By record: how many others were processed before it."""
+        self._follower: dict[str, str] = {}
+        """By record: the next one of its key that the same sender has acknowledged."""
+        self._latest: dict[tuple[object, str | None], str] = {}
+
+    def acknowledge(self, record: str, key: str | None, report: Report, sender: object) -> None:
+        """Only the records of one `sender` have an order: two senders may learn of theirs in either."""
+        if record in self.acknowledged:
+            return
+        self.acknowledged[record] = report
+        if record not in self.processed:  # A consumer can be quicker than the answer to the producer.
+            self.waiting[record] = report
+        if (earlier := self._latest.get((sender, key))) is not None:
+            self._follower[earlier] = record
+            self._compare(earlier)
+        self._latest[sender, key] = record
+
+    def process(self, record: str, report: Report) -> None:
+        if (first := self.processed.get(record)) is not None:
+            self.repeats += 1
+            if self._exactly_once:
+                sentence = f'"{brief(record)}" was processed again; {first.node} had done so at {first.at / 1e6:.3f} s'
+                self._findings.add(AT_MOST_ONCE, sentence, tuple(dict.fromkeys((report.node, first.node))))
+            return
+        self.processed[record], self._turn[record] = report, len(self._turn)
+        self.waiting.pop(record, None)
+        self._compare(record)
+
+    def _compare(self, earlier: str) -> None:
+        later = self._follower.get(earlier, "")
+        if self._in_order and earlier in self._turn and self._turn.get(later, len(self._turn)) < self._turn[earlier]:
+            sentence = f'"{brief(earlier)}" was processed after "{brief(later)}", but was acknowledged before it'
+            nodes = dict.fromkeys(self.processed[each].node for each in (earlier, later))
+            self._findings.add(IN_ORDER, sentence, tuple(nodes))

@@ -1,0 +1,62 @@
+"""The settings with which a scenario states promises for a program that cannot be changed."""
+
+from __future__ import annotations
+
+import re
+
+from algorithms.machine import Microseconds, Record
+from playground.io.escaping import brief
+from playground.io.tables import Table
+
+
+class PromiseSettings(Record, frozen=True, kw_only=True):
+    """A pattern is a regular expression that is searched in each line of output.
+
+    In the patterns of records and locks, the group `id` names the record or the lock; without one, the first group or
+    else the whole match does. `acknowledged` may have a group `key`, and `acquired` a group `token`.
+    """
+
+    acknowledged: str = ""
+    """The pattern of a line that says that a record was accepted."""
+    input: tuple[str, ...] = ()
+    """Topics. The records that the scenario itself produces to them count as acknowledged."""
+    processed: str = ""
+    """The pattern of a line that says that the work for a record is done."""
+    exactly_once: bool = False
+    """No record may be processed twice."""
+    in_order: bool = False
+    """The records of a key must be processed in the order in which they were acknowledged."""
+    acquired: str = ""
+    """The pattern of a line that says that the program holds a lock."""
+    released: str = ""
+    """The pattern of a line that says that it no longer does."""
+    never: tuple[str, ...] = ()
+    """Patterns that no line may match."""
+    eventually: tuple[str, ...] = ()
+    """Patterns that some line of each run must match."""
+    sometimes: tuple[str, ...] = ()
+    """Patterns that some line of some run must match."""
+    progress: tuple[str, ...] = ()
+    """Patterns that must match again and again."""
+    ends: tuple[str, ...] = ()
+    """The nodes whose programs must come to their end."""
+    run_time: Microseconds = 0
+    """How long those take without faults. They get this time in addition to `patience`."""
+    patience: Microseconds = 0
+    """How long programs may take to recover. By default a little more than the longest timeout of their clients."""
+
+
+def check_promises(table: Table, settings: PromiseSettings) -> None:
+    """Raise BadInput for a pattern that is no regular expression, and for settings that lack their counterpart."""
+    for key in ("acknowledged", "processed", "acquired", "released", "never", "eventually", "sometimes", "progress"):
+        given = getattr(settings, key)
+        for pattern in (given,) if isinstance(given, str) else given:
+            try:
+                re.compile(pattern)
+            except (re.error, RecursionError, OverflowError) as error:
+                raise table.wrong(key, f'"{key}": "{brief(pattern)}" is not a regular expression: {error}') from None
+            if not pattern and not isinstance(given, str):
+                raise table.wrong(key, f'"{key}" has an empty pattern, which every line would match')
+    if bool(settings.acquired) != bool(settings.released):
+        key = "acquired" if settings.acquired else "released"
+        raise table.wrong(key, 'a lock needs both patterns, "acquired" and "released"')

@@ -1,0 +1,56 @@
+"""What a line of a program's output states: by a call of `cluster_playground.promises`, or by matching a pattern."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import NamedTuple
+
+from playground.systems.program.checks.settings import PromiseSettings
+
+TEXT = r'"(?:[^"\\]|\\.)*"'
+CALL = re.compile(rf"promise: ([a-z]+)( not)? ({TEXT})(?: ({TEXT}))?$")
+"""It need not begin the line, because the program may have left its own last line open."""
+DETAILS = ("key", "token")
+
+
+class Statement(NamedTuple):
+    """`kind` is the name of the call, or `acquired` or `released`. `detail` is a key, a token or an explanation."""
+
+    kind: str
+    subject: str
+    holds: bool = True
+    detail: str | None = None
+
+
+class LineReader:
+    """Reads lines by the patterns in `settings`."""
+
+    def __init__(self, settings: PromiseSettings) -> None:
+        kinds = ("acknowledged", "processed", "acquired", "released")
+        self._of_things = [(kind, re.compile(text)) for kind in kinds if (text := getattr(settings, kind))]
+        kinds = ("never", "eventually", "sometimes", "progress")
+        self._of_lines = [(kind, re.compile(text)) for kind in kinds for text in getattr(settings, kind)]
+
+    def read(self, line: str) -> Iterator[Statement]:
+        if call := CALL.search(line):
+            with suppress(ValueError):
+                yield Statement(call[1], json.loads(call[3]), not call[2], call[4] and json.loads(call[4]))
+            line = line[: call.start()]
+        for kind, pattern in self._of_things if line else ():
+            # A line that names a record twice has still processed it only once.
+            yield from dict.fromkeys(_about(kind, each) for each in pattern.finditer(line) if each[0])
+        for kind, pattern in self._of_lines if line else ():
+            if pattern.search(line):
+                yield Statement("printed" if kind == "eventually" else kind, pattern.pattern, True, line)
+
+
+def _about(kind: str, match: re.Match[str]) -> Statement:
+    named = match.groupdict()
+    taken = [match.re.groupindex[each] for each in DETAILS if each in named]
+    groups = (each for number, each in enumerate(match.groups(), 1) if number not in taken and each is not None)
+    # The two patterns of a lock match different words, so without a group they mean the only lock that there is.
+    whole = "" if kind in ("acquired", "released") else match[0]
+    return Statement(kind, named.get("id") or next(groups, whole), True, named.get("key", named.get("token")))

@@ -1,0 +1,150 @@
+"""The marker `simulated`: a plain test, async or blocking, runs as a program on a node of its own."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import os
+import re
+import shlex
+import time
+import zlib
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote
+
+import msgspec
+import pytest
+
+from playground.io.errors import BadInput, nearest
+from playground.io.folders import state_folder
+from playground.io.output_file import replace
+from playground.session.language import read_duration
+from playground.testing.programs import function
+from playground.testing.programs.rehearsal import plan_of
+from playground.testing.programs.report import as_toml, failure_rows, passed_rows
+from playground.testing.programs.search import Search
+from playground.testing.programs.setup import PROMISES, Setup
+
+NODE = "test"
+USUAL_SEEDS = 20
+LISTS = ("services", "topics", "input", "env", "allow", "spare", "never", "eventually", "sometimes", "progress")
+OTHERS = {"server": str, "scenario": str, "record": str, "duration": str, "nodes": int, "restart": bool}
+KNOWN = tuple(dict.fromkeys(("seeds", *OTHERS, *LISTS, *PROMISES)))
+TMP_PATH = "/tmp/simulated-test"
+"""`tmp_path` on the node's own disk. pytest's folder has a new name each time, and a run must not depend on that."""
+
+
+def call(item: pytest.Function, marker: pytest.Mark) -> None:
+    """Run the test under each seed, and fail with the report on the first that breaks it."""
+    began, option = time.monotonic(), item.config.option
+    try:
+        seeds = _seeds(marker.kwargs.get("seeds", USUAL_SEEDS), option)
+        plan = plan_of(_setup(item, marker))
+        search = Search(plan.scenario)
+        search.run(seeds, jobs=1)
+        search.shrink(option.chaos_shrink)
+    except BadInput as error:
+        raise pytest.fail.Exception(f"{item.originalname}: {error}", pytrace=False) from None
+    if search.first is not None and search.smallest is not None:
+        rows = list(failure_rows(search.first, search.smallest, _save(item, as_toml(search.smallest))))
+        again = f"pytest {shlex.quote(item.config.cwd_relative_nodeid(item.nodeid))} --chaos-seed {search.failed_seed}"
+        text = "\n".join((*(each.text for each in rows), f"Its seed:   {again}"))
+        pytest.fail(text.replace(f"{function.__name__} has failed", f"{item.originalname} has failed"), pytrace=False)
+    if search.failed_seed is not None or (search.never_true and option.chaos_seed is None):
+        rows = list(passed_rows(search, plan, time.monotonic() - began))
+        pytest.fail("\n".join(each.text for each in rows if each.style != "success"), pytrace=False)
+
+
+def _seeds(given: object, option: Any) -> list[int]:
+    seeds = range(1, given + 1) if type(given) is int else given
+    if not isinstance(seeds, range | list | tuple) or {*map(type, seeds)} != {int}:
+        raise BadInput("write the seeds as in simulated(seeds=50) or simulated(seeds=[7, 19])")
+    if option.chaos_seed is not None:
+        return [option.chaos_seed]
+    return list(range(1, option.chaos_seeds + 1) if option.chaos_seeds else seeds)
+
+
+def _setup(item: pytest.Function, marker: pytest.Mark) -> Setup:
+    given = {key: _checked(key, value) for key, value in marker.kwargs.items() if key != "seeds"}
+    if not all(isinstance(each, str | Path) for each in marker.args):
+        raise BadInput('name the programs that run beside the test as in simulated("consumer.py")')
+    for key in {"server", "scenario"} & {*given}:
+        given[key] = _beside(item.path, given[key], is_line=key == "server")
+    if "duration" in given:
+        given["duration"] = read_duration(given["duration"])
+    promises = {key: given.pop(key) for key in PROMISES if key in given}
+    name = ".".join((*([item.cls.__qualname__] if item.cls else []), item.originalname))
+    test = shlex.join(("-m", function.__name__, _shown(item.path), item.module.__name__, name, _arguments(item)))
+    setup = Setup(
+        programs=(test, *(_beside(item.path, each) for each in marker.args)),
+        names=(NODE,),
+        imports_of=(str(item.path),),
+        **given,
+    )
+    node = next(iter(setup.program_nodes()))
+    return msgspec.structs.replace(setup, promises=promises | {"ends": [node]}, spare=(node, *setup.spare))
+
+
+def _checked(key: str, value: Any) -> Any:
+    if key not in KNOWN:
+        raise BadInput(f'simulated has no setting "{key}"{nearest(key, KNOWN) or "; there are " + ", ".join(KNOWN)}')
+    if key == "env" and isinstance(value, dict):
+        return tuple(f"{name}={each}" for name, each in value.items())
+    if key in LISTS:
+        found = (value,) if isinstance(value, str) else value
+        if not isinstance(found, list | tuple) or not all(isinstance(each, str) for each in found):
+            raise BadInput(f'"{key}" must be a text or a list of texts')
+        return tuple(found)
+    if key in OTHERS and type(value) is not OTHERS[key]:
+        kind = {str: "a text", int: "a whole number", bool: "True or False"}[OTHERS[key]]
+        raise BadInput(f'"{key}" must be {kind}')
+    return value
+
+
+def _beside(file: Path, given: str | Path, is_line: bool = True) -> str:
+    """The path or command line, in which a file next to the test is found from the working folder."""
+    if (path := file.parent / given).is_file():
+        return shlex.quote(_shown(path)) if is_line else _shown(path)
+    script, _, rest = str(given).partition(" ")
+    return f"{shlex.quote(_shown(path))} {rest}" if (path := file.parent / script).is_file() else str(given)
+
+
+def _shown(path: Path) -> str:
+    return (path.relative_to(here) if path.is_relative_to(here := Path.cwd()) else path).as_posix()
+
+
+def _arguments(item: pytest.Function) -> str:
+    """The values of its fixtures and parameters. They must be plain, because the test runs in another process."""
+    found: dict[str, object] = {}
+    for name in (each for each in inspect.signature(item.obj).parameters if each in item.funcargs):
+        value = item.funcargs[name]
+        if isinstance(value, Path):
+            found[name] = function.PATH, TMP_PATH if name == "tmp_path" else os.fspath(value)
+            continue
+        with suppress(ValueError, SyntaxError):
+            if ast.literal_eval(repr(value)) == value:
+                found[name] = value
+                continue
+        raise BadInput(
+            f'"{name}" is of type {type(value).__name__}, and a simulated test runs in a process of its own; '
+            "give it only texts, numbers, paths and collections of them, and create other things inside the test"
+        )
+    return quote(repr(found), safe="")  # Or `{node}` and `$HOME` in a value would be replaced.
+
+
+def _save(item: pytest.Function, toml: str) -> str:
+    """Returns the path, or an empty text if the file cannot be written."""
+    config, name = item.config, re.sub(r"\W+", "-", item.name)[:100].strip("-")
+    try:
+        if config.option.chaos_reports:
+            folder = Path(config.invocation_params.dir, config.option.chaos_reports)
+        else:
+            folder = config.cache.mkdir("chaos") if hasattr(config, "cache") else state_folder() / "chaos"
+        folder.mkdir(parents=True, exist_ok=True)
+        path = folder / f"{name}-{zlib.crc32(item.nodeid.encode()):08x}.toml"
+        replace(str(path), toml.encode())
+    except OSError:
+        return ""
+    return _shown(path)

@@ -1,0 +1,193 @@
+"""Runs the programs without faults, to learn what the user has not said.
+
+It shows which programs end by themselves, which topics they read that nobody writes, and how they say that they have
+processed a record. Each conclusion is told, so that the user can correct it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from algorithms.units import MS, SECOND
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.runs.run import LOOK, Run
+from playground.runs.scenario import Scenario
+from playground.session.language import write_duration
+from playground.session.plugin.registry import PROGRAM
+from playground.testing.programs.setup import OPERATOR, RECORDS, Setup, scenario_of
+from playground.testing.programs.transcript import Printed, Transcript
+
+HORIZON = 30 * SECOND
+"""A program that has not ended by then is taken for a service, which runs until it is stopped."""
+LONGEST = 600 * SECOND
+"""The same for a program that is known to end."""
+QUIET = 3 * SECOND
+"""After this long, a consumer has subscribed to its topics, or has processed its input."""
+NAME = r"record-\d+"
+CALL = "promise: "
+"""Begins the line that a call of `cluster_playground.promises` prints."""
+PATTERNS = ("acknowledged", "processed", "acquired", "released")
+NO_PROMISES = ("ends", "patience")
+
+
+class Plan(NamedTuple):
+    """The scenario to try under many seeds, and sentences about what was concluded."""
+
+    scenario: Scenario
+    conclusions: tuple[str, ...]
+    has_promises: bool = True
+    """Whether anything about the programs is checked besides that they do not crash."""
+
+
+class Rehearsal:
+    """A run without faults, which is not checked."""
+
+    def __init__(self, setup: Setup) -> None:
+        self._setup, transcript = setup, Transcript()
+        self.lines = transcript.lines
+        self.ended: dict[str, int] = {}
+        """By node: when its program has ended, also by failing. A run must not stop before it gets that far."""
+        self.has_crashed = False
+        with Run.guarded(scenario_of(setup, with_faults=False), observers=(transcript.watch,)) as self._run:
+            self._world = self._run.session.world
+            self._play()
+
+    def _play(self) -> None:
+        setup, nodes = self._setup, list(self._setup.program_nodes())
+        must_end = setup.promises.get("ends", ())
+        longest = setup.start + max(LONGEST if must_end else HORIZON, 2 * (setup.duration or 0))
+        while (now := self._world.now) < longest:
+            self._run.play_to(now + LOOK)
+            roles = {node: getattr(self._world.view(node, PROGRAM), "role", "") for node in self._world.names}
+            for node, role in roles.items():
+                if role == "ended" or (role == "failed" and not setup.restart):
+                    self.ended.setdefault(node, now + LOOK)
+            self.has_crashed = "failed" in roles.values() and not setup.restart
+            if self.has_crashed or (nodes and all(each in self.ended for each in must_end or nodes)):
+                return
+            if not must_end and (now > setup.window.stop + QUIET if setup.input else self._waits_for_input(now)):
+                return
+
+    def _waits_for_input(self, now: int) -> bool:
+        """A producer among the programs may be slow to start, so only programs that are alike are not waited for."""
+        alike = len({*self._setup.programs}) == 1
+        return alike and not self._setup.scenario and now > self._setup.start + QUIET and bool(self.unwritten_topics())
+
+    def topics(self) -> list[str]:
+        """Those that exist, also because a program has asked for them."""
+        session = self._run.session
+        systems = ((each.name, session.system(each.name)) for each in session.spec.services)
+        return [topic for name, each in systems for topic in each.inspection.completions(self._world, name, "TOPIC")]
+
+    def unwritten_topics(self) -> list[str]:
+        written = {each.key for each in self._run.operations if each.f in ("produce", "transact")}
+        return [each for each in self.topics() if each not in written]
+
+    def has_called(self, name: str = "") -> bool:
+        """Whether a program has called this function of `promises`, or any."""
+        return any(f"{CALL}{name}" in each.text for each in self.lines)
+
+
+def plan_of(setup: Setup) -> Plan:
+    """Raises BadInput."""
+    if "{id}" not in setup.record:
+        raise BadInput(
+            f'a record needs {{id}} where its name goes, as in "order {{id}}", unlike "{brief(setup.record)}"'
+        )
+    first, said = Rehearsal(setup), list[str]()
+    is_waiting = (
+        not {*setup.program_nodes()} <= {*first.ended} and not first.has_crashed and not setup.promises.get("ends")
+    )
+    if is_waiting and not setup.input and not setup.scenario and (topics := first.unwritten_topics()):
+        setup = replace(setup, input=tuple(topics))
+        first = Rehearsal(setup)
+    promises = dict(setup.promises)
+    if setup.input:
+        example = setup.record.replace("{id}", "record-1")
+        said.append(f"{OPERATOR} produces {RECORDS} records to {' and '.join(setup.input)}, like {example}.")
+        said += _input_promise(first, promises, setup)
+    if not first.has_crashed:
+        _refuse_silent_patterns(first, setup)
+    has_promises = first.has_called() or any(value for key, value in promises.items() if key not in NO_PROMISES)
+    setup = replace(setup, promises=promises)
+    setup = _until_the_end(setup, first, said) if first.ended else _until_stopped(setup, has_promises, said)
+    return Plan(scenario_of(setup, with_faults=True), tuple(said), has_promises)
+
+
+def _until_the_end(setup: Setup, run: Rehearsal, said: list[str]) -> Setup:
+    """The programs that have ended must end in every run, and faults come while they work."""
+    took = max(run.ended.values()) - setup.start
+    if not run.has_crashed:
+        ended = " and ".join(sorted(run.ended))
+        said.append(f"Without faults, {ended} ended within {took / SECOND:.1f} s. That must happen in every run.")
+    ends = [*dict.fromkeys((*setup.promises.get("ends", ()), *run.ended))]
+    is_timed = setup.duration or setup.input or setup.scenario
+    return replace(
+        setup,
+        promises={**setup.promises, "ends": ends, "run_time": write_duration(took)},
+        duration=setup.duration if is_timed else max(took - LOOK // 2, 10 * MS),
+    )
+
+
+def _until_stopped(setup: Setup, has_promises: bool, said: list[str]) -> Setup:
+    """Most services leave a lost connection to their supervisor. Such a crash would hide what they do to their data."""
+    if not setup.input and not setup.scenario:
+        said.append(f"No program ends by itself, so each run has {len(setup.window) / SECOND:g} s of faults.")
+    if setup.restart is None and has_promises and not setup.promises.get("ends"):
+        said.append("A program that crashes is started again, as by a supervisor.")
+        return replace(setup, restart=True)
+    return setup
+
+
+def _input_promise(run: Rehearsal, promises: dict[str, object], setup: Setup) -> Iterator[str]:
+    """Add the promise that the input is processed, if it can be seen when it is."""
+    if not promises.get("processed") and not run.has_called("processed"):
+        if (found := processed_pattern(run.lines, setup.record)) is None:
+            if run.has_crashed:
+                yield "If the programs expect other records, give an example with --record."
+            else:
+                yield "No line of output names a record, so a loss goes unnoticed; call promises.processed."
+            return
+        promises["processed"] = found[0]
+        yield f"A record counts as processed at a line like: {brief(found[1], 100)}"
+    promises["input"] = setup.input
+
+
+def processed_pattern(lines: list[Printed], record: str) -> tuple[str, str] | None:
+    """A pattern for the last line that names each record, and an example; None if no line names any.
+
+    A program may say "got record-1" and later "shipped record-1". The pattern then asks for the word "shipped".
+    """
+    naming: dict[str, list[str]] = {}
+    for line in lines:
+        for name in dict.fromkeys(re.findall(NAME, line.text)):
+            naming.setdefault(name, []).append(line.text)
+    if not naming:
+        return None
+    last = [each[-1] for each in naming.values()]
+    elsewhere = _words(" ".join((record, "record", *(text for each in naming.values() for text in each[:-1]))))
+    telling = [word for word in _words(last[0]) if word not in elsewhere and all(word in _words(each) for each in last)]
+    if not telling or any(len({*re.findall(NAME, each)}) > 1 for each in last):
+        return NAME, last[0]
+    word = max(telling, key=lambda each: (not each.isupper(), len(each)))  # Not the level of a logger.
+    is_before = last[0].index(word) < last[0].index("record-")
+    return (f"{word}.*?({NAME})" if is_before else f"({NAME}).*{word}"), last[0]
+
+
+def _words(text: str) -> list[str]:
+    return re.findall(r"\b[A-Za-z]{2,}\b", text)
+
+
+def _refuse_silent_patterns(run: Rehearsal, setup: Setup) -> None:
+    """A pattern with a typing error would make a check pass for ever."""
+    printed = [each.text for each in run.lines if each.by_program]
+    for key in PATTERNS:
+        pattern = setup.promises.get(key)
+        if pattern and not any(re.search(pattern, each) for each in printed):
+            example = f'the last one is "{brief(printed[-1], 100)}"' if printed else "the programs print nothing"
+            raise BadInput(f'without faults, no line matches the pattern of {key}, "{brief(pattern)}"; {example}')

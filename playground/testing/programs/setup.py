@@ -1,0 +1,235 @@
+"""What a user says about a test of programs, and the scenario that follows from it."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import tomli_w
+
+from algorithms.units import MS, SECOND
+from playground.io.errors import BadInput, nearest
+from playground.io.escaping import brief, visible
+from playground.io.fresh.libraries import libraries_of
+from playground.io.input_file import read_text
+from playground.io.notices import warn
+from playground.io.tables import read_toml
+from playground.runs.chaos.programs import USUAL
+from playground.runs.scenario import Scenario, built_in, load, read_scenario
+from playground.runs.titles import source_of
+from playground.serving.cluster import NODES, SETTLE, for_real_clients, served_scenario
+from playground.session.language import write_duration
+from playground.session.language.grammar import is_bare
+from playground.session.language.names import IT
+from playground.session.language.quoting import write_value
+from playground.session.plugin.registry import PROGRAM, names, system_of
+from playground.session.recording import cluster_table
+from playground.session.spec import LONGEST_NAME
+
+OPERATOR = "admin"
+"""The client that creates topics and produces the input."""
+READY = 1_500 * MS
+"""By then the servers have elected their leaders, and the programs start."""
+JOINED = 2 * SECOND
+"""This much later a consumer has joined its group, and the input begins."""
+RECORD = '{"id": "{id}"}'
+RECORDS = 40
+KEYS = 6
+BURSTS = (1, 3, 1, 5)
+"""Records arrive in bursts, because many bugs need a batch of several."""
+RESTART = 1 * SECOND
+PROMISES = (
+    "acknowledged", "processed", "exactly_once", "in_order", "acquired", "released", "never", "eventually", "sometimes",
+    "progress", "patience",
+)  # fmt: skip
+"""The settings of the programs' service that a user can state."""
+
+
+class Setup(msgspec.Struct, frozen=True, kw_only=True):
+    """Times are microseconds."""
+
+    programs: tuple[str, ...] = ()
+    """Command lines, each for a client node of its own."""
+    server: str = ""
+    """The command line of a program that runs on every server node."""
+    scenario: str = ""
+    """A scenario whose cluster, steps and faults take the place of the usual ones."""
+    services: tuple[str, ...] = ()
+    """Systems or their protocols. By default, those whose client libraries the programs import."""
+    nodes: int | None = None
+    topics: tuple[str, ...] = ()
+    """Created before the programs start."""
+    input: tuple[str, ...] = ()
+    """Topics that are fed with records."""
+    record: str = RECORD
+    """The value of such a record, in which `{id}` stands for its name."""
+    duration: int | None = None
+    """For how long faults begin and input arrives."""
+    env: tuple[str, ...] = ()
+    restart: bool | None = None
+    """Whether a program that crashes is started again. Only a failed `assert` then fails the test."""
+    allow: tuple[str, ...] = ()
+    """Checks that may fail."""
+    spare: tuple[str, ...] = ()
+    """Nodes that are never killed."""
+    promises: Mapping[str, Any] = {}
+    """Further settings of the programs' service, as a scenario has them."""
+    names: tuple[str, ...] = ()
+    """The nodes of the first programs. The others are named after their scripts."""
+    imports_of: tuple[str, ...] = ()
+    """Further files whose imports choose the services."""
+
+    @property
+    def start(self) -> int:
+        """When the programs start."""
+        return READY if self.scenario or self.systems() else 0
+
+    @property
+    def window(self) -> range:
+        """When faults begin and input arrives."""
+        begin = self.start + JOINED * bool(self.input)
+        return range(begin, begin + (self.duration or USUAL.duration))
+
+    def systems(self) -> tuple[str, ...]:
+        """The systems to run beside the programs. Raises BadInput."""
+        if self.services:
+            return tuple(dict.fromkeys(map(_system, self.services)))
+        scripts = (_script(each) for each in (*self.programs, self.server) if each)
+        used = {name.partition(".")[0] for each in (*scripts, *self.imports_of) for name in libraries_of(each)}
+        return tuple(each for each in names() if used & {*system_of(each).client_libraries}) if used else ()
+
+    def program_nodes(self) -> dict[str, str]:
+        """The command line of each program, by the name of its node."""
+        # The steps of a scenario for real clients name its gateways, so the programs run there.
+        given = (load(self.scenario).spec.gateways if self.scenario else ()) or self.names
+        stems = [*given, *map(stem_of, self.programs[len(given) :])][: len(self.programs)]
+        found: dict[str, str] = {}
+        for stem, line in zip(stems, self.programs, strict=True):
+            is_free = stems.count(stem) == 1 and is_bare(stem) and stem not in (IT, OPERATOR, PROGRAM, *names())
+            numbered = (f"{stem}{'_' * stem[-1].isdigit()}{number}" for number in range(1, 2 * len(stems) + 1))
+            found[stem if is_free else next(each for each in numbered if each not in (*found, *stems))] = line
+        return found
+
+
+def scenario_of(setup: Setup, with_faults: bool) -> Scenario:
+    """Raises BadInput."""
+    tables = _given_tables(setup) if setup.scenario else _usual_tables(setup)
+    cluster, nodes = tables["cluster"], setup.program_nodes()
+    cluster["clients"] = [*dict.fromkeys((*cluster["clients"], *nodes))]
+    cluster["services"] = [*cluster["services"], PROGRAM]
+    cluster[PROGRAM] = {
+        "program": setup.server,
+        "client": {node: {"program": line} for node, line in nodes.items()},
+        "env": setup.env,
+        "start": write_duration(setup.start),
+        "restart": write_duration(RESTART if setup.restart else 0),
+        **setup.promises,
+    }
+    allowed = (*setup.allow, *["steps"] * (with_faults and bool(setup.input)))
+    expect = tables.get("expect", {})
+    tables["expect"] = {
+        "settle": expect.get("settle", write_duration(SETTLE)),
+        "may_fail": [*expect.get("may_fail", ()), *allowed],
+    }
+    if not with_faults:
+        tables.pop("chaos", None)
+    elif "chaos" in tables and setup.spare:
+        tables["chaos"] |= {"spare": setup.spare}
+    where = "the test"
+    try:
+        return read_scenario(tomli_w.dumps(tables), PROGRAM, where)
+    except (TypeError, BadInput) as error:  # The line is one of a text that nobody has seen.
+        raise BadInput(re.sub(rf'^{where}(, line \d+(, column \d+)?)?: ("program": )?', "", str(error))) from None
+
+
+def _usual_tables(setup: Setup) -> dict[str, Any]:
+    cluster: dict[str, Any] = {"nodes": setup.nodes or (NODES if setup.server else 1), "services": []}
+    if systems := setup.systems():
+        spec = served_scenario(systems, setup.nodes, (), warn).spec
+        cluster = {key: value for key, value in cluster_table(spec).items() if key != "gateways"}
+        for each in systems if len(spec.nodes) >= NODES else ():
+            cluster[each] |= system_of(each).load_adapter().durable
+    elif setup.topics or setup.input:
+        raise BadInput("no program imports a client of Kafka, so there are no topics; add --service kafka")
+    window = setup.window
+    steps = list(_topic_steps(setup))
+    last = window.start + _arrivals(setup)[-1] if setup.input else READY - 300 * MS if setup.topics else 0
+    return {
+        "title": "Random faults",
+        "steps": "\n".join((*steps, f"wait {write_duration(window.stop - last)}")),
+        "cluster": cluster | {"clients": [OPERATOR] if systems else []},
+        "chaos": {"start": write_duration(window.start), "duration": write_duration(len(window))},
+    }
+
+
+def _given_tables(setup: Setup) -> dict[str, Any]:
+    for option in ("services", "nodes", "topics", "input", "duration"):
+        if getattr(setup, option):
+            raise BadInput(f"a scenario has its own cluster and steps, so it cannot be given {option} as well")
+    path = setup.scenario
+    spec = load(path).spec
+    if any(PROGRAM in (each.name, each.kind) for each in spec.services):
+        raise BadInput(f'{visible(path)} has programs of its own; "playground sweep {visible(path)}" tries it')
+    tables = read_toml(source_of(path) if path in built_in() else read_text(path), path).values
+    return tables | {"cluster": cluster_table(for_real_clients(spec, only_limits=True))}
+
+
+def _topic_steps(setup: Setup) -> Iterator[str]:
+    for topic in dict.fromkeys((*setup.topics, *setup.input)):
+        yield f"at {write_duration(READY - 300 * MS)} topic create {write_value(topic)}"
+    for number, offset in enumerate(_arrivals(setup) if setup.input else (), 1):
+        topic, value = setup.input[number % len(setup.input)], setup.record.replace("{id}", f"record-{number}")
+        at = write_duration(setup.window.start + offset)
+        yield f"at {at} produce {write_value(topic)} key-{number // 2 % KEYS + 1} {write_value(value)}"
+
+
+def _arrivals(setup: Setup) -> list[int]:
+    """When each record of the input arrives, from the start of the window."""
+    bursts = BURSTS * (RECORDS // sum(BURSTS))
+    gap = len(setup.window) // len(bursts) // MS * MS
+    return [place * gap for place, size in enumerate(bursts) for _ in range(size)]
+
+
+def _system(word: str) -> str:
+    """A system that speaks to real clients, by its own name, its protocol's or a client library's."""
+    speaking = [each for each in names() if system_of(each).adapter]
+    if word in speaking:
+        return word
+    known = {library: each for each in speaking for library in system_of(each).client_libraries}
+    if word.lower() not in known:
+        for each in dict.fromkeys(known.values()):
+            known[system_of(each).load_adapter().protocol.lower()] = each
+    if word.lower() not in known:
+        hint = nearest(word, (*speaking, *known)) or f"; there are {', '.join(speaking)}"
+        raise BadInput(f'there is no service "{brief(word)}" that a program could connect to{hint}')
+    return known[word.lower()]
+
+
+def _words(line: str) -> list[str]:
+    try:
+        words = shlex.split(line)
+    except ValueError as error:
+        raise BadInput(f'"{brief(line)}" is no command line: {str(error).lower()}') from None
+    if not words or words == ["-m"]:
+        raise BadInput('name a Python script, perhaps with its arguments, as in "consumer.py --group g"')
+    return words
+
+
+def _script(line: str) -> str:
+    first, *rest = _words(line)
+    if first != "-m":
+        return first.partition("::")[0]
+    path = rest[0].replace(".", os.sep)
+    return f"{path}.py" if os.path.isfile(f"{path}.py") else os.path.join(path, "__main__.py")
+
+
+def stem_of(line: str) -> str:
+    """A name for the program with this command line that a node can have. Raises BadInput."""
+    path = Path(_script(line))
+    stem = re.sub(r"\W+", "_", path.parent.name if path.stem == "__main__" else path.stem, flags=re.ASCII).strip("_")
+    return (stem if stem[:1].isalpha() and not re.fullmatch(r"[nc]\d+", stem) else f"app_{stem}")[: LONGEST_NAME - 4]

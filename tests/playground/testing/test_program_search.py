@@ -1,0 +1,231 @@
+"""`playground test` and the marker `simulated` find a program's bug, shrink it, and pass the corrected program."""
+
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from playground.cli.main import _main
+from playground.io.errors import BadInput
+from playground.runs.chaos.programs import USUAL
+from playground.runs.run import Run
+from playground.runs.scenario import load, read_scenario
+from playground.search.shrinking.shrinker import Shrinker
+from playground.testing.programs.rehearsal import processed_pattern
+from playground.testing.programs.setup import RECORD, Setup, scenario_of
+from playground.testing.programs.transcript import Printed
+
+EXAMPLES = Path(__file__).parents[3] / "examples"
+FOREVER = "import time\nwhile True:\n    print('tick')\n    time.sleep(0.5)\n"
+NUMBERS = ("--processed", r"issued (\d+)", "--exactly-once")
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    shutil.copytree(EXAMPLES / "programs", tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
+    return tmp_path
+
+
+@pytest.fixture
+def command(capsys):
+    def run(*arguments):
+        code = _main(["test", "--jobs", "1", *map(str, arguments)])
+        captured = capsys.readouterr()
+        return code, captured.out + captured.err
+
+    return run
+
+
+def faults_in(report):
+    return int(re.search(r"It takes (\d+) fault", report)[1])
+
+
+def test_a_missing_fsync_is_found_and_the_saved_failure_passes_once_it_is_corrected(command, folder):
+    code, report = command("outbox.py")
+    assert (code, faults_in(report)) == (1, 1)
+    assert "breaks at-least-once" in report
+    assert "power-loss outbox" in report
+    assert _main(["run", "outbox-failure.toml"]) == 1
+    shutil.copy("outbox_fixed.py", "outbox.py")
+    assert _main(["run", "outbox-failure.toml"]) == 0
+
+
+def test_a_script_is_played_to_its_last_line_however_late_that_fails(command, folder):
+    (folder / "late.py").write_text("import json, time\ntime.sleep(20)\njson.loads('')\n")
+    code, report = command("late.py")
+    assert code == 1
+    assert "It fails without any fault." in report
+    assert 'late.py", line 3' in report
+    assert "decoder.py" not in report
+
+
+def test_a_sometimes_that_no_seed_reaches_fails_the_search(command, folder):
+    (folder / "ticks.py").write_text(FOREVER)
+    code, report = command("ticks.py", "--seeds", 2, "--sometimes", "tick", "--sometimes", "tock")
+    assert code == 1
+    assert 'sometimes "tick" was true in 2 runs' in report
+    assert 'sometimes "tock" was true in no run' in report
+
+
+def test_a_crash_that_a_restart_has_covered_is_still_told(command, folder):
+    (folder / "ticks.py").write_text("import time\nprint('tick')\ntime.sleep(1)\nraise OSError('no route')\n")
+    code, report = command("ticks.py", "--seeds", 1, "--restart", "--progress", "tick")
+    assert code == 0
+    assert "A program crashed in 1 run. First: OSError: no route" in report
+
+
+@pytest.mark.parametrize(
+    ("arguments", "sentence"),
+    [
+        ((), "name the program to test"),
+        (("outbx.py",), 'there is no script "outbx.py"; did you mean "outbox.py"?'),
+        (("outbox.py 'open",), "is no command line"),
+        (("outbox.py", "--service", "kafak"), 'did you mean "kafka"?'),
+        (("outbox.py", "--processed", "("), "is not a regular expression"),
+        (("outbox.py", "--processed", "shiped"), 'no line matches the pattern of processed, "shiped"'),
+        (("outbox.py", "--record", "order"), "a record needs {id}"),
+        (("outbox.py", "--input", "orders"), "--service kafka"),
+        (("outbox.py", "--allow", "no-crush"), 'did you mean "no-crash"?'),
+        (("outbox.py", "--spare", "inbox"), 'did you mean "outbox"?'),
+        (("outbox.py", "--to", "outbox.py"), "--force"),
+    ],
+)
+def test_a_mistake_gets_one_sentence(command, arguments, sentence):
+    code, report = command(*arguments)
+    assert code == 2
+    assert sentence in report.splitlines()[-1]
+
+
+def test_programs_get_nodes_with_names_that_commands_can_use():
+    lines = ("jobs/my-worker.py -v", "a.py", "a.py", "it.py", "admin.py", "n1.py", "-m shop.api")
+    assert [*Setup(programs=lines).program_nodes()] == ["my_worker", "a1", "a2", "it1", "admin1", "app_n1", "api"]
+
+
+@pytest.mark.parametrize(
+    ("lines", "processed", "only_received"),
+    [
+        (("got record-1", "INFO shipped record-1"), "INFO shipped record-7", "got record-7"),
+        (('<- {"id": "record-1"}', "record-1 is done"), "record-7 is done", '<- {"id": "record-7"}'),
+        (("record-1",), "record-7", "started"),
+    ],
+)
+def test_the_last_line_about_a_record_says_that_it_is_processed(lines, processed, only_received):
+    pattern, _ = processed_pattern([Printed(0, "a", each) for each in lines], RECORD)
+    assert re.findall(pattern, processed) == ["record-7"]
+    assert not re.search(pattern, only_received)
+
+
+def test_the_faults_of_programs_end_keep_to_one_server_and_spare_whom_they_are_told(folder):
+    (folder / "ticks.py").write_text(FOREVER)
+    scenario = scenario_of(Setup(programs=("ticks.py",), server="ticks.py", spare=("ticks",)), with_faults=True)
+    verbs = set()
+    for seed in range(12):
+        out = set()
+        for each in Run.of(scenario, seed).play().recording_before_settling.interventions:
+            verb, node, *_ = each.text.split()
+            (out.remove if verb in ("restart", "resume", "heal") else out.add)(node)
+            assert len(out - {"ticks"}) <= 1
+            assert (verb, node) not in (("kill", "ticks"), ("power-loss", "ticks"))
+            verbs.add(verb)
+        assert not out
+    assert {"kill", "pause", "cut"} <= verbs
+
+
+def test_a_scenario_with_programs_gets_their_profile_and_others_cannot_have_it():
+    cluster = "title = 't'\n[chaos]\n[cluster]\nservices = ['program']\nprogram.program = 'outbox.py'\n"
+    chaos = read_scenario(cluster, "s", "s.toml").chaos
+    assert (chaos.profile, chaos.longest) == ("programs", USUAL.longest)
+    with pytest.raises(BadInput, match="there are none"):
+        load("raft-leader-crash").with_profile("programs")
+
+
+TESTS = """
+import asyncio, time
+import pytest
+
+@pytest.mark.simulated(seeds=2)
+@pytest.mark.parametrize("text", ["$HOME {node}"])
+async def test_time_is_virtual(text, tmp_path):
+    began = time.monotonic()
+    await asyncio.sleep(100)
+    (tmp_path / "file").write_text(text)
+    assert time.monotonic() - began >= 100
+    assert (tmp_path / "file").read_text() == "$" "HOME {" "node}"
+
+class TestClock:
+    @pytest.mark.simulated(seeds=50)
+    def test_a_sleep_is_exact(self):
+        began = time.monotonic()
+        time.sleep(1)
+        assert round(time.monotonic() - began) == 1
+
+@pytest.mark.simulated
+def test_a_fixture_stays_outside(monkeypatch):
+    pass
+"""
+
+
+def test_plain_tests_run_as_programs(folder):
+    (folder / "test_mine.py").write_text(TESTS)
+    told = subprocess.run([sys.executable, "-m", "pytest", "test_mine.py"], capture_output=True, text=True).stdout
+    assert "2 failed, 1 passed" in told
+    assert re.search(r"test_a_sleep_is_exact has failed: AssertionError: assert \d+ == 1", told)
+    assert "pause test" in told
+    assert '"monkeypatch" is of type MonkeyPatch' in told
+    assert _main(["run", re.search(r"playground run (\S+)", told)[1]]) == 1
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("arguments", "check"),
+    [
+        (("consumer.py",), "at-least-once"),
+        (("producer.py",), "duplicate"),
+        (("invoices.py", "invoices.py", *NUMBERS), "at-most-once"),
+    ],
+)
+def test_the_default_faults_find_the_bug_of_each_example(command, arguments, check):
+    code, report = command(*arguments)
+    assert code == 1
+    assert f"breaks {check}" in report
+    assert faults_in(report) <= 3
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ("consumer_fixed.py", "--no-restart", "--in-order"),
+        ("producer_fixed.py",),
+        ("invoices_fixed.py", "invoices_fixed.py", *NUMBERS),
+        ("outbox_fixed.py",),
+        ("transactions.py", "--progress", "committed", "--no-restart"),
+    ],
+    ids=lambda each: each[0],
+)
+def test_the_corrected_examples_pass(command, arguments):
+    code, report = command(*arguments, "--seeds", 200)
+    assert code == 0, report
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("example", ["early_commit", "fencing", "idempotence"])
+@pytest.mark.parametrize(("script", "expected"), [("broken.py", 1), ("fixed.py", 0)])
+def test_the_examples_for_served_clusters_run_unchanged(command, example, script, expected):
+    source = EXAMPLES / "clients" / example
+    code, report = command(source / script, "--scenario", source / "faults.toml", "--seeds", 2)
+    assert code == expected, report
+
+
+@pytest.mark.long
+def test_the_general_shrinker_keeps_the_programs_and_their_cluster(command):
+    command("outbox.py")
+    scenario = load("outbox-failure.toml")
+    shrinker = Shrinker(Run.of(scenario).play().recording_before_settling, scenario.expect.settle)
+    list(shrinker.attempts())
+    assert shrinker.best.spec.services == scenario.spec.services
+    assert [each.text for each in shrinker.best.interventions] == ["power-loss outbox"]
