@@ -197,6 +197,7 @@ MOVED = {
     "playground.serving.server:JUDGING": ":CHECKING",
     "playground.session.events.happening:Reign": ":Leadership",
     "playground.session.events.service_log:MAX_REIGNS": ":MAX_LEADERSHIPS",
+    "tui.widgets.event_log:MAX_NAMES": "playground.session.events.sentences:MAX_NAMES",
     "playground.session.failure:Door": ":CrashHandler",
     "playground.session.failure:one_door": ":crash_handler",
     "playground.session.language.conditions:Compared": ":ValueComparison",

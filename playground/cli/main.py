@@ -27,6 +27,7 @@ from playground.cli.commands import PROFILE, RUN, a_seed, plantable, profile_of,
 from playground.cli.completion import VARIABLE, completion, offer_names
 from playground.cli.contents import MainCommands
 from playground.cli.control import ask, do
+from playground.cli.events import events as list_events
 from playground.cli.explore import explore
 from playground.cli.grade import grade
 from playground.cli.harness import harness
@@ -74,6 +75,8 @@ EVENT_OPTIONS = (
         help="Keep only events with these words, as in raft,n3,leader. -commit drops those with that word.",
     ),
     click.option("--around", metavar="TIME", help='Keep only events this close to the first violation, such as "2s".'),
+    click.option("--routine", is_flag=True, help="Also print routine events, such as each new commit index."),
+    click.option("--ids", is_flag=True, help="Print each event with its rule id and message numbers."),
 )
 
 
@@ -155,6 +158,8 @@ def run(
     events_to: str | None,
     only: str | None,
     around: str | None,
+    routine: bool,
+    ids: bool,
 ) -> int:
     """Run scenarios at full speed and report which checks pass.
 
@@ -166,7 +171,7 @@ def run(
 
     if given == "":
         raise BadInput("--input needs the path of a file, not an empty text")
-    log = EventOptions.typed(events, events_to, only, around)
+    log = EventOptions.typed(events, events_to, only, around, routine, ids)
     options = Options(seed, json, history, save, verify_determinism, given or "", force, verbose, log, junit, html)
     return run_all(list(scenarios), options, profile_of(profile, unfair))
 
@@ -210,6 +215,8 @@ def replay(
     events_to: str | None,
     only: str | None,
     around: str | None,
+    routine: bool,
+    ids: bool,
 ) -> int:
     """Repeat a saved run.
 
@@ -220,7 +227,7 @@ def replay(
     from playground.cli.handlers.replay import Options, replay
     from playground.cli.handlers.run import EventOptions
 
-    log = EventOptions.typed(events, events_to, only, around)
+    log = EventOptions.typed(events, events_to, only, around, routine, ids)
     text, code = replay(recording, Options(until, log, history, as_typed, force))
     say(text)
     return code
@@ -281,6 +288,7 @@ app.add_command(export)
 app.add_command(web)
 app.add_command(museum)
 app.add_command(coverage)
+app.add_command(list_events)
 app.add_command(placement)
 app.add_command(serve)
 app.add_command(do)

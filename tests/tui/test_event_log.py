@@ -91,7 +91,7 @@ def test_what_is_done_to_several_links_at_once_is_one_line() -> None:
 def test_a_packet_lost_by_a_cut_stays_in_the_log() -> None:
     lost = Lost(7, 4, "n1", "n2", "raft", BEAT, "the link was cut")
     log = log_of(Injected(7, Cut("n1", "n2")), lost, Injected(7, Cut("n2", "n1")))
-    assert [line.text for line in log.lines] == ["n1 ⇄ n2 cut", "beat(0) to n2 is lost: the link was cut"]
+    assert [line.text for line in log.lines] == ["n1 ⇄ n2 cut", "AppendEntries to n2 is lost: the link was cut"]
 
 
 def test_ways_that_differ_are_two_lines() -> None:
@@ -103,7 +103,7 @@ def test_losses_are_reported_once_for_each_reason_until_something_changes() -> N
     lost = Lost(5, 4, "n1", "n2", "raft", BEAT, "the link is cut")
     log = log_of(lost, lost, lost, Injected(6, Kill("n3")), lost)
     assert [line.sort for line in log.lines] == [Sort.LOST, Sort.DOWN, Sort.LOST]
-    assert log.lines[0].text == "beat(0) to n2 is lost: the link is cut"
+    assert log.lines[0].text == "AppendEntries to n2 is lost: the link is cut"
     assert len(log.lost) == 4
 
 

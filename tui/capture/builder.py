@@ -75,7 +75,9 @@ def _with_panes(frame: Frame, moment: Moment, log: ScreenLog) -> Frame:
         frame,
         services=tuple(_service(moment, log, each, frame.panes[each.name]) for each in aim.services),
         overview=overview_frame(moment, frame, log) if several and aim.overview else None,
-        happenings=log.happenings(aim.filter, aim.service if several and not (aim.everything or aim.filter) else ""),
+        happenings=log.happenings(
+            aim.filter, aim.service if several and not (aim.everything or aim.filter) else "", aim.routine
+        ),
         details=details_of(moment, log.panes[aim.service], chosen) if chosen else None,
         course=Course(
             log.width,

@@ -16,6 +16,7 @@ from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from playground.session.events.happening import Happening, Leadership, Sort
 from playground.session.events.log import EventLog, join
 from playground.session.events.selection import Selection
+from playground.session.events.sentences import is_routine
 from playground.session.spec import ServiceSpec
 from tui.capture.operations import Operations
 from tui.frame.frame import Happenings
@@ -146,18 +147,22 @@ class ScreenLog(EventLog):
 
     # ------------------------------------------------------------ looking
 
-    def happenings(self, filter: str = "", service: str = "") -> Happenings:
+    def happenings(self, filter: str = "", service: str = "", routine: bool = False) -> Happenings:
         """The latest lines that match `filter`; with `service`, only its own and the faults.
 
-        The same object is returned while nothing is new.
+        Routine is left out, unless `routine` or the words of the filter ask for it. The same object is
+        returned while nothing is new.
         """
         shown = self._shown
-        if shown is None or (shown.total, shown.filter, shown.service) != (self.total, filter, service):
+        asked = (self.total, filter, service, routine)
+        if shown is None or (shown.total, shown.filter, shown.service, shown.routine) != asked:
             lines = (line for line in reversed(self.lines) if not service or line.service in ("", service))
             if filter:
                 matches = self._selection(filter)
-                lines = (line for line in lines if matches(line))
-            shown = self._shown = Happenings(tuple(islice(lines, SHOWN))[::-1], self.total, filter, service)
+                lines = (line for line in lines if matches(line) and (routine or not matches.hides(line)))
+            elif not routine:
+                lines = (line for line in lines if not is_routine(line))
+            shown = self._shown = Happenings(tuple(islice(lines, SHOWN))[::-1], *asked)
         return shown
 
     def _selection(self, text: str) -> Selection:

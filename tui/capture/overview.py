@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from msgspec.structs import replace
 
 from playground.session.events.happening import Happening
+from playground.session.events.sentences import sentence
 from tui.capture.log import ScreenLog
 from tui.drawing.glyphs import Role
 from tui.frame.frame import OLD, Asking, ClientLine, Frame, News, OverviewFrame, ServerLine, Square
@@ -78,4 +79,4 @@ def _age(square: Square, was: Square, now: int, period: int) -> Square:
 
 
 def _news(line: Happening | None) -> News:
-    return News() if line is None else News(line.at, line.node, line.text)
+    return News() if line is None else News(line.at, line.node, sentence(line))

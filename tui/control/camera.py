@@ -38,6 +38,7 @@ class Camera:
             chosen=selection.items(run),
             selected_link=selection.link,
             filter=selection.filter,
+            routine=selection.routine,
             title=self.heading,
             paused=run.standing,
             pace=run.pace.short(),

@@ -25,6 +25,8 @@ class Selection:
         """The words that an event must have to be shown."""
         self.everything = False
         """Whether the messages and events of all services are shown."""
+        self.routine = False
+        """Whether the event log shows routine."""
         self.chosen: dict[str, str] = {}
         """The chosen item of each service: a key, a partition, a znode."""
         self.after_new_service: list[Callable[[], None]] = []
@@ -127,6 +129,12 @@ class Selection:
         """A click on a service's name selects it."""
         if event.service:
             self.pick_service(event.service)
+
+    def action_routine(self) -> None:
+        """Show or hide routine in the event log."""
+        self.routine = not self.routine
+        self._voice.say(f"The event log now {'shows' if self.routine else 'hides'} routine, such as commit indexes.")
+        self._voice.paint()
 
     def action_everything(self) -> None:
         """Show the messages and events of all services, or of the selected one."""

@@ -141,6 +141,8 @@ class Happenings(Struct, frozen=True):
     total: int = 0
     filter: str = ""
     service: str = ""
+    routine: bool = False
+    """Whether routine events are among them."""
 
 
 class Parcel(Struct, frozen=True):

@@ -45,6 +45,8 @@ class Aim(Struct, frozen=True):
     verdict: Verdict = NO_VERDICT
     end: int = 0
     """The latest instant that the run has reached, while the user looks at its past; else 0."""
+    routine: bool = False
+    """Whether routine events are wanted too."""
 
 
 View = Callable[[World, str, str], Record | None]

@@ -105,6 +105,8 @@ KEYS: tuple[Key, ...] = (
     Key("filter", "slash", "/", "Filter", "Show only the events of some nodes, services, rules or words.", LOOK, 13,
         ("events",), True),
     Key("events", "E", "E", "Events", "Give the events the whole screen, or go back.", LOOK, 6, ("events",)),
+    Key("routine", "D", "D", "Routine", "Show or hide routine events, such as each new commit index.", LOOK, None,
+        ("events",)),
     Key("everything", "a", "a", "All", "Show the messages and events of all services, or of the selected one.", LOOK,
         7, ("map", "events")),
     Key("inspect", "I", "I", "Inspect", "Open the selected node's state, and act on its messages and timers.", LOOK,

@@ -9,6 +9,7 @@ from textual.geometry import Size
 from playground.debug.travel.comparison import divergence, figures, number_text
 from playground.debug.travel.keyframes import Keyframes
 from playground.io.amounts import duration
+from playground.session.events.sentences import sentence
 from playground.session.recording import Recording
 from playground.session.session import Session, play_again
 from tui.capture.builder import take
@@ -71,7 +72,7 @@ class Side:
         frame = take(session.world, log, Aim(service, "", spec.clients, spec.services, spec.nodes))
         last = next((each for each in reversed(log.lines) if each.service in ("", service)), None)
         self._last = session, log
-        return Glimpse(self.name, frame, f"{last.at / 1e6:.3f} {last.node} {last.text}" if last else "")
+        return Glimpse(self.name, frame, f"{last.at / 1e6:.3f} {sentence(last)}" if last else "")
 
 
 class Pair:

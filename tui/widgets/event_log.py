@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import ClassVar
 
@@ -13,6 +14,7 @@ from textual.binding import BindingType
 from textual.geometry import Size
 
 from playground.session.events.happening import Happening, Sort
+from playground.session.events.sentences import repeats, sentence, subject
 from tui.drawing.glyphs import Glyphs
 from tui.drawing.paper import Paper, clip
 from tui.drawing.signs import VALUES, Sign, of_events
@@ -35,13 +37,11 @@ class Scroll(Struct, frozen=True):
 
 NEWEST = Scroll()
 
-MAX_NAMES = 4
-
 ROOM_FOR_REPEATS = 19
 """From this height on, repeats have their own lines."""
 
 INDENT = 11
-"""Columns before the node's name: the time and the glyph."""
+"""Columns before the sentence: the time and the glyph."""
 
 
 class Shown(Struct, frozen=True):
@@ -97,28 +97,23 @@ def _tag(line: Happening, frame: Frame) -> str:
     return f"{line.service} " if line.service and len(frame.services) > 1 else ""
 
 
-def _repeats(line: Happening) -> str:
-    return f"  +{line.more} similar" if line.more else ""
-
-
 def whole(line: Happening) -> str:
-    """The text with the section of the paper and the rule."""
+    """The sentence with the section of the paper and the rule."""
     origin = ", ".join(filter(None, (line.source, line.rule and f"rule {line.rule}")))
-    return f"{line.text} ({origin})" if origin else line.text
+    return f"{sentence(line)} ({origin})" if origin else sentence(line)
 
 
 def _parts(line: Happening, width: int, picked: bool, tag: str) -> list[str]:
     """The text in rows. Important and selected events are shown in full, others are cut."""
     if line.sort not in LOUD and not picked:
-        return [line.text]
-    room = width - INDENT - (len(names(line)) + 1 if line.node else 0) - len(tag) - len(_repeats(line))
-    return _wrapped(whole(line) if picked else line.text, max(12, room), width - INDENT)
+        return [sentence(line)]
+    room = width - INDENT - len(tag) - len(repeats(line))
+    return _wrapped(whole(line) if picked else sentence(line), max(12, room), width - INDENT)
 
 
 def names(line: Happening) -> str:
-    """The nodes: the first few by name, the rest as a number."""
-    nodes = line.node.split()
-    return line.node if len(nodes) <= MAX_NAMES else f"{' '.join(nodes[: MAX_NAMES - 1])} +{len(nodes) - MAX_NAMES + 1}"
+    """The nodes, as the sentence names them."""
+    return subject(line.node)
 
 
 def _wrapped(text: str, first: int, others: int) -> list[str]:
@@ -143,25 +138,23 @@ def paint_events(frame: Frame, size: Size, look: Look, scroll: Scroll = NEWEST) 
     for y, shown in enumerate(visible(frame, size, scroll), 1):
         draw_row(page, 1, y, size.width - 1, shown, frame, look, picked=shown.line.number == scroll.picked)
     if happenings.filter and not happenings.lines:
-        words = "nothing yet has these words"
+        words = "No event has these words yet."
         page.text(2, 1, clip(words, size.width - 4), look.on_panel(look.palette.dim))
-    if following and happenings.service:
-        page.text(
-            2,
-            size.height - 1,
-            " a: all services · E: whole screen · /: filter ",
-            look.on_panel(look.palette.dim),
-            size.width - 1,
-        )
-    if not following:
-        page.text(2, size.height - 1, " end follows the latest again ", look.on_panel(look.palette.gold))
+    if following:
+        keys = [f"D: {'hide' if happenings.routine else 'show'} routine", "/: filter", "E: whole screen"]
+        keys = ["a: all services", *keys] if happenings.service else keys
+        while keys and len(" · ".join(keys)) > size.width - 6:
+            keys.pop()
+        page.text(2, size.height - 1, f" {' · '.join(keys)} " if keys else "", look.on_panel(look.palette.dim))
+    else:
+        page.text(2, size.height - 1, " End: back to the newest ", look.on_panel(look.palette.gold))
     return page
 
 
 def draw_row(
     page: Paper, x: int, y: int, end: int, shown: Shown, frame: Frame, look: Look, picked: bool = False
 ) -> None:
-    """Draw the time, sort, node and text. New lines are tinted for a moment."""
+    """Draw the time, the sort and the sentence, with its nodes in bold. New lines are tinted for a moment."""
     line, colors = shown.line, look.palette
     color = look.sort(line.sort)
     ground = _ground(line, frame, color, picked, look)
@@ -173,13 +166,16 @@ def draw_row(
     x = page.text(x, y, f"{line.at / 1e6:>8.3f} ", ink(colors.dim, ground))
     x = page.text(x, y, look.glyphs.sorts[line.sort], ink(color, ground, bold=True)) + 1
     x = page.text(x, y, _tag(line, frame), ink(colors.dim, ground), end)
-    if line.node:
-        x = page.text(x, y, f"{names(line)} ", ink(colors.text, ground, bold=True), end)
-    more = _repeats(line)
-    x = page.text(x, y, clip(shown.text, end - x - len(more), look.glyphs.ellipsis), words, end)
+    more, source = repeats(line), line.source
+    text = clip(shown.text, end - x - len(more), look.glyphs.ellipsis)
+    who = line.node and re.search(rf"(?<![\w-]){re.escape(names(line))}(?!\w)", text)
+    start, stop = who.span() if who else (0, 0)
+    x = page.text(x, y, text[:start], words, end)
+    x = page.text(x, y, text[start:stop], ink(colors.text, ground, bold=True), end)
+    x = page.text(x, y, text[stop:], words, end)
     x = page.text(x, y, more, ink(colors.dim, ground), end)
-    if line.source and not picked and len(line.source) + 2 <= end - x:
-        page.text(end - len(line.source), y, line.source, ink(colors.dim, ground))
+    if source and not picked and len(source) + 2 <= end - x:
+        page.text(end - len(source), y, source, ink(colors.dim, ground))
 
 
 def _ground(line: Happening, frame: Frame, color: str, picked: bool, look: Look) -> str:
@@ -224,7 +220,7 @@ class EventsPane(CellWidget):
         """The selected event, or the whole pane."""
         if (line := self.picked) is None:
             return super().plain
-        return " ".join(filter(None, (f"{line.at / 1e6:.6f}", line.service, line.node, whole(line))))
+        return " ".join(filter(None, (f"{line.at / 1e6:.6f}", line.service, whole(line))))
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
         return paint_events(frame, size, look, self._scroll)
@@ -233,7 +229,7 @@ class EventsPane(CellWidget):
         """While the user has scrolled back, the lines stay, unless others are asked for or time goes back."""
         old, new = self._latest, frame.happenings
         self._latest = new
-        if (old.filter, old.service) != (new.filter, new.service) or new.total < old.total:
+        if (old.filter, old.service, old.routine) != (new.filter, new.service, new.routine) or new.total < old.total:
             self._scroll = NEWEST
         if self._scroll != NEWEST and self.frame is not None:
             frame = replace(frame, happenings=self.frame.happenings)

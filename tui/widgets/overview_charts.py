@@ -88,7 +88,7 @@ def outcome_lines(frame: Frame, overview: OverviewFrame, width: int, look: Look)
 
 def _news(news: News, now: int) -> str:
     age = max(0, now - news.at) // 10_000 * 10_000
-    return f"{f'{duration(age)} ago' if age else 'now'}: {news.node} {news.text}" if news.text else ""
+    return f"{f'{duration(age)} ago' if age else 'now'}: {news.text}" if news.text else ""
 
 
 def _label_width(frame: Frame) -> int:

@@ -5,16 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from algorithms.machine import counted
 from nodes.observation import Observer
 from nodes.world import World
 from playground.checks.verdict import CheckResult
 from playground.io.output_file import Output
 from playground.io.terminal import say, tell
 from playground.runs.traffic import Traffic
+from playground.session.events.catalogue import COMMON, catalogue, tables
 from playground.session.events.happening import Happening
 from playground.session.events.lines import json_lines, text_lines
 from playground.session.events.run_log import RunLog, together, violations
 from playground.session.events.selection import Selection, around
+from playground.session.plugin.registry import BUILT_IN
 from playground.session.session import Session
 from playground.session.spec import Spec
 
@@ -67,5 +70,16 @@ def chosen_events(
     lines = [each for each in lines if selection(each)]
     if file is not None:
         file.write(json_lines(lines))
-    if options.shown and lines:
-        say("\n".join(text_lines(lines, len(services))))
+    if not options.shown:
+        return
+    shown = lines if options.routine else [each for each in lines if not selection.hides(each)]
+    if shown:
+        say("\n".join(text_lines(shown, len(services), options.ids)))
+    if len(shown) < len(lines):
+        say(f"Add --routine to see {counted(len(lines) - len(shown), 'routine event')} as well.")
+
+
+def list_sentences(systems: Sequence[str], in_full: bool) -> None:
+    """Print an example of each template of these systems, or of all. Raises BadInput."""
+    titled = [*(() if systems else COMMON), *tables(systems or BUILT_IN)]
+    say("\n".join(catalogue(titled, in_full)).lstrip() or "These systems have no templates for their events.")

@@ -125,7 +125,7 @@ class _Replay:
         origin, spec, running = self._stored.origin, self._recording.spec, self._running
         if self._options.events.wanted and self._shows_saved and origin.events is not None:
             tell("These events are those of the saved run, from its file.")
-            lines = [each for each in saved_events(origin) if each.at <= self._end]
+            lines = [each for each in saved_events(origin, spec.services) if each.at <= self._end]
             at = min((each.at for each in origin.checks if each.at is not None), default=None)
             chosen_events(self._options.events, lines, at, spec, files.get(FILE))
         elif self._recorder is not None and running is not None:

@@ -22,6 +22,7 @@ from playground.io.escaping import brief
 from playground.session.events.happening import Happening
 from playground.session.events.log import merged
 from playground.session.events.run_log import RunLog, together, violations
+from playground.session.events.sentences import is_routine, repeats, sentence
 from playground.session.recording import Recording
 
 SAMPLES = 600
@@ -191,7 +192,8 @@ def film(
     since, until = min(since, recording.until), recording.until
     camera = _Camera(recording, since, most_tiles)
     camera.play()
-    events = [each for each in together(merged(camera.log.lines), violations(checks, until)) if each.at >= since]
+    lines = merged(each for each in camera.log.lines if not is_routine(each))
+    events = [each for each in together(lines, violations(checks, until)) if each.at >= since]
     messages = [each for each in camera.messages.values() if each.ended is None or each.ended >= since]
     marks = [since, *(each.at for each in events if each.loud)]
     kept_events = _nearest(events, lambda each: each.at, marks, MOST_EVENTS)
@@ -241,5 +243,5 @@ def _columns(messages: list[_Message]) -> dict[str, Any]:
 
 
 def _event(line: Happening) -> tuple[Any, ...]:
-    text = brief(line.text, LONGEST) + (f" (and {line.more} like it)" if line.more else "")
+    text = brief(sentence(line), LONGEST) + repeats(line)
     return line.at, line.sort.value, line.loud, line.service, line.node, text, brief(line.source, LONGEST)

@@ -511,13 +511,13 @@
 
     lines(count) {
       const first = Math.max(0, count - AROUND);
-      return this.events.slice(first, count + AROUND).map(({ at, sort, loud, node, text, source }, place) => {
+      return this.events.slice(first, count + AROUND).map(({ at, sort, loud, text, source }, place) => {
         const when = first + place >= count ? "ahead" : first + place === count - 1 ? "latest" : "";
         return html(
           "div",
           { class: `event ${when} ${loud ? "loud" : ""} ${sort in HARM ? "harm" : ""}`, "data-at": at },
           html("time", {}, seconds(at)),
-          html("span", {}, node && `${node}: `, `${text} `, html("span", { class: "dim" }, source)),
+          html("span", {}, `${text} `, html("span", { class: "dim" }, source)),
         );
       });
     }

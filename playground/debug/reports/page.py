@@ -27,6 +27,7 @@ from playground.runs.run import Run, played
 from playground.runs.scenario import Scenario
 from playground.session.events.explanation import explanation
 from playground.session.events.run_log import RunLog
+from playground.session.events.sentences import sentence
 from playground.session.recording import Recording
 from playground.session.session import Session
 
@@ -82,7 +83,10 @@ def chapter(
         check=check,
         finding=finding,
         reasons=of_violation(graph, check).reasons if check else (),
-        events=explanation(observed.log.lines, finding, check.service) if check else (),
+        events=[
+            (each.at, sentence(each), each.source)
+            for each in (explanation(observed.log.lines, finding, check.service) if check else ())
+        ],
         service=service,
         lanes={node: list(graph.bands(node, service)) for node in graph.nodes},
         faults=graph.faults[:MOST_COMMANDS],

@@ -19,6 +19,7 @@ from playground.session.events.happening import Happening, Sort
 from playground.session.events.lines import text_lines
 from playground.session.origin import Natural, Origin, PackedLines, SavedCheck
 from playground.session.recording import StoredRun
+from playground.session.spec import ServiceSpec
 
 SHOWN, SCROLLED = 12, 2_000
 """Lines of the history, and of the events, in a short account and in a whole one."""
@@ -71,7 +72,7 @@ def account(stored: StoredRun, divergence: Divergence, most: int = SHOWN) -> Ite
         yield _heading("history", len(shown), len(entries) + origin.history.omitted, "replay --history FILE writes")
         yield from (f"  {_entry_text(each)}" for each in shown)
     if origin.events is not None:
-        events = saved_events(origin)
+        events = saved_events(origin, stored.recording.spec.services)
         chosen = _near(events, [each.at for each in events], moment, before, most)
         yield _heading("events", len(chosen), len(events) + origin.events.omitted, "replay --events prints")
         lines = text_lines(chosen, len(stored.recording.spec.services), rules=False)
@@ -97,9 +98,10 @@ def verdict_lines(verdict: str, checks: Sequence[SavedCheck]) -> Iterator[str]:
         yield f"{'?' if each.held is None else '✗'} {brief(each.name)}{expected}: {brief(each.detail, LONGEST_LINE)}"
 
 
-def saved_events(origin: Origin) -> list[Happening]:
+def saved_events(origin: Origin, services: Sequence[ServiceSpec] = ()) -> list[Happening]:
     """The event log that the file has kept. Raises BadInput if it is damaged."""
     sorts = {each.value: each for each in Sort}
+    kinds = {each.name: each.kind for each in services}
     return [
         Happening(
             0,
@@ -111,6 +113,7 @@ def saved_events(origin: Origin) -> list[Happening]:
             service=visible(each.service),
             rule=visible(each.rule),
             messages=each.messages,
+            system=kinds.get(each.service, ""),
         )
         for each in (_decoded(origin.events, _Event, "the saved event log") if origin.events else ())
     ]

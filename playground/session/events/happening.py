@@ -52,6 +52,8 @@ class Happening(msgspec.Struct, frozen=True):
     """The id of the rule that the machine followed, or of the check that failed."""
     messages: tuple[int, ...] = ()
     """The numbers of the messages that caused it, as commands such as `drop #48` name them."""
+    system: str = ""
+    """The kind of the service, whose templates turn `text` into a sentence."""
 
     @property
     def loud(self) -> bool:

@@ -10,6 +10,7 @@ from algorithms.machine import Record
 from playground.io.escaping import visible, visible_sentence
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.log import merged
+from playground.session.events.sentences import repeats, sentence
 
 
 class Event(Record, frozen=True):
@@ -38,7 +39,7 @@ def json_lines(lines: Iterable[Happening]) -> bytes:
 
 
 def text_lines(lines: Iterable[Happening], services: int = 1, rules: bool = True) -> Iterator[str]:
-    """A line of text for each event; nodes that say the same share one.
+    """A sentence for each event; nodes that say the same share one.
 
     Of several services each line names its own. Without `rules` it has the section, but neither the id of the rule
     nor the numbers of the messages.
@@ -55,10 +56,9 @@ def _with_author(texts: Iterator[str]) -> Iterator[str]:
 
 
 def _text(line: Happening, named: bool, rules: bool) -> str:
-    who = " ".join(filter(None, (line.service if named else "", line.node)))
-    more = f" (and {line.more} more)" if line.more else ""
+    service = f"{line.service}: " if named and line.service else ""
     reasons = ", ".join(filter(None, (line.source, line.rule if rules else "")))
     why = f"  [{visible(reasons)}]" if reasons else ""
     numbers = "".join(f"  #{each}" for each in line.messages) if rules else ""
     mark = "✗ " if line.sort is Sort.WRONG else ""
-    return f"{line.at / 1e6:>11.6f}  {mark}{who}{': ' if who else ''}{visible_sentence(line.text)}{more}{why}{numbers}"
+    return f"{line.at / 1e6:>11.6f}  {mark}{service}{visible_sentence(sentence(line))}{repeats(line)}{why}{numbers}"

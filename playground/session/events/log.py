@@ -39,7 +39,8 @@ class EventLog:
     """
 
     def __init__(self, services: Iterable[ServiceSpec], limit: int | None = None) -> None:
-        self.systems = {each.name: system_of(each.kind) for each in services}
+        self._kinds = {each.name: each.kind for each in services}
+        self.systems = {name: system_of(kind) for name, kind in self._kinds.items()}
         """The system of each service, by the service's name."""
         self.services = {name: system.messaging.log() for name, system in self.systems.items()}
         """What is remembered of each service, by its name."""
@@ -112,11 +113,11 @@ class EventLog:
         key = (lost.source, lost.target, lost.reason)
         if key not in self._told:
             self._told[key] = None
-            words = f"{self.message_words(lost.service, lost.message)} to {lost.target} is lost: {lost.reason}"
+            words = f"{self.systems[lost.service].message_name(lost.message)} to {lost.target} is lost: {lost.reason}"
             self.say(lost.at, Sort.LOST, lost.source, words, service=lost.service)
 
     def message_words(self, service: str, message: Record) -> str:
-        """What a lost message is called: by default the name of its type."""
+        """What a message is called: by default the name of its type."""
         return self.systems[service].message_name(message)
 
     def _fault(self, at: int, fault: Fault) -> None:
@@ -149,7 +150,8 @@ class EventLog:
         self, at: int, sort: Sort, node: str, text: str, source: str = "", service: str = "", rule: str = ""
     ) -> None:
         """Add a line. `Happening` explains the fields."""
-        self.add(Happening(self.total + 1, at, sort, node, text, source, service=service, rule=rule))
+        system = self._kinds.get(service, "")
+        self.add(Happening(self.total + 1, at, sort, node, text, source, service=service, rule=rule, system=system))
 
     def add(self, line: Happening) -> None:
         """Keep the line, which has the next number."""

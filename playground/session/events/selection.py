@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterable, Sequence
 
 from playground.session.events.happening import Happening, Sort
+from playground.session.events.sentences import is_routine, sentence
 
 
 class Selection:
@@ -13,7 +14,7 @@ class Selection:
 
     A line must match one word of each of these three kinds that is given, so `raft,n1,n3,leader` selects what
     concerns Raft, one of the two nodes, and a leader. A word with a minus, as in `-commit`, leaves lines out.
-    Violations are always selected.
+    Words are looked for in the sentence and in the short text that JSON has. Violations are always selected.
     """
 
     def __init__(self, words: Iterable[str], services: Collection[str], nodes: Collection[str]) -> None:
@@ -27,6 +28,10 @@ class Selection:
     def __call__(self, line: Happening) -> bool:
         return line.sort is Sort.WRONG or (self._is_of(line) and self._says(line))
 
+    def hides(self, line: Happening) -> bool:
+        """Whether a selected line is routine that nobody has asked for. A search for words finds routine too."""
+        return not self.others and is_routine(line)
+
     def _is_of(self, line: Happening) -> bool:
         """Whether it concerns the services and nodes. What happens to a node concerns all its services."""
         if self.services and line.service and line.service not in self.services:
@@ -34,7 +39,9 @@ class Selection:
         return not self.nodes or any(node.search(f"{line.node} {line.text}") for node in self.nodes)
 
     def _says(self, line: Happening) -> bool:
-        text = f"{line.sort.value} {line.text} {line.source} {line.rule}".lower()
+        if not self.others and not self.unwanted:
+            return True
+        text = f"{line.sort.value} {line.text} {sentence(line)} {line.source} {line.rule}".lower()
         if any(word in text for word in self.unwanted):
             return False
         return not self.others or any(word in text for word in self.others)

@@ -13,6 +13,7 @@ from typing import Any, ClassVar
 from algorithms.machine import Append, Invoke, Note, Received, Record, Rule, Save, Send, SetTimer
 from nodes.observation import Turn
 from playground.session.events.happening import Leadership, Sort
+from playground.session.events.templates import Sentences
 
 MAX_LEADERSHIPS = 200
 
@@ -37,6 +38,12 @@ class ServiceLog:
     """The sort of important notes, by the rule they cite."""
     steps_down: ClassVar[tuple[Rule, ...]] = ()
     """Rules that make a leader step down. For other servers, notes with these rules are not important."""
+    sentences: ClassVar[Sentences] = Sentences()
+    """The templates that turn its notes into sentences. A note without one is shown after its node's name."""
+    client_sentences: ClassVar[Sentences] = Sentences()
+    """Templates for notes of the sort `CLIENT` only, where a server's text might fit them by accident."""
+    routine: ClassVar[tuple[Rule, ...]] = ()
+    """Rules whose notes are shown only on request, as those of the sort `COMMIT` are."""
     journal: ClassVar[str] = ""
     """The journal whose records are passed to `appended`."""
 

@@ -31,6 +31,7 @@ from playground.session.plugin.system import (
 from playground.session.workload import WorkloadSpec
 from playground.systems.balancer.checks import PROMISES, BalancerChecker
 from playground.systems.balancer.ledger import BalancerLedger, section, views
+from playground.systems.balancer.sentences import BALANCER
 from playground.systems.replicated.verbs import Members
 
 if TYPE_CHECKING:
@@ -56,6 +57,7 @@ def _pool(members: Members, service: ServiceSpec, world: World) -> Pool:
 class BalancerLog(ServiceLog):
     """Changes of the pool stand out; single requests do not."""
 
+    sentences = BALANCER
     requests: ClassVar = (Request, Job)
     responses: ClassVar = (Response, Finished, Busy)
     notes: ClassVar = {rules.HEALTH: Sort.SUSPICION, rules.FAIL_OVER: Sort.SUSPICION, rules.POOL: Sort.EPOCH}

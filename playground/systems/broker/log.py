@@ -19,6 +19,7 @@ from algorithms.replicated.messages import Carried
 from nodes.observation import Turn
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceLog
+from playground.systems.broker.sentences import BROKER
 
 MAX_ENTRIES = 2_000
 """How many partitions, and pairs of client and partition, are remembered."""
@@ -27,6 +28,12 @@ MAX_ENTRIES = 2_000
 class BrokerLog(ServiceLog):
     """Its reigns are those of the active controllers, which lead the metadata quorum."""
 
+    sentences = BROKER
+    routine = (
+        raft.FOLLOW, raft.STALE_TERM, raft.CONSISTENCY_CHECK, raft.BACK_UP, raft.TRUNCATE, raft.BOOT, raft.NO_VOTER,
+        raft.TAKE_SNAPSHOT, raft.SEND_SNAPSHOT, raft.SNAPSHOT_SENT, raft.RECEIVE_SNAPSHOT, raft.INSTALL_SNAPSHOT,
+        raft.ADOPT_CONFIGURATION,
+    )  # fmt: skip
     notes: ClassVar = {
         raft.COMMIT: Sort.COMMIT, raft.LEARN_COMMIT: Sort.COMMIT, raft.TRUNCATE: Sort.MOVE,
         rules.ACTIVATE: Sort.LEADER, rules.RESIGN: Sort.ELECTION, rules.FENCE: Sort.SUSPICION,

@@ -11,6 +11,7 @@ from algorithms.machine import Record
 from nodes.observation import Turn
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceLog
+from playground.systems.keeper.sentences import KEEPER
 
 
 def carried(message: Record) -> Record | None:
@@ -30,6 +31,7 @@ def carried(message: Record) -> Record | None:
 class KeeperLog(ServiceLog):
     """A reign begins when a leader tells a follower that it is up to date, and ends when the leader votes again."""
 
+    sentences = KEEPER
     notes: ClassVar = {
         rules.ELECTED: Sort.ELECTION, rules.ESTABLISHED: Sort.LEADER, rules.TRUNCATE: Sort.MOVE,
         rules.LEARNER_SILENT: Sort.SUSPICION, rules.SESSION_EXPIRED: Sort.SUSPICION,

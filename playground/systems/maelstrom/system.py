@@ -39,6 +39,7 @@ from playground.systems.maelstrom.guests.guest import ADMITTED, INHERITED
 from playground.systems.maelstrom.guests.neighbours import neighbours
 from playground.systems.maelstrom.guests.transcript import known, packed
 from playground.systems.maelstrom.ledger import Ledger, excuse, lives, section, servers
+from playground.systems.maelstrom.sentences import OWN_CLIENTS, OWN_NODES
 from playground.systems.maelstrom.server import DIES, LEADS, RESIGNS, Lives
 from playground.systems.maelstrom.settings import NAME, RANGES, MaelstromClientSettings, MaelstromSettings, Setup, check
 from playground.systems.maelstrom.settling import Settling, repair_time
@@ -56,6 +57,8 @@ def in_role(world: World, service: str, role: str) -> tuple[str, ...]:
 class MaelstromLog(ServiceLog):
     """A reign lasts as long as its server reports the role."""
 
+    sentences = OWN_NODES
+    client_sentences = OWN_CLIENTS
     notes: ClassVar = {DIES: Sort.DOWN, LEADS: Sort.LEADER, RESIGNS: Sort.ELECTION}
 
     def sort_of(self, turn: Turn) -> Sort:

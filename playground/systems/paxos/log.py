@@ -8,12 +8,14 @@ from algorithms.paxos import messages as log
 from algorithms.paxos import rules
 from nodes.observation import Turn
 from playground.session.events.happening import Sort
+from playground.systems.paxos.sentences import PAXOS
 from playground.systems.replicated.log import ReplicatedLog
 
 
 class PaxosLog(ReplicatedLog):
     """Only a server with promises from a quorum sends heartbeats and accepts."""
 
+    sentences = PAXOS
     notes: ClassVar = {
         rules.PRE_PREPARE: Sort.ELECTION, rules.PHASE_1A: Sort.ELECTION, rules.LEAD: Sort.LEADER,
         rules.HOLES: Sort.MOVE, rules.CHOSEN: Sort.COMMIT, rules.LEARN: Sort.COMMIT, rules.CATCH_UP: Sort.COMMIT,

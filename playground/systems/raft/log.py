@@ -10,11 +10,13 @@ from algorithms.raft.messages import AppendEntries, RequestVote
 from nodes.observation import Turn
 from playground.session.events.happening import Sort
 from playground.systems.replicated.log import ReplicatedLog
+from playground.systems.replicated.raft_sentences import RAFT
 
 
 class RaftLog(ReplicatedLog):
     """Only a leader sends AppendEntries."""
 
+    sentences = RAFT
     notes: ClassVar = {rules.COMMIT: Sort.COMMIT, rules.LEARN_COMMIT: Sort.COMMIT, rules.TRUNCATE: Sort.MOVE}
 
     def __init__(self) -> None:

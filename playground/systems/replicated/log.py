@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from playground.session.events.service_log import ServiceLog
+from playground.systems.replicated.sentences import REPLICATED
 
 
 class ReplicatedLog(ServiceLog):
     """The event log of a replicated log: it knows the messages of clients."""
 
+    sentences = REPLICATED
     requests = (ClientRequest,)
     responses = (ClientResponse,)

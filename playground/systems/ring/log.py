@@ -15,6 +15,7 @@ from algorithms.ring.versions import Versions
 from nodes.observation import Turn
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceLog
+from playground.systems.ring.sentences import RING
 
 MAX_WRITES = 300
 MAX_KEYS = 200
@@ -36,6 +37,7 @@ class Written:
 class RingLog(ServiceLog):
     """A ring store has no leaders."""
 
+    sentences = RING
     requests = (ReadRequest, WriteRequest, ChangeRequest)
     responses = (RingResponse,)
     notes = dict.fromkeys((rules.SUSPECTED, rules.DEAD, rules.ALIVE), Sort.SUSPICION)

@@ -11,6 +11,7 @@ from algorithms.synod import rules
 from nodes.observation import Turn
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceLog
+from playground.systems.synod.sentences import SYNOD
 
 MAX_BALLOTS = 64
 
@@ -18,6 +19,7 @@ MAX_BALLOTS = 64
 class SynodLog(ServiceLog):
     """Remembers the latest ballots. A ballot counts once, however many acceptors it is sent to."""
 
+    sentences = SYNOD
     notes: ClassVar = {rules.PHASE_1A: Sort.ELECTION, rules.CHOSEN: Sort.EPOCH}
 
     def __init__(self) -> None:

@@ -12,6 +12,7 @@ from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
 from playground.session.events.lines import text_lines
 from playground.session.events.run_log import RunLog
+from playground.session.events.sentences import is_routine
 from playground.session.failure import crash_handler
 from playground.session.requests import comparable
 from playground.session.session import Session
@@ -120,7 +121,8 @@ class _Dialogue:
                 self.print(done.text)
 
     def _tell_events(self, known: int) -> None:
-        session, new = self.player.scene.session, [each for each in self.log.lines if each.number > known]
+        session = self.player.scene.session
+        new = [each for each in self.log.lines if each.number > known and not is_routine(each)]
         telling = [each for each in new if each.loud] if len(new) > MOST_EVENTS else new
         if last := (telling or new)[-MOST_EVENTS:]:
             self.print(self.say("plain-events", len(last), len(new)))

@@ -191,18 +191,20 @@ def test_around_keeps_both_sides() -> None:
 
 def test_a_line_has_time_node_words_section_and_rule() -> None:
     log = RunLog(Spec().services)
-    log(turn(1_500_000, "n1", Note("votes for n2", *reversed(rules.VOTE))))
-    log(turn(1_500_010, "n3", Note("votes for n2", *reversed(rules.VOTE))))
-    assert list(text_lines(log.lines)) == ["   1.500000  n1 n3: votes for n2  [Raft 5.2, 5.4, raft.5.2.vote]"]
+    log(turn(1_500_000, "n1", Note("votes for n2 in term 1", *reversed(rules.VOTE))))
+    log(turn(1_500_010, "n3", Note("votes for n2 in term 1", *reversed(rules.VOTE))))
+    assert list(text_lines(log.lines)) == [
+        "   1.500000  n1 and n3 vote for n2 in term 1.  [Raft 5.2, 5.4, raft.5.2.vote]"
+    ]
     (short,) = text_lines(log.lines, services=2, rules=False)
-    assert short.endswith("raft n1 n3: votes for n2  [Raft 5.2, 5.4]")
+    assert short.endswith("raft: n1 and n3 vote for n2 in term 1.  [Raft 5.2, 5.4]")
     first, _ = map(json.loads, json_lines(log.lines).splitlines())
     assert first == {
         "at": 1_500_000,
         "nodes": ["n1"],
         "service": "raft",
         "sort": "note",
-        "what": "votes for n2",
+        "what": "votes for n2 in term 1",
         "why": "Raft 5.2, 5.4",
         "rule": "raft.5.2.vote",
         "messages": [],

@@ -1,0 +1,166 @@
+"""The templates of events that belong to no system: faults, commands, lost messages and gateways."""
+
+from __future__ import annotations
+
+from playground.session.events.templates import Sentences
+
+FAULTS = Sentences(
+    events=(
+        ("command: {heal}", 'The operator runs "{heal}".'),
+        # Processes
+        ("killed", "@ [is|are] killed."),
+        ("restarted", "@ restart[s]."),
+        ("begins life {2}", "@ start[s] again (boot number {2})."),
+        ("lost power: what was not synced is gone", "@ lose[s] power. Writes that were not synced are gone."),
+        ("crashed itself: {reading the disk failed}", "@ crash[es]: {reading the disk failed}."),
+        ("process paused", "@ [is|are] paused."),
+        ("process resumed", "@ resume[s]."),
+        ("{raft} stopped", "The {raft} service on @ is stopped."),
+        ("{raft} started", "The {raft} service on @ is started."),
+        ("slow: {5 ms} a turn", "@ slow[s] down and need[s] {5 ms} for each message or timer."),
+        ("as quick as usual", "@ run[s] at normal speed again."),
+        (
+            "when it {sends} {AppendEntries}: {n1 killed}",
+            "A trigger is set on @. When [it|one of them] {sends} {AppendEntries}, {n1 killed}.",
+        ),
+        (
+            "calm: links, disks, clocks and nodes are well",
+            "All faults end: links, disks, clocks and nodes work normally.",
+        ),
+        # Clocks and timers
+        ("clock set +{2 s} off", "The wall clock[|s] of @ [is|are] set {2 s} ahead."),
+        ("clock set -{2 s} off", "The wall clock[|s] of @ [is|are] set {2 s} behind."),
+        ("clock set +0 us off", "The wall clock[|s] of @ [is|are] set to the right time."),
+        ("both clocks set +{2 s} off", "The wall and monotonic clocks of @ are set {2 s} ahead."),
+        ("both clocks set -{2 s} off", "The wall and monotonic clocks of @ are set {2 s} behind."),
+        ("clock drifts by +{200} ppm", "The clock[|s] of @ run[s] fast by {200} parts per million."),
+        ("clock drifts by -{200} ppm", "The clock[|s] of @ run[s] slow by {200} parts per million."),
+        ("clock drifts by +0 ppm", "The clock[|s] of @ stop[s] drifting."),
+        ("{raft}: timer {election} runs out early", "The {election} timer of {raft} on @ is fired early."),
+        (
+            "{raft}: timer {election} runs out {50 ms} later",
+            "The {election} timer of {raft} on @ is postponed by {50 ms}.",
+        ),
+        # Disks
+        ("disk slow: {80 ms} a sync", "The disk[|s] of @ slow[s] down to {80 ms} for each sync."),
+        ("disk as quick as usual", "The disk[|s] of @ run[s] at normal speed again."),
+        ("disk: the next write fails", "The next disk write on @ will fail."),
+        ("disk lies about syncs", "The disk[|s] of @ start[s] to confirm syncs without making the data durable."),
+        ("disk is honest", "The disk[|s] of @ make[s] synced data durable again."),
+        ("disk: a bit of a record is flipped", "A bit flips in a record on the disk[|s] of @."),
+        (
+            "disk: reads fail, so no service can start",
+            "The disk[|s] of @ become[s] unreadable, so no service can start there.",
+        ),
+        (
+            "disk full: writes wait for room, and are not acknowledged",
+            "The disk[|s] of @ [is|are] full, so writes block.",
+        ),
+        ("disk is well again", "The disk[|s] of @ work[s] normally again."),
+        ("disk wiped", "The disk[|s] of @ [is|are] wiped."),
+        # The network
+        ("partitioned: {n1 n2}", "The network is partitioned, with {n1 n2} on one side."),
+        ("partitioned: {n1 n2} | {n3 n4}", "The network is partitioned, separating {n1 n2} from {n3 n4}."),
+        ("partitioned: {left} | {middle} | {right}", "The network is partitioned into {left} | {middle} | {right}."),
+        ("every link is healed", "All links are healed."),
+        ("mute: it hears, and nothing that it sends arrives", "@ can receive messages but no longer send any."),
+        ("deaf: it sends, and nothing arrives", "@ can send messages but no longer receive any."),
+        ("{n1 ⇄ n2} cut", "Traffic {n1 ⇄ n2} is cut off."),
+        ("{n1 ⇄ n2} healed", "Traffic {n1 ⇄ n2} flows normally again."),
+        ("{n1 ⇄ n2} takes {20 ms}", "Traffic {n1 ⇄ n2} now takes {20 ms}."),
+        ("{n1 ⇄ n2} takes its usual time", "Traffic {n1 ⇄ n2} has its usual latency again."),
+        ("{n1 ⇄ n2} slower by {20 ms}", "Traffic {n1 ⇄ n2} is delayed by {20 ms}."),
+        ("{n1 ⇄ n2} no longer slow", "Traffic {n1 ⇄ n2} is no longer delayed."),
+        ("{n1 ⇄ n2} loses {30}%", "The network drops {30}% of the messages {n1 ⇄ n2}."),
+        ("{n1 ⇄ n2} duplicates {30}%", "The network duplicates {30}% of the messages {n1 ⇄ n2}."),
+        (
+            "{n1 ⇄ n2} reorders {30}% within {20 ms}",
+            "The network reorders {30}% of the messages {n1 ⇄ n2}, by up to {20 ms}.",
+        ),
+        ("{n1 ⇄ n2} limited to {8000} B/s", "Traffic {n1 ⇄ n2} is limited to {8000} bytes per second."),
+        ("{n1 ⇄ n2} no longer limited", "Traffic {n1 ⇄ n2} has its full bandwidth again."),
+        ("{n1 ⇄ n2} holds what is sent", "Traffic {n1 ⇄ n2} is held back."),
+        ("{n1 ⇄ n2} released", "Traffic {n1 ⇄ n2} is released."),
+        ("message #{48} arrives now", "Message #{48} is delivered at once."),
+        ("message #{48} is held", "Message #{48} is held back."),
+        ("message #{48} is dropped", "Message #{48} is dropped."),
+        ("message #{48} arrives twice", "Message #{48} is duplicated."),
+        ("message #{48} arrives {20 ms} later", "Message #{48} is delayed by {20 ms}."),
+    ),
+    phrases=(
+        ("{n1} ⇄ {n2}", "between {n1} and {n2}"),
+        ("{n1} ⇄ {n2 n3}", "between {n1} and each of {n2 n3}"),
+        ("{n1 n2} → {n3 n4}", "from {n1 n2} to {n3 n4}"),
+        ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2} and {n3 → n4}"),
+        ("{n1} killed", "{n1} will be killed"),
+        ("{n1} restarted", "{n1} will restart"),
+        ("{n1} process paused", "{n1} will be paused"),
+        ("{n1} lost power: what was not synced is gone", "{n1} will lose power"),
+        ("{n1 ⇄ n2} cut", "traffic {n1 ⇄ n2} will be cut off"),
+        ("{n1 killed}, {n2 killed}", "{n1 killed}, and {n2 killed}"),
+        ("reading the disk failed", "a disk read failed"),
+        ("writing to the disk failed ({Append} of {raft})", "a disk write of {raft} failed"),
+        ("the checksum of {log} of {raft} is wrong", "the {log} file of {raft} has a wrong checksum"),
+    ),
+)
+
+LOSSES = Sentences(
+    events=(
+        (
+            "{Prepare} to {n3} is lost: {the link is cut}",
+            "The {Prepare} message[|s] from @ to {n3} [is|are] lost: {the link is cut}.",
+        ),
+        (
+            "{Prepare} to {n3} is lost: lost in transit",
+            "The {Prepare} message[|s] from @ to {n3} [is|are] lost to random packet loss.",
+        ),
+        (
+            "{Prepare} to {n3} is lost: it was dropped",
+            "The {Prepare} message[|s] from @ to {n3} [is|are] dropped by a command.",
+        ),
+        (
+            "{Prepare} to {n3} is lost: the node is down",
+            "The {Prepare} message[|s] from @ to {n3} [is|are] lost: {n3} is down.",
+        ),
+        (
+            "{Prepare} to {n3} is lost: the node has no such service",
+            "The {Prepare} message[|s] from @ to {n3} [is|are] lost: {n3} does not run this service.",
+        ),
+        (
+            "{Prepare} to {n3} is lost: the target does not exist",
+            "The {Prepare} message[|s] from @ to {n3} [is|are] lost: {n3} does not exist.",
+        ),
+    ),
+    phrases=(("the node went down", "a node went down"),),
+)
+
+REFUSALS = Sentences(
+    events=(
+        ("refused: {n1 has no quorum}", "The request[|s] of @ [is|are] refused: {n1 has no quorum}."),
+        (
+            "outcome unknown: {timed out}",
+            "@ cannot tell whether [its request|their requests] took effect: {timed out}.",
+        ),
+    ),
+    phrases=(
+        ("timed out", "no answer came in time"),
+        ("no healthy worker", "no worker is healthy"),
+        ("no answer from {n1, n2}", "{n1, n2} did not answer"),
+    ),
+)
+
+GATEWAYS = Sentences(
+    events=(
+        (
+            "answers {Produce} of {app} with {NOT_LEADER_OR_FOLLOWER}",
+            "@ answer[s] the {Produce} request of {app} with the injected error {NOT_LEADER_OR_FOLLOWER}.",
+        ),
+        (
+            "closes connection {1}: {n1 has not answered Fetch}",
+            "@ close[s] connection {1}: {n1 has not answered Fetch}.",
+        ),
+        ("delays a reply to {app} by {2s}", "@ delay[s] a reply to {app} by {2s}."),
+        ("cuts a reply to {app} short", "@ cut[s] a reply to {app} short."),
+        ("resets connection {1} of {app}", "@ reset[s] connection {1} of {app}."),
+    ),
+)

@@ -1,0 +1,87 @@
+"""An event as a sentence for people, and whether it is routine."""
+
+from __future__ import annotations
+
+import re
+from functools import cache, lru_cache
+
+from nodes.faults import Fault
+from playground.io.wording import listed
+from playground.session.events.common_sentences import FAULTS, LOSSES, REFUSALS
+from playground.session.events.faults import fault_line
+from playground.session.events.happening import Happening, Sort
+from playground.session.events.service_log import ServiceLog
+from playground.session.events.templates import Sentences
+from playground.session.plugin.registry import system_of
+
+MAX_NAMES = 5
+
+_OF_ONE_TYPE = re.compile(r"([^:→⇄]+[→⇄][^:]+): (\S+)")
+"""The text of any fault of links, limited to one type of message."""
+
+
+def sentence(line: Happening) -> str:
+    """The event in words. One that has no template, such as a line that a user's node prints, is `n1: its text`."""
+    return _sentence(line.system, line.sort, line.node, line.text)
+
+
+def note_sentence(system: str, node: str, text: str) -> str:
+    """Like `sentence`, for the text of a note of a machine of this system."""
+    return _sentence(system, Sort.NOTE, node, text)
+
+
+def fault_sentence(fault: Fault) -> str:
+    """Like `sentence`, for a fault."""
+    return _sentence("", *fault_line(fault))
+
+
+@lru_cache(maxsize=2_048)
+def _sentence(system: str, sort: Sort, node: str, text: str) -> str:
+    who = subject(node)
+    if not system and (limited := _OF_ONE_TYPE.fullmatch(text)):
+        whole = _sentence(system, sort, node, limited[1])
+        return f"{whole.removesuffix('.')}, for {limited[2]} messages only."
+    for table in _tables(system, sort):
+        if found := table.sentence(text, who, " " in node):
+            return found
+    return f"{who}: {text}" if who else text
+
+
+def _tables(system: str, sort: Sort) -> tuple[Sentences, ...]:
+    if sort is Sort.WRONG:
+        return ()
+    if sort is Sort.LOST:
+        return (LOSSES,)
+    if not system:
+        return (FAULTS,)
+    log = log_of(system)
+    return (log.sentences, log.client_sentences, REFUSALS) if sort is Sort.CLIENT else (log.sentences,)
+
+
+def subject(nodes: str) -> str:
+    """`n1, n2 and n10` for `n10 n1 n2`; of many nodes, the first ones and the number of the others."""
+    names = sorted(nodes.split(), key=lambda name: re.sub(r"\d+", lambda digits: digits[0].zfill(9), name))
+    if len(names) > MAX_NAMES:
+        names[MAX_NAMES - 1 :] = [f"{len(names) - MAX_NAMES + 1} others"]
+    return listed(names)
+
+
+def repeats(line: Happening) -> str:
+    """What follows the sentence of a line that stands for others too."""
+    return f" (+{line.more} similar)" if line.more else ""
+
+
+def is_routine(line: Happening) -> bool:
+    """Whether the event happens all the time in a healthy cluster, and is shown only on request."""
+    return line.sort is Sort.COMMIT or (bool(line.system) and line.rule in _routine_rules(line.system))
+
+
+@cache
+def _routine_rules(system: str) -> frozenset[str]:
+    return frozenset(each.id for each in log_of(system).routine)
+
+
+@cache
+def log_of(system: str) -> ServiceLog:
+    """An empty log of the system, for its templates."""
+    return system_of(system).messaging.log()

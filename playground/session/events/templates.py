@@ -1,0 +1,126 @@
+"""Templates, which turn the short text of an event into a sentence.
+
+The short text is what programs get: it is in JSON and in saved runs, and the reasons in it are part of a digest. So it
+stays as it is, and is reworded only for display, as a message catalogue translates. A template is a pair:
+
+    ("votes for {n3} in term {1}", "@ vote[s] for {n3} in term {1}.")
+
+| sign | meaning |
+| --- | --- |
+| `{n3}` | a value, named by an example of it; in the sentence, that value |
+| `{n1 n2}` | names, since each word ends in a digit; the sentence has them as `n1 and n2` |
+| `{it is silent}` | any other example of several words: a phrase, which may have a template of its own |
+| `@` | the node, or all nodes that did the same |
+| `[is\\|are]`, `vote[s]` | the form for one node and that for several |
+| `key(s)` | a noun that agrees with the last value before it |
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from functools import cached_property
+
+from playground.io.wording import listed
+
+Pair = tuple[str, str]
+
+LONGEST = 1_000
+"""A longer text is shown as it is. It may come from a stranger's file, and matching it could take long."""
+
+_SLOT = re.compile(r"\{([^{}]+)\}")
+_SIGN = re.compile(r"\{([^{}]+)\}|\[([^][|]*)\|?([^][]*)\]|@|\(s\)")
+_WORD = re.compile(r"[nc]?\d+")
+_NAMES = re.compile(r"\S+\d(,? \S+\d)+")
+
+
+class Template:
+    """One pair, ready for matching."""
+
+    def __init__(self, short: str, sentence: str) -> None:
+        self.short, self.sentence = short, sentence
+        parts = _SLOT.split(short)
+        self.fixed: list[str] = parts[::2]
+        self.slots: list[str] = parts[1::2]
+        self.example = "".join(parts)
+        """A short text that fits."""
+
+    @cached_property
+    def _pattern(self) -> re.Pattern[str]:
+        values = [r"(\S+)" if _WORD.fullmatch(each) else "(.*?)" for each in self.slots]
+        return re.compile("".join(re.escape(a) + b for a, b in zip(self.fixed, [*values, ""], strict=True)))
+
+    def values(self, text: str) -> dict[str, str] | None:
+        """The values in the text, by their examples; None if it does not fit."""
+        found = all(each in text for each in self.fixed) and self._pattern.fullmatch(text)
+        return dict(zip(self.slots, found.groups(), strict=True)) if found else None
+
+
+class Sentences:
+    """The templates of a system: for whole `events`, and for the `phrases` in them, such as reasons.
+
+    `shared` adds those of other tables. Of several templates that fit, one that begins with fixed text counts first,
+    and then the one with the most fixed text.
+    """
+
+    def __init__(self, events: Iterable[Pair] = (), phrases: Iterable[Pair] = (), shared: Sequence[Sentences] = ()):
+        self._events, self._phrases, self._shared = tuple(events), tuple(phrases), shared
+
+    def tables(self) -> Iterator[Sentences]:
+        """This table and all that it shares."""
+        yield self
+        for each in self._shared:
+            yield from each.tables()
+
+    @cached_property
+    def events(self) -> list[Template]:
+        """Its own templates of events, as they are written."""
+        return [Template(*each) for each in self._events]
+
+    @cached_property
+    def phrases(self) -> list[Template]:
+        """Its own templates of phrases, as they are written."""
+        return [Template(*each) for each in self._phrases]
+
+    @cached_property
+    def _all_events(self) -> list[Template]:
+        return _by_precedence(each for table in self.tables() for each in table.events)
+
+    @cached_property
+    def _all_phrases(self) -> list[Template]:
+        return _by_precedence(each for table in self.tables() for each in table.phrases)
+
+    def sentence(self, text: str, subject: str, plural: bool = False) -> str | None:
+        """The event with this short text as a sentence; None if no template fits."""
+        return self._reworded(self._all_events, text, subject, plural) if len(text) <= LONGEST else None
+
+    def phrase(self, text: str, subject: str, plural: bool = False) -> str:
+        """The phrase reworded, or as it is if no template fits."""
+        return self._reworded(self._all_phrases, text, subject, plural) or text
+
+    def _reworded(self, templates: Iterable[Template], text: str, subject: str, plural: bool) -> str | None:
+        for each in templates:
+            if (values := each.values(text)) is not None:
+                return self._filled(each.sentence, values, subject, plural)
+        return None
+
+    def _filled(self, sentence: str, values: dict[str, str], subject: str, plural: bool) -> str:
+        """In one pass, so that a sign in a user's key or value stays text."""
+        last = ""
+
+        def replaced(sign: re.Match[str]) -> str:
+            nonlocal last
+            if example := sign[1]:
+                last = values[example].strip()
+                if _NAMES.fullmatch(example):
+                    return listed(last.replace(",", " ").split()) or "nothing"
+                return self.phrase(last, subject, plural) if " " in example else last
+            if sign[0] == "(s)":
+                return "" if last == "1" else "s"
+            return subject if sign[0] == "@" else sign[3 if plural else 2]
+
+        return _SIGN.sub(replaced, sentence)
+
+
+def _by_precedence(templates: Iterable[Template]) -> list[Template]:
+    return sorted(templates, key=lambda each: (not each.fixed[0], -sum(map(len, each.fixed))))

@@ -1,0 +1,38 @@
+"""The templates for the notes of the load balancer, its workers and its clients."""
+
+from __future__ import annotations
+
+from playground.session.events.templates import Sentences
+
+BALANCER = Sentences(
+    events=(
+        (
+            "sends {k1} to {n2}, which owes it {3 answers}",
+            "@ send[s] the request for {k1} to {n2}, which has {3 answers} outstanding.",
+        ),
+        ("retries {k1}: {n2 is busy}", "@ [retries|retry] the request for {k1}: {n2 is busy}."),
+        (
+            "gives up {k1}: {n2 is busy}, and that was the last try",
+            "@ give[s] up the request for {k1}: {n2 is busy}, and no retries are left.",
+        ),
+        (
+            "gives up {k1}: {n2 is busy}, and the retry budget is spent",
+            "@ give[s] up the request for {k1}: {n2 is busy}, and the retry budget is spent.",
+        ),
+        ("sheds {k1}: it has {8 jobs} already", "@ shed[s] the request for {k1}, with {8 jobs} already queued."),
+        ("now sends jobs to {n2, n3}", "@ now send[s] requests to {n2, n3}."),
+        (
+            "keeps its pool: {c1} has sent a newer one than {n2, n3}",
+            "@ ignore[s] an outdated request from {c1} to change the pool to {n2, n3}.",
+        ),
+        (
+            "takes {n2} out of rotation: it has missed {3 probes}",
+            "@ take[s] {n2} out of rotation: {n2} has missed {3 probes}.",
+        ),
+        (
+            "takes {n2} back into rotation: it has answered a probe",
+            "@ put[s] {n2} back into rotation: {n2} has answered a probe.",
+        ),
+        ("moves to {n2}: {n1} has not answered", "@ fail[s] over to {n2}: {n1} has not answered."),
+    ),
+)

@@ -1,0 +1,290 @@
+"""The templates for the notes of the broker: controller, replicas, groups, transactions and clients."""
+
+from __future__ import annotations
+
+from playground.session.events.templates import Sentences
+from playground.systems.replicated.raft_sentences import RAFT
+
+BROKER = Sentences(
+    shared=(RAFT,),
+    events=(
+        # The controller
+        ("wins term {2} with {2 of 3} votes", "@ win[s] the controller election for term {2} with {2 of 3} votes."),
+        ("candidate of term {2}, votes for itself", "@ start[s] a controller election for term {2}."),
+        ("is the active controller of epoch {2}", "@ become[s] the active controller in epoch {2}."),
+        ("is no longer the active controller", "@ [is|are] no longer the active controller."),
+        (
+            "was shut down: hands the active controller's role to {n2}",
+            "@ hand[s] the role of active controller to {n2} before shutting down.",
+        ),
+        (
+            "admits {n4}, which is new in the cluster, as a learner of the metadata",
+            "@ start[s] to replicate the metadata log to the new broker {n4}.",
+        ),
+        ("registers {n2}, life {3}", "@ register[s] broker {n2} (incarnation {3})."),
+        (
+            "fences {n2}: no heartbeat for a session timeout",
+            "@ fence[s] broker {n2}, which sent no heartbeat within the session timeout.",
+        ),
+        ("unfences {n2}", "@ unfence[s] broker {n2}."),
+        (
+            "moves the partitions that {n2} leads, so that it can shut down",
+            "@ move[s] partition leadership away from {n2}, so that {n2} can shut down.",
+        ),
+        ("{orders-0}: {n2} leads instead of {n1}", "@ move[s] the leadership of {orders-0} from {n1} to {n2}."),
+        ("{orders-0}: {n2} leads instead of nobody", "@ make[s] {n2} the leader of {orders-0}, which was offline."),
+        (
+            "{orders-0}: nobody leads instead of {n1}",
+            "@ mark[s] {orders-0} offline: no replica can replace its leader {n1}.",
+        ),
+        (
+            "{orders-0}: elects {n2}, an eligible leader that has every committed record",
+            "@ elect[s] {n2} for {orders-0}: {n2} is eligible, as it has every committed record.",
+        ),
+        (
+            "{orders-0}: elects {n2}, its last known leader",
+            "@ elect[s] {n2} for {orders-0}, because {n2} was its last known leader.",
+        ),
+        (
+            "{orders-0}: unclean election of {n2}, the records that it lacks are lost",
+            "@ elect[s] {n2} for {orders-0} in an unclean election. Records that {n2} lacks are lost.",
+        ),
+        (
+            "creates {orders} with {6} partitions of {3} replicas",
+            "@ create[s] the topic {orders} with {6} partition(s) and replication factor {3}.",
+        ),
+        ("deletes {orders}", "@ delete[s] the topic {orders}."),
+        ("moves {orders-0} from {n1 n2} to {n3 n4}", "@ start[s] to reassign {orders-0} from {n1 n2} to {n3 n4}."),
+        ("cancels the move of {orders-0}", "@ cancel[s] the reassignment of {orders-0}."),
+        ("has moved {orders-0} to {n3 n4}", "@ complete[s] the reassignment of {orders-0} to {n3 n4}."),
+        # A broker's life cycle
+        ("boots with {4} replicas on disk", "@ start[s] with {4} replica(s) on disk."),
+        (
+            "is registered with broker epoch {7}, fenced until it has caught up",
+            "@ [is|are] registered with broker epoch {7} and stay[s] fenced until caught up with the metadata.",
+        ),
+        (
+            "is fenced: its heartbeats did not reach the controller",
+            "@ [is|are] fenced: [its|their] heartbeats did not reach the controller.",
+        ),
+        ("is unfenced", "@ [is|are] unfenced."),
+        (
+            "begins a controlled shutdown: the controller is to move the partitions it leads",
+            "@ begin[s] a controlled shutdown and ask[s] the controller to move [its|their] leaderships.",
+        ),
+        (
+            "leads nothing any more and stops; restart the node to bring it back",
+            "@ complete[s] the controlled shutdown and stay[s] down until restarted.",
+        ),
+        # Replicas
+        (
+            "leads {orders-0} in epoch {2}, from offset {40} on",
+            "@ become[s] the leader of {orders-0} in leader epoch {2}, at offset {40}.",
+        ),
+        (
+            "no longer leads {orders-0}: {n2} does, in epoch {2}",
+            "@ stop[s] leading {orders-0}: {n2} leads it in leader epoch {2}.",
+        ),
+        (
+            "no longer leads {orders-0}: nobody does, in epoch {2}",
+            "@ stop[s] leading {orders-0}, which has no leader in leader epoch {2}.",
+        ),
+        (
+            "{n2} has caught up with {orders-0}: back in sync",
+            "@ ask[s] to add {n2}, which has caught up, to the in-sync replicas of {orders-0}.",
+        ),
+        (
+            "{n2 n3} lags behind {orders-0}: no longer in sync",
+            "@ ask[s] to remove {n2 n3} from the in-sync replicas of {orders-0} for lagging.",
+        ),
+        (
+            "the controller refuses the ISR of {orders-0}: {the partition has changed since the request was made}",
+            "The controller rejects @'s change to the in-sync replicas of {orders-0}: "
+            "{the partition has changed since the request was made}.",
+        ),
+        (
+            "truncates {orders-0} from {45} to {40}: {it trusts only its high watermark}",
+            "@ truncate[s] {orders-0} from offset {45} to {40}: {it trusts only its high watermark}.",
+        ),
+        (
+            "truncates {orders-0} from {45} to {40}, below its high watermark!: {the leader's epoch 2 ends at 40}",
+            "@ truncate[s] {orders-0} from offset {45} to {40}, below the high watermark: "
+            "{the leader's epoch 2 ends at 40}.",
+        ),
+        (
+            "restarts {orders-0} at offset {40}: {the leader's log begins at 40}",
+            "@ discard[s] [its|their] copy of {orders-0} and fetch[es] from offset {40}: "
+            "{the leader's log begins at 40}.",
+        ),
+        ("drops its replica of {orders-0}", "@ delete[s] [its replica|their replicas] of {orders-0}."),
+        (
+            "{orders-0} belongs to a new topic with an old name: erases the log of the old one",
+            "@ erase[s] the old log of {orders-0}: the topic was deleted and created again.",
+        ),
+        (
+            "refuses a batch of producer {7} for {orders-0}: {an earlier batch of this producer is missing}",
+            "@ reject[s] a batch from producer {7} for {orders-0}: {an earlier batch of this producer is missing}.",
+        ),
+        (
+            "{orders-0} already has this batch of producer {7}, at offset {40}",
+            "@ skip[s] a duplicate batch from producer {7}: {orders-0} already has it at offset {40}.",
+        ),
+        (
+            "drops the last batch of {orders-0}, which is torn",
+            "@ discard[s] the last batch of {orders-0}, which was only partly written.",
+        ),
+        (
+            "deletes the records of {orders-0} before offset {40}",
+            "@ delete[s] the records of {orders-0} before offset {40}.",
+        ),
+        (
+            "deletes the segments of {orders-0} before offset {40}",
+            "@ delete[s] the segments of {orders-0} before offset {40}, which are past retention.",
+        ),
+        ("compacts {orders-0} from {9000} to {4000} bytes", "@ compact[s] {orders-0} from {9000} to {4000} bytes."),
+        # Consumer groups
+        (
+            "coordinates {g1 g2}, as leader of {__consumer_offsets-3} in epoch {2}",
+            "@ become[s] the group coordinator for {g1 g2}, as the leader of {__consumer_offsets-3}.",
+        ),
+        ("group {billing} rebalances: {c1 joins}", "@ start[s] a rebalance of group {billing}: {c1 joins}."),
+        (
+            "group {billing} begins generation {2} with {c1 c2}, assigned by {range}",
+            "@ start[s] generation {2} of group {billing} with {c1 c2}, using the {range} assignor.",
+        ),
+        (
+            "group {billing} is stable: generation {2}, {6} partitions by {range}",
+            "@ complete[s] the rebalance of group {billing}: generation {2} has {6} partition(s) assigned.",
+        ),
+        (
+            "group {billing} removes {c1}, which has not joined in time",
+            "@ remove[s] {c1} from group {billing}: {c1} did not rejoin in time.",
+        ),
+        ("group {billing} waits for its static members", "@ wait[s] for the static members of group {billing}."),
+        (
+            "group {billing}: {host-a} is back as {c1-2}, its old member id is fenced",
+            "@ readmit[s] the static member {host-a} to group {billing} as {c1-2} and fence[s] its old member id.",
+        ),
+        ("group {billing} is empty", "@ mark[s] group {billing} as empty."),
+        (
+            "group {billing} refuses {c1}'s commit of generation {2}: {the group has no such member}",
+            "@ reject[s] {c1}'s offset commit for generation {2} of group {billing}: {the group has no such member}.",
+        ),
+        (
+            "group {billing} commits the offsets of producer {7}, epoch {1}",
+            "@ commit[s] the offsets of group {billing} from the transaction of producer {7} (epoch {1}).",
+        ),
+        (
+            "group {billing} drops the offsets of producer {7}, epoch {1}",
+            "@ discard[s] the offsets of group {billing} from the aborted transaction of producer {7} (epoch {1}).",
+        ),
+        (
+            "group {billing} forgets its offsets of {orders}, which was deleted",
+            "@ delete[s] the offsets of group {billing} for the deleted topic {orders}.",
+        ),
+        (
+            "group {billing} has been empty for too long: its offsets expire",
+            "@ expire[s] the offsets of group {billing}, which has been empty for too long.",
+        ),
+        ("deletes {3} of the offsets of group {billing}", "@ delete[s] {3} committed offset(s) of group {billing}."),
+        ("deletes the group {billing}", "@ delete[s] group {billing}."),
+        # Transactions
+        (
+            "{c1} is {app} now: producer {7}, epoch {1}",
+            "@ give[s] {c1} the transactional id {app}, as producer {7} with epoch {1}.",
+        ),
+        (
+            "commits the transaction of {app} on {orders-0 orders-1}",
+            "@ commit[s] the transaction of {app} on {orders-0 orders-1}.",
+        ),
+        (
+            "aborts the transaction of {app} on {orders-0 orders-1}",
+            "@ abort[s] the transaction of {app} on {orders-0 orders-1}.",
+        ),
+        (
+            "aborts the transaction of {app}, which has exceeded its timeout",
+            "@ abort[s] the transaction of {app}, which has timed out.",
+        ),
+        (
+            "aborts the open transaction of {app}, which {c2} takes over",
+            "@ abort[s] the open transaction of {app}, because {c2} takes over that transactional id.",
+        ),
+        (
+            "refuses {c1}, producer {7} epoch {1} of {app}: {the transaction must be aborted}",
+            "@ reject[s] a request of {c1} for {app} (producer {7}, epoch {1}): {the transaction must be aborted}.",
+        ),
+        # Clients
+        (
+            "{poll} failed: {NOT_COORDINATOR: this broker is not the coordinator}",
+            'The request "{poll}" of @ fails with {NOT_COORDINATOR: this broker is not the coordinator}.',
+        ),
+        (
+            "{poll} may or may not have been done: {the coordinator did not answer in time}",
+            '@ cannot tell whether the request "{poll}" took effect: {the coordinator did not answer in time}.',
+        ),
+        (
+            "transaction of {2} records failed: {the transaction must be aborted}",
+            "@ fail[s] to commit a transaction of {2} record(s): {the transaction must be aborted}.",
+        ),
+        (
+            "aborted transaction of {2} records failed: {the transaction must be aborted}",
+            "@ fail[s] to run a transaction of {2} record(s) that was meant to abort: "
+            "{the transaction must be aborted}.",
+        ),
+        (
+            "aborted transaction of {2} records failed: TRANSACTION_ABORTABLE: the transaction was aborted",
+            "@ abort[s] a transaction of {2} record(s), as planned.",
+        ),
+        (
+            "the transaction can only be aborted: {an earlier batch of this producer is missing}",
+            "@ must abort [its|their] transaction: {an earlier batch of this producer is missing}.",
+        ),
+        (
+            "{app} is fenced: {a newer producer with the same transactional.id has taken over}",
+            "@ [is|are] fenced as {app}: {a newer producer with the same transactional.id has taken over}.",
+        ),
+        (
+            "begins a new epoch: the old one has a gap in its sequences",
+            "@ bump[s] [its|their] producer epoch after a gap in the sequence numbers.",
+        ),
+        ("gives up {orders-0 orders-1}", "@ give[s] up {orders-0 orders-1} for the rebalance."),
+        (
+            "is no longer a member of {billing}: {the group has no such member}",
+            "@ [is|are] no longer in group {billing}: {the group has no such member}.",
+        ),
+        (
+            "joins {billing} again: its topics have other partitions now",
+            "@ rejoin[s] group {billing}: the partitions of [its|their] topics have changed.",
+        ),
+        (
+            "leaves the group: the application has not polled for max.poll.interval",
+            "@ leave[s] the group: the application did not poll within max.poll.interval.",
+        ),
+        (
+            "stops: another process has taken over {host-a} in {billing}",
+            "@ stop[s] consuming: another process has taken over the instance id {host-a} in group {billing}.",
+        ),
+        (
+            "stops: the offset in {orders-0} is out of range, and auto.offset.reset is none",
+            "@ stop[s] consuming: the offset in {orders-0} is out of range, and auto.offset.reset is none.",
+        ),
+        (
+            "resets {orders-0} to its {earliest} offset: offset {40} is out of range",
+            "@ reset[s] to the {earliest} offset of {orders-0}: offset {40} is out of range.",
+        ),
+        (
+            "goes back to offset {40} of {orders-0}: what it read up to {45} is truncated",
+            "@ rewind[s] {orders-0} from offset {45} to {40}: records that [it|they] had read were truncated.",
+        ),
+        (
+            "restarts {orders-0}, whose topic was deleted and created again",
+            "@ reset[s] [its|their] position in {orders-0}: the topic was deleted and created again.",
+        ),
+    ),
+    phrases=(
+        ("it trusts only its high watermark", "only the records below the high watermark are trusted"),
+        ("the leader's epoch {2} ends at {40}", "leader epoch {2} ends at offset {40} in the leader's log"),
+        ("the leader says that epoch {2} ends at {40}", "the leader reports that leader epoch {2} ends at offset {40}"),
+        ("the leader's log begins at {40}", "the leader's log starts at offset {40}"),
+    ),
+)

@@ -1,0 +1,28 @@
+"""The templates for the notes of primary-backup replication."""
+
+from __future__ import annotations
+
+from playground.session.events.templates import Sentences
+from playground.systems.replicated.sentences import REPLICATED
+
+PRIMARY_BACKUP = Sentences(
+    shared=(REPLICATED,),
+    events=(
+        (
+            "has heard nothing from {n1} for {300} ms: takes over in epoch {2}",
+            "@ take[s] over as primary in epoch {2}, after {300} ms without a message from {n1}.",
+        ),
+        (
+            "has heard nothing from a primary for {300} ms: takes over in epoch {2}",
+            "@ take[s] over as primary in epoch {2}, after {300} ms without a message from any primary.",
+        ),
+        (
+            "gives up {n2}, which is silent, and acknowledges requests without it",
+            "@ stop[s] waiting for the silent backup {n2} and acknowledge[s] requests without it.",
+        ),
+        (
+            "gives way to {n1}, the primary of epoch {2}, and drops whatever {n2} does not have",
+            "@ yield[s] to {n1}, the primary of epoch {2}, and discard[s] all writes that {n1} lacks.",
+        ),
+    ),
+)

@@ -1,0 +1,195 @@
+"""The templates for Raft's notes. They are here because the broker's controllers run Raft too."""
+
+from __future__ import annotations
+
+from playground.session.events.templates import Sentences
+from playground.systems.replicated.sentences import REPLICATED
+
+RAFT = Sentences(
+    shared=(REPLICATED,),
+    events=(
+        # Elections
+        (
+            "its timer ran out: asks who would vote for it in term {2}",
+            "@ time[s] out and ask[s] for pre-votes for term {2}.",
+        ),
+        (
+            "hears no leader, but has no vote: waits",
+            "@ hear[s] from no leader, but [is not a voter|are not voters] and cannot start an election.",
+        ),
+        ("candidate of term {2}, votes for itself", "@ start[s] an election for term {2}."),
+        ("votes for {n3} in term {2}", "@ vote[s] for {n3} in term {2}."),
+        (
+            "refuses {n3} its vote in term {2}: {it has voted for n1}",
+            "@ refuse[s] to vote for {n3} in term {2}: {it has voted for n1}.",
+        ),
+        (
+            "would not vote for {n3} in term {2}: {it has voted for n1}",
+            "@ refuse[s] {n3} a pre-vote for term {2}: {it has voted for n1}.",
+        ),
+        (
+            "ignores {n3}'s campaign for term {2}: it has just heard {n1}",
+            "@ ignore[s] {n3}'s vote request for term {2}, having just heard from {n1}.",
+        ),
+        (
+            "ignores {n3}'s campaign for term {2}: it has just heard a leader",
+            "@ ignore[s] {n3}'s vote request for term {2}, as a leader may still be active.",
+        ),
+        ("wins term {2} with {3 of 5} votes", "@ win[s] the election for term {2} with {3 of 5} votes."),
+        ("follows {n1} in term {2}", "@ follow[s] {n1} in term {2}."),
+        (
+            "steps down: {it has heard only 2 of 5 for an election timeout}",
+            "@ step[s] down: {it has heard only 2 of 5 for an election timeout}.",
+        ),
+        ("gives up: {n1 has won term 2}", "@ give[s] up [its|their] candidacy: {n1 has won term 2}."),
+        ("does not campaign: {n1 has won term 2}", "@ stop[s] asking for pre-votes: {n1 has won term 2}."),
+        (
+            "{n1} leads term {2} as well: a server has voted twice",
+            "@ find[s] that {n1} also leads term {2}, so some server has voted twice.",
+        ),
+        # The log
+        (
+            "commit index -> {12}: a majority has it on disk",
+            "@ commit[s] up to index {12}, which a majority has on disk.",
+        ),
+        (
+            "commit index -> {12}, as leader {n1} reports",
+            "@ learn[s] from {n1} that the log is committed up to index {12}.",
+        ),
+        (
+            "refuses {n1}'s entries of term {2}: the current term is {3}",
+            "@ reject[s] {n1}'s entries from term {2}: the current term is {3}.",
+        ),
+        (
+            "refuses {n1}'s entries after index {12} of term {2}: its own log ends at {9}",
+            "@ reject[s] {n1}'s entries after index {12}: [its|their] own log[ ends|s end] at index {9}.",
+        ),
+        (
+            "refuses {n1}'s entries after index {12} of term {2}: its own log has term {1} there",
+            "@ reject[s] {n1}'s entries after index {12}: [its|their] own entry there is from term {1}, not {2}.",
+        ),
+        (
+            "{n2}'s log does not agree at {12}: goes back to {9}",
+            "{n2}'s log does not match at index {12}, so @ [retries|retry] from index {9}.",
+        ),
+        (
+            "truncates its log from index {12} on: {n1} has other entries there",
+            "@ truncate[s] [its log|their logs] from index {12}, where the leader {n1} has different entries.",
+        ),
+        (
+            "{n1} overwrites entry {12}, which was thought committed!",
+            "@ lose[s] the committed entry {12}: {n1} overwrites it.",
+        ),
+        ("boots in term {2} with a log up to {12}", "@ start[s] in term {2} with a log up to index {12}."),
+        (
+            "boots in term {2} with a log up to {12}, and a snapshot up to {9}",
+            "@ start[s] in term {2} with a snapshot up to index {9} and a log up to index {12}.",
+        ),
+        # Snapshots
+        (
+            "takes a snapshot up to index {12}; its log begins at {9} now",
+            "@ take[s] a snapshot up to index {12} and keep[s] the log from index {9}.",
+        ),
+        (
+            "sends {n2} the snapshot up to {12}: it needs entry {3}, the log begins at {9}",
+            "@ send[s] {n2} a snapshot up to index {12}: {n2} needs entry {3}, but the log starts at {9}.",
+        ),
+        (
+            "begins to receive {n1}'s snapshot up to index {12}",
+            "@ start[s] to receive {n1}'s snapshot up to index {12}.",
+        ),
+        (
+            "installs the snapshot up to index {12} and discards its log",
+            "@ install[s] the snapshot up to index {12} and discard[s] [its log|their logs].",
+        ),
+        (
+            "installs the snapshot up to index {12} and keeps the log after it, up to {15}",
+            "@ install[s] the snapshot up to index {12} and keep[s] the later entries, up to index {15}.",
+        ),
+        (
+            "{n2} has installed the snapshot up to {12}",
+            "@ learn[s] that {n2} has installed the snapshot up to index {12}.",
+        ),
+        # Membership
+        (
+            "appends the configuration {n1 n2 n3}; it is in effect from now on",
+            "@ append[s] a new configuration, which applies at once: the voters are {n1 n2 n3}.",
+        ),
+        (
+            "appends the configuration {n1 n2} and {n2 n3} together; it is in effect from now on",
+            "@ enter[s] joint consensus between the old voters ({n1 n2}) and the new ({n2 n3}).",
+        ),
+        (
+            "appends the configuration {n1 n2}, with {n3 n4} learning; it is in effect from now on",
+            "@ append[s] a new configuration: the voters are {n1 n2}, with {n3 n4} catching up.",
+        ),
+        (
+            "appends the configuration {n1 n2} and {n2 n3} together, with {n4 n7} learning; it is in effect "
+            "from now on",
+            "@ enter[s] joint consensus between the old voters ({n1 n2}) and the new ({n2 n3}), with {n4 n7} "
+            "catching up.",
+        ),
+        ("the configuration is now {n1 n2 n3}", "@ adopt[s] a new configuration: the voters are {n1 n2 n3}."),
+        (
+            "the configuration is now {n1 n2} and {n2 n3} together",
+            "@ adopt[s] the joint configuration of the old voters ({n1 n2}) and the new ({n2 n3}).",
+        ),
+        (
+            "the configuration is now {n1 n2}, with {n3 n4} learning",
+            "@ adopt[s] a new configuration: the voters are {n1 n2}, with {n3 n4} catching up.",
+        ),
+        (
+            "the configuration is now {n1 n2} and {n2 n3} together, with {n4 n7} learning",
+            "@ adopt[s] the joint configuration of the old voters ({n1 n2}) and the new ({n2 n3}), with "
+            "{n4 n7} catching up.",
+        ),
+        (
+            "does not make {n1 n2 n3} the voters yet: {another change is under way}",
+            "@ postpone[s] making {n1 n2 n3} the voters: {another change is under way}.",
+        ),
+        (
+            "{n4} needed {400} ms for a round; round {2} begins",
+            "@ start[s] catch-up round {2} for {n4}, which needed {400} ms for the last one.",
+        ),
+        ("{n4} has caught up, up to index {12}", "@ see[s] that {n4} has caught up to index {12}."),
+        (
+            "gives up making {n1 n2 n3} the voters: {n3 could not be reached}",
+            "@ give[s] up making {n1 n2 n3} the voters: {n3 could not be reached}.",
+        ),
+        (
+            "the leader that wanted {n3 n4} as voters is gone: they stop learning",
+            "@ cancel[s] the addition of {n3 n4}, which an earlier leader began.",
+        ),
+        (
+            "the change is done: the voters are {n1 n2 n3}",
+            "@ complete[s] the membership change: the voters are {n1 n2 n3}.",
+        ),
+        (
+            "makes {n1 n2} the voters by force: whatever {n3 n4} committed beyond the log of {n7}, which ends "
+            "at {12}, is lost",
+            "@ make[s] {n1 n2} the voters by force. Whatever {n3 n4} committed after index {12} is lost.",
+        ),
+    ),
+    phrases=(
+        ("it has voted for {n1}", "[it has|they have] already voted for {n1}"),
+        ("its log ends in term {1}, ours in {2}", "the candidate's log is older (last term {1}, against {2})"),
+        ("its log ends at index {9}, ours at {12}", "the candidate's log is shorter (last index {9}, against {12})"),
+        (
+            "its log ends at index {9}, before the members changed",
+            "the candidate's log ends at index {9}, before the membership change",
+        ),
+        ("{n1} leads", "{n1} is still the leader"),
+        ("a leader leads", "a leader may still be active"),
+        ("{n1} is in term {3}, we are in {2}", "{n1} is in the newer term {3}"),
+        (
+            "it has heard only {2 of 5} for an election timeout",
+            "only {2 of 5} voters were in contact during an election timeout",
+        ),
+        ("the new configuration is committed without it", "the committed configuration no longer includes [it|them]"),
+        ("the voters are being forced", "the voters are being replaced by force"),
+        (
+            "{n1 n2} could not be reached, and {1} of {3} voters is not a majority",
+            "{n1 n2} could not be reached, and {1} of {3} voters is not a majority",
+        ),
+    ),
+)

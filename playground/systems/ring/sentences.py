@@ -1,0 +1,110 @@
+"""The templates for the notes of the ring."""
+
+from __future__ import annotations
+
+from playground.session.events.templates import Sentences
+from playground.systems.store.sentences import STORE
+
+RING = Sentences(
+    shared=(STORE,),
+    events=(
+        # Reads and writes
+        ("wrote {k1} on {n1 n2}", "@ complete[s] a write of {k1}, acknowledged by {n1 n2}."),
+        ("read {k1} from {n1 n2}", "@ complete[s] a read of {k1}, answered by {n1 n2}."),
+        (
+            "read {k1} from {n1 n2}: {2} siblings",
+            "@ complete[s] a read of {k1}, answered by {n1 n2}, and find[s] {2} conflicting versions.",
+        ),
+        ("repairs {k1} on {n1 n2}", "@ send[s] a read repair of {k1} to {n1 n2}."),
+        (
+            "does not answer for {k1}: a former owner may have a newer write",
+            "@ decline[s] a read of {k1}: a former owner may have a newer write.",
+        ),
+        (
+            "{get k1}: no answer from {n1}, asks {n2}",
+            "@ get[s] no answer from {n1} and send[s] [its|their] {get k1} to {n2}.",
+        ),
+        (
+            "{get k1}: no answer from {n1}, asks it again",
+            "@ get[s] no answer from {n1} and send[s] [its|their] {get k1} again.",
+        ),
+        (
+            "{get k1}: {n1} says {ReadTimeoutException: 1 of 2 replicas answered}; asks again soon",
+            "@ will retry [its|their] {get k1}, after {n1} reported {ReadTimeoutException: 1 of 2 replicas answered}.",
+        ),
+        # Hints and repair
+        (
+            "{n2} does not answer: {n3} keeps {k1} for it",
+            "@ send[s] the write of {k1} to {n3}, as a hint for {n2}, which does not answer.",
+        ),
+        (
+            "keeps {k1} for {n2}, which does not answer",
+            "@ keep[s] the write of {k1} as a hint for {n2}, which does not answer.",
+        ),
+        ("has delivered all hints for {n2}", "@ [has|have] delivered all [its|their] hints to {n2}."),
+        (
+            "drops {3 hints} for {n2}, which was down for too long",
+            "@ drop[s] {3 hints} for {n2}, which has been down for too long.",
+        ),
+        ("has passed on {3 hints} for {n2}", "@ hand[s] {3 hints} for {n2} to other nodes before leaving."),
+        ("repaired what it shares with {n2}", "@ finish[es] an anti-entropy repair with {n2}."),
+        (
+            "drops {3 tombstones}: the grace time is over, and no older copy is left",
+            "@ purge[s] {3 tombstones}: the grace period is over, and no older copy is left.",
+        ),
+        ("hands on {3 keys} that it does not own", "@ send[s] {3 keys} that [it does|they do] not own to the owners."),
+        (
+            "erased {3} strays, which all homes have on disk now",
+            "@ delete[s] {3} keys that [it does|they do] not own, now that all owners have them on disk.",
+        ),
+        (
+            "erased 1 stray, which all homes have on disk now",
+            "@ delete[s] 1 key that [it does|they do] not own, now that all owners have it on disk.",
+        ),
+        # Failure detection
+        (
+            "suspects {n2}: it answers neither directly nor through others",
+            "@ suspect[s] {n2}, which answers neither direct nor indirect probes.",
+        ),
+        (
+            "counts {n2} as dead: it has not refuted the suspicion",
+            "@ declare[s] {n2} dead: {n2} did not refute the suspicion in time.",
+        ),
+        ("{n2} is alive again", "@ learn[s] that {n2} is alive again."),
+        ("{n2} is alive after all", "@ no longer suspect[s] {n2}."),
+        # Membership
+        ("epoch {2}: {n4 joins}; ranges move", "@ enter[s] epoch {2}, and ranges start to move: {n4 joins}."),
+        ("epoch {2}: the ring is {n1 n2 n3}", "@ enter[s] epoch {2}, in which the ring is {n1 n2 n3}."),
+        (
+            "epoch {2}: the change was reverted, the ring stays {n1 n2 n3}",
+            "@ enter[s] epoch {2}: the change is reverted, and the ring stays {n1 n2 n3}.",
+        ),
+        (
+            "proposes {n1}'s ring again, which may be chosen already",
+            "@ propose[s] {n1}'s ring change again, since it may already be chosen.",
+        ),
+        (
+            "is outbid: {n2} has promised {n1}'s round {3}",
+            "@ lose[s] a round of voting on the ring: {n2} has promised {n1}'s round {3}.",
+        ),
+        ("takes over {3 ranges}", "@ take[s] over {3 ranges}."),
+        ("takes over {3 ranges}, {2} of which it has already", "@ take[s] over {3 ranges}, with {2} already copied."),
+        (
+            "gives up on a range: none of its owners {n1 n2} can be reached",
+            "@ give[s] up copying a range: {n1 n2} cannot be reached.",
+        ),
+        (
+            "has the writes of every former owner of its ranges",
+            "@ now [has|have] the writes of every former owner of [its|their] ranges.",
+        ),
+    ),
+    phrases=(
+        ("delete {k1}", "deletion of {k1}"),
+        ("add node {n4}", "request to add {n4}"),
+        ("remove node {n4}", "request to remove {n4}"),
+        ("weight {n4} {2}", "request to give {n4} the weight {2}"),
+        ("file put {photo.jpg}", "upload of {photo.jpg}"),
+        ("file get {photo.jpg}", "download of {photo.jpg}"),
+        ("the same members", "the members stay the same"),
+    ),
+)

@@ -1,0 +1,26 @@
+"""The templates that the key-value stores share: what their clients ask for, and how a request ends."""
+
+from __future__ import annotations
+
+from playground.session.events.common_sentences import GATEWAYS
+from playground.session.events.templates import Sentences
+
+STORE = Sentences(
+    shared=(GATEWAYS,),
+    events=(
+        (
+            "{get k1} failed: {no answer from n1 in 3 tries}",
+            "@ give[s] up [its|their] {get k1}: {no answer from n1 in 3 tries}.",
+        ),
+        (
+            "{put k1 7} may or may not be done: {no answer from n1 in 3 tries}",
+            "@ cannot tell whether [its|their] {put k1 7} took effect: {no answer from n1 in 3 tries}.",
+        ),
+    ),
+    phrases=(
+        ("get {k1}", "read of {k1}"),
+        ("put {k1} {blue}", "write of {blue} to {k1}"),
+        ("no answer from {n1, n2} in {3} tries", "{n1, n2} did not answer in {3} attempts"),
+        ("no answer from {n1, n2} in 1 try", "{n1, n2} did not answer"),
+    ),
+)

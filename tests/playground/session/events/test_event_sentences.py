@@ -1,0 +1,187 @@
+"""Every event is shown as a sentence, and programs still get its short text."""
+
+import ast
+import re
+from pathlib import Path
+
+import pytest
+
+import algorithms
+from nodes import faults
+from playground.runs.run import Run
+from playground.runs.scenario import load
+from playground.session.events.catalogue import COMMON, catalogue, tables
+from playground.session.events.happening import Happening, Sort
+from playground.session.events.lines import event, text_lines
+from playground.session.events.run_log import RunLog
+from playground.session.events.selection import Selection
+from playground.session.events.sentences import fault_sentence, is_routine, note_sentence, sentence
+from playground.session.plugin.registry import BUILT_IN
+
+TABLES = [*COMMON, *tables(BUILT_IN)]
+ALGORITHMS = Path(algorithms.__file__).parent
+
+
+def line(node, text, system="raft", sort=Sort.NOTE, rule=""):
+    return Happening(1, 0, sort, node, text, service=system, rule=rule, system=system)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "expected"),
+    [
+        ("n4", "n4 votes for n3 in term 1."),
+        ("n4 n5 n1 n2", "n1, n2, n4 and n5 vote for n3 in term 1."),
+        ("n10 n2", "n2 and n10 vote for n3 in term 1."),
+        ("n1 n2 n4 n5 n6 n7 n8", "n1, n2, n4, n5 and 3 others vote for n3 in term 1."),
+    ],
+)
+def test_the_verb_agrees_with_the_nodes(nodes, expected):
+    assert sentence(line(nodes, "votes for n3 in term 1")) == expected
+
+
+def test_a_reason_is_reworded_and_agrees_too():
+    assert (
+        note_sentence("raft", "n2 n4", "refuses n3 its vote in term 2: it has voted for n1")
+        == "n2 and n4 refuse to vote for n3 in term 2: they have already voted for n1."
+    )
+    lost = note_sentence("keeper", "c1", "has lost n1: n1 says quorum")
+    assert lost == "c1 loses its connection to n1: n1 has no quorum."
+
+
+def test_a_noun_agrees_with_its_number():
+    said = [note_sentence("broker", "n1", f"boots with {count} replicas on disk") for count in (1, 2)]
+    assert said == ["n1 starts with 1 replica on disk.", "n1 starts with 2 replicas on disk."]
+
+
+def test_signs_in_a_key_stay_text():
+    said = note_sentence("ring", "n1", "wrote a@[b|c]{k1}(s) on n2 n3")
+    assert said == "n1 completes a write of a@[b|c]{k1}(s), acknowledged by n2 and n3."
+
+
+@pytest.mark.parametrize("text", ["got 3 votes", "killed", "error at n2: no such key", "x: " * 5_000])
+def test_what_a_users_node_prints_follows_its_name_unchanged(text):
+    assert sentence(line("n2 n1", text, "maelstrom")) == f"n1 and n2: {text}"
+
+
+def test_a_lost_message_names_the_node_that_is_down():
+    lost = line("c1", "Produce to n3 is lost: the node is down", "broker", Sort.LOST)
+    assert sentence(lost) == "The Produce message from c1 to n3 is lost: n3 is down."
+
+
+def test_json_and_filters_keep_the_short_text():
+    won = line("n3", "wins term 1 with 3 of 5 votes")
+    assert event(won).what == "wins term 1 with 3 of 5 votes"
+    assert next(text_lines([won])).endswith("  n3 wins the election for term 1 with 3 of 5 votes.")
+    assert all(Selection([words], (), ())(won) for words in ("wins term", "wins the election"))
+
+
+def test_routine_is_hidden_unless_words_ask_for_it():
+    commit = line("n1", "commit index -> 7: a majority has it on disk", sort=Sort.COMMIT)
+    assert Selection(["n1", "-votes"], (), ["n1"]).hides(commit)
+    assert not Selection(["commit"], (), ()).hides(commit)
+
+
+def test_the_log_of_the_controllers_is_routine_and_that_of_raft_is_not():
+    said = {each: line("n2", "follows n1 in term 1", each, rule="raft.5.2.follow") for each in ("raft", "broker")}
+    assert (is_routine(said["raft"]), is_routine(said["broker"])) == (False, True)
+
+
+@pytest.mark.parametrize(
+    ("fault", "expected"),
+    [
+        (faults.Kill("n1"), "n1 is killed."),
+        (faults.Cut("n1", "n2"), "Traffic from n1 to n2 is cut off."),
+        (
+            faults.OfKind("Vote", faults.Cut("n1", "n2")),
+            "Traffic from n1 to n2 is cut off, for Vote messages only.",
+        ),
+        (faults.Partition((("n1", "n2"), ("n3",))), "The network is partitioned, separating n1 and n2 from n3."),
+        (faults.Skew("n1", -2_000_000), "The wall clock of n1 is set 2 s behind."),
+        (
+            faults.When("n1", "sends", "Vote", (faults.Kill("n1"), faults.Pause("n2"))),
+            "A trigger is set on n1. When it sends Vote, n1 will be killed, and n2 will be paused.",
+        ),
+    ],
+)
+def test_a_fault_is_a_sentence(fault, expected):
+    assert fault_sentence(fault) == expected
+
+
+# ---------------------------------------------------------------- all templates
+
+
+@pytest.mark.parametrize(("name", "table"), TABLES, ids=[name for name, _ in TABLES])
+def test_each_template_is_chosen_for_its_own_example(name, table):
+    for each in table.events:
+        assert len(set(each.slots)) == len(each.slots), each.short
+        fixed = re.split(r"\{.*?\}|\[.*?\]|@|\(s\)", each.sentence)
+        said = table.sentence(each.example, "n5")
+        assert all(part in said for part in fixed), each.short
+
+
+def test_each_example_is_a_whole_sentence_without_signs():
+    heading = ""
+    for row in catalogue(TABLES):
+        if not row.startswith(" "):
+            heading = row
+        elif "parts of sentences" not in heading:
+            assert re.fullmatch(r"  ([A-Z]|n\d)[^][{}@]*\.", row), row
+
+
+def texts(value, function, module):
+    """The fixed pieces of each text that this expression can have."""
+    match value:
+        case ast.Constant(str() as text):
+            yield [text]
+        case ast.JoinedStr(parts):
+            yield [each.value for each in parts if isinstance(each, ast.Constant)]
+        case ast.IfExp(_, one, other):
+            yield from (*texts(one, function, module), *texts(other, function, module))
+        case ast.Name(name):
+            for each in ast.walk(function):
+                if isinstance(each, ast.Assign) and ast.unparse(each.targets[0]) == name:
+                    yield from texts(each.value, function, module)
+        case ast.Call(ast.Name(name) | ast.Attribute(_, name)):
+            for called in (each for each in ast.walk(module) if getattr(each, "name", "") == name):
+                for each in ast.walk(called):
+                    if isinstance(each, ast.Return):
+                        yield from texts(each.value, called, module)
+
+
+def notes_without_template(source, templates):
+    module = ast.parse(source)
+    for function in (each for each in ast.walk(module) if isinstance(each, ast.FunctionDef)):
+        for call in (each for each in ast.walk(function) if isinstance(each, ast.Call)):
+            if re.search(r"\b(_?note|Note)$", ast.unparse(call.func)):
+                for pieces in texts(call.args[0], function, module):
+                    pattern = re.compile(".*".join(map(re.escape, pieces)))
+                    if not any(pattern.search(each.example) for each in templates):
+                        yield "{}".join(pieces)
+
+
+def templates_of(system):
+    return [each for _, table in tables([system]) for part in table.tables() for each in part.events]
+
+
+@pytest.mark.parametrize("package", [each for each in (*BUILT_IN, "replicated") if each != "maelstrom"])
+def test_no_note_of_an_algorithm_lacks_a_template(package):
+    templates = templates_of("raft" if package == "replicated" else package)
+    sources = [each.read_text(encoding="utf-8") for each in (ALGORITHMS / package).rglob("*.py")]
+    assert sources
+    assert [text for each in sources if "ote(" in each for text in notes_without_template(each, templates)] == []
+
+
+def test_a_note_without_a_template_is_found():
+    source = 'def f(state):\n    text = f"sulks in term {state.term}"\n    state.note(text, RULE)'
+    assert list(notes_without_template(source, templates_of("raft"))) == ["sulks in term "]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("system", [each for each in BUILT_IN if each != "maelstrom"])
+def test_every_event_under_random_faults_has_a_template(system):
+    scenario = load(f"{system.replace('_', '-')}-random-chaos")
+    log = RunLog(scenario.spec.services)
+    with Run.guarded(scenario, 1, observers=(log,)) as running:
+        running.play()
+    assert len(log.lines) > 20
+    assert [each.text for each in log.lines if sentence(each) in (each.text, f"{each.node}: {each.text}")] == []
