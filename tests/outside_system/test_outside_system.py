@@ -81,7 +81,7 @@ def test_the_command_line_knows_it() -> None:
     ran = subprocess.run(command, env=environment, capture_output=True, text=True)
     assert ran.returncode == 0, ran.stdout + ran.stderr
     assert "no token has come for a second" in ran.stdout
-    assert "✗ n1 n2: one-token: there are two tokens" in ran.stdout
+    assert "✗ n1 and n2: one-token: there are two tokens" in ran.stdout
 
 
 def test_conditions_selectors_and_completion_know_it() -> None:

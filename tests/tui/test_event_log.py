@@ -176,3 +176,12 @@ def test_somebody_else_may_have_a_line() -> None:
     log = ScreenLog(Spec().services)
     log.say(9, Sort.WRONG, "n1", "two leaders in term 5", "Raft 5.2")
     assert told(log) == [(Sort.WRONG, "n1", "two leaders in term 5")]
+
+
+def test_routine_is_shown_only_when_the_key_or_the_filter_asks_for_it() -> None:
+    commit = Note("commit index -> 7: a majority has it on disk", *reversed(rules.COMMIT))
+    log = log_of(turn(1, "n1", commit), turn(2, "n2", Note("waits")))
+    assert [each.node for each in log.happenings().lines] == ["n2"]
+    assert [each.node for each in log.happenings(routine=True).lines] == ["n1", "n2"]
+    assert [each.node for each in log.happenings("commits").lines] == ["n1"]
+    assert log.happenings("n1").lines == ()

@@ -89,7 +89,7 @@ def test_what_has_just_changed_is_underlined() -> None:
 
 def test_each_service_tells_its_news_where_there_is_room() -> None:
     text = painted(SIZES["wide"]).plain()
-    assert "20 ms ago: n3 election timeout: becomes candidate in term 6" in text
+    assert "20 ms ago: n3 starts an election for term 6." in text
 
 
 def test_many_servers_are_counted_and_the_selected_one_is_there() -> None:

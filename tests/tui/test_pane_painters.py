@@ -138,15 +138,15 @@ def test_important_lines_are_shown_in_full_and_others_are_cut() -> None:
 
 
 def test_of_many_nodes_that_say_the_same_the_first_are_named() -> None:
-    line = Happening(1, 0, Sort.NOTE, "n1 n2 n3 n4 n5", "votes for n6 in term 2")
-    text = paint_events(demo_frame(happenings=Happenings((line,), 1)), Size(60, 9), Look()).plain()
-    assert "n1 n2 n3 +2 votes for n6" in text
+    line = Happening(1, 0, Sort.NOTE, "n1 n2 n3 n4 n5 n7", "votes for n6 in term 2", system="raft")
+    text = paint_events(demo_frame(happenings=Happenings((line,), 1)), Size(70, 9), Look()).plain()
+    assert "n1, n2, n3, n4 and 2 others vote for n6" in text
 
 
 def test_a_filter_without_a_match_says_so() -> None:
     page = paint_events(demo_frame(happenings=Happenings((), 9, "zebra")), Size(46, 9), Look())
     assert 'events with "zebra"' in page.plain()
-    assert "nothing yet has these words" in page.plain()
+    assert "No event has these words yet." in page.plain()
 
 
 # ---------------------------------------------------------------- inspector

@@ -6,7 +6,7 @@ from playground.session.events.templates import Sentences
 
 FAULTS = Sentences(
     events=(
-        ("command: {heal}", 'The operator runs "{heal}".'),
+        ("command: {heal}", "The operator runs `{heal}`."),
         # Processes
         ("killed", "@ [is|are] killed."),
         ("restarted", "@ restart[s]."),
@@ -59,8 +59,8 @@ FAULTS = Sentences(
         ("disk is well again", "The disk[|s] of @ work[s] normally again."),
         ("disk wiped", "The disk[|s] of @ [is|are] wiped."),
         # The network
-        ("partitioned: {n1 n2}", "The network is partitioned, with {n1 n2} on one side."),
-        ("partitioned: {n1 n2} | {n3 n4}", "The network is partitioned, separating {n1 n2} from {n3 n4}."),
+        ("partitioned: {n1 n2}", "The network is partitioned: one side has {n1 n2}."),
+        ("partitioned: {n1 n2} | {n3 n4}", "The network is partitioned: one side has {n1 n2}, the other {n3 n4}."),
         ("partitioned: {left} | {middle} | {right}", "The network is partitioned into {left} | {middle} | {right}."),
         ("every link is healed", "All links are healed."),
         ("mute: it hears, and nothing that it sends arrives", "@ can receive messages but no longer send any."),
@@ -99,7 +99,7 @@ FAULTS = Sentences(
         ("{n1 ⇄ n2} cut", "traffic {n1 ⇄ n2} will be cut off"),
         ("{n1 killed}, {n2 killed}", "{n1 killed}, and {n2 killed}"),
         ("reading the disk failed", "a disk read failed"),
-        ("writing to the disk failed ({Append} of {raft})", "a disk write of {raft} failed"),
+        ("writing to the disk failed ({Append} of {raft})", "the service {raft} could not write to disk"),
         ("the checksum of {log} of {raft} is wrong", "the {log} file of {raft} has a wrong checksum"),
     ),
 )

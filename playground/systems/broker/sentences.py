@@ -215,8 +215,12 @@ BROKER = Sentences(
         ),
         # Clients
         (
-            "{poll} failed: {NOT_COORDINATOR: this broker is not the coordinator}",
-            'The request "{poll}" of @ fails with {NOT_COORDINATOR: this broker is not the coordinator}.',
+            "{poll} failed: {there is no topic orders}",
+            'The request[|s] "{poll}" of @ fail[s]: {there is no topic orders}.',
+        ),
+        (
+            "{poll} failed: {NOT_COORDINATOR}: {this broker is not the coordinator}",
+            'The request[|s] "{poll}" of @ fail[s] with {NOT_COORDINATOR}: {this broker is not the coordinator}.',
         ),
         (
             "{poll} may or may not have been done: {the coordinator did not answer in time}",

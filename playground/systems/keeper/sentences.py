@@ -33,7 +33,7 @@ KEEPER = Sentences(
         # Synchronisation
         (
             "sends {n2} a DIFF after {0x1_0000000c}: {3} transactions",
-            "@ send[s] {n2} the {3} transaction(s) after zxid {0x1_0000000c} (DIFF).",
+            "@ send[s] {n2} {3} missing transaction(s) after zxid {0x1_0000000c} (DIFF).",
         ),
         (
             "sends {n2} a DIFF after {0x1_0000000c}: 0 transactions",

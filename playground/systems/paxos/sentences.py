@@ -164,7 +164,7 @@ PAXOS = Sentences(
         ("makes a higher ballot", "[it starts|they start] a higher one"),
         (
             "it has heard {2} for an election timeout, and a quorum of phase 2 is {3}",
-            "only {2} of the {3} acceptors needed were in contact during an election timeout",
+            "[it|they] heard from {2} acceptor(s) within an election timeout, and a quorum is {3}",
         ),
         ("the configuration in force is without it", "the current configuration no longer includes [it|them]"),
         ("the acceptors are being forced", "the acceptors are being replaced by force"),

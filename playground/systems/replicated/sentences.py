@@ -13,11 +13,11 @@ REPLICATED = Sentences(
         ("begins life 1 as client {c1.1.1}", "@ start[s]."),
         (
             "{get k1}: no answer from {n1} in {200 ms}, tries {n2}",
-            "@ get[s] no answer from {n1} in {200 ms} and send[s] [its|their] {get k1} to {n2}.",
+            "@ get[s] no answer from {n1} in {200 ms} and [retries|retry] [its|their] {get k1} on {n2}.",
         ),
         (
             "{get k1}: no answer from {n1} in {200 ms}, tries it again",
-            "@ get[s] no answer from {n1} in {200 ms} and send[s] [its|their] {get k1} again.",
+            "@ get[s] no answer from {n1} in {200 ms} and [retries|retry] [its|their] {get k1} there.",
         ),
         (
             "{get k1}: {n1} does not lead, redirected to {n2}",
@@ -41,6 +41,15 @@ REPLICATED = Sentences(
             "{transfer n2}: refused by {n1}: {another change is under way}; that will pass, retries in {50 ms}",
             "@ will retry [its|their] {transfer n2} in {50 ms}, as {n1} refused it for now: "
             "{another change is under way}.",
+        ),
+        (
+            "{transfer n2} failed: {n1}: {another change is under way}",
+            "@ give[s] up [its|their] {transfer n2}: {n1} answered that {another change is under way}.",
+        ),
+        (
+            "{transfer n2} may or may not be done: {n1}: {another change is under way}",
+            "@ cannot tell whether [its|their] {transfer n2} took effect: "
+            "{n1} answered that {another change is under way}.",
         ),
         # Reads
         (
@@ -85,7 +94,7 @@ REPLICATED = Sentences(
     ),
     phrases=(
         ("cas {k1} {red} {blue}", "compare-and-set of {k1} from {red} to {blue}"),
-        ("cas {k1} None {blue}", "compare-and-set of {k1} from empty to {blue}"),
+        ("cas {k1} null {blue}", "compare-and-set of {k1} from empty to {blue}"),
         ("append {k1} {blue}", "append of {blue} to {k1}"),
         ("members {n1 n2 n3}", "request to make {n1 n2 n3} the members"),
         ("members {n1 n2 n3} --force", "request to make {n1 n2 n3} the members by force"),

@@ -15,27 +15,27 @@ RING = Sentences(
             "read {k1} from {n1 n2}: {2} siblings",
             "@ complete[s] a read of {k1}, answered by {n1 n2}, and find[s] {2} conflicting versions.",
         ),
-        ("repairs {k1} on {n1 n2}", "@ send[s] a read repair of {k1} to {n1 n2}."),
+        ("repairs {k1} on {n1 n2}", "@ start[s] a read repair of {k1} on {n1 n2}."),
         (
             "does not answer for {k1}: a former owner may have a newer write",
             "@ decline[s] a read of {k1}: a former owner may have a newer write.",
         ),
         (
             "{get k1}: no answer from {n1}, asks {n2}",
-            "@ get[s] no answer from {n1} and send[s] [its|their] {get k1} to {n2}.",
+            "@ get[s] no answer from {n1} and [retries|retry] [its|their] {get k1} on {n2}.",
         ),
         (
             "{get k1}: no answer from {n1}, asks it again",
-            "@ get[s] no answer from {n1} and send[s] [its|their] {get k1} again.",
+            "@ get[s] no answer from {n1} and [retries|retry] [its|their] {get k1} there.",
         ),
         (
             "{get k1}: {n1} says {ReadTimeoutException: 1 of 2 replicas answered}; asks again soon",
-            "@ will retry [its|their] {get k1}, after {n1} reported {ReadTimeoutException: 1 of 2 replicas answered}.",
+            "@ will retry [its|their] {get k1}. {n1} answered: {ReadTimeoutException: 1 of 2 replicas answered}.",
         ),
         # Hints and repair
         (
             "{n2} does not answer: {n3} keeps {k1} for it",
-            "@ send[s] the write of {k1} to {n3}, as a hint for {n2}, which does not answer.",
+            "@ pick[s] {n3} to keep the write of {k1} as a hint for {n2}, which does not answer.",
         ),
         (
             "keeps {k1} for {n2}, which does not answer",

@@ -33,7 +33,7 @@ SYNOD = Sentences(
             "{red} was accepted, and no answer shows whether it is chosen: proposes it",
             "@ cannot tell whether the accepted value {red} is chosen, and propose[s] it again.",
         ),
-        ("{n1} has not answered; asks {n2}", "@ get[s] no answer from {n1} and ask[s] {n2}."),
+        ("{n1} has not answered; asks {n2}", "@ get[s] no answer from {n1} and [retries|retry] on {n2}."),
     ),
     phrases=(
         ("{n3} refuses {2.n1}", "{n3} has rejected ballot {2.n1}"),

@@ -85,10 +85,10 @@ LINES = (
     Happening(4, 3_030_000, Sort.TROUBLE, "", "n2 ⇄ n5 slower by 20 ms"),
     Happening(5, 9_511_000, Sort.DOWN, "n5", "killed"),
     Happening(6, 10_020_000, Sort.TROUBLE, "", "n3 ⇄ n6 cut"),
-    Happening(7, 11_432_000, Sort.ELECTION, "n6", "election timeout: becomes candidate in term 5", "Raft 5.2"),
-    Happening(8, 11_870_000, Sort.LEADER, "n1", "wins term 5 with 4 of 7 votes", "Raft 5.2"),
+    Happening(7, 11_432_000, Sort.ELECTION, "n6", "candidate of term 5, votes for itself", "Raft 5.2", system="raft"),
+    Happening(8, 11_870_000, Sort.LEADER, "n1", "wins term 5 with 4 of 7 votes", "Raft 5.2", system="raft"),
     Happening(9, 12_391_000, Sort.CLIENT, "n1", "appends put cart:7 3 as entry 15", "Raft 5.3"),
-    Happening(10, 12_430_000, Sort.LOST, "n1", "append(15) to n5 is lost: the node is down"),
+    Happening(10, 12_430_000, Sort.LOST, "n1", "AppendEntries to n5 is lost: the node is down"),
 )
 
 LOGS = tuple(

@@ -82,11 +82,11 @@ OVERVIEW = OverviewFrame(
         ClientLine("c3", False, (None, None, None, None, None)),
     ),
     news=(
-        News(12_010_000, "n3", "suspects n2: no answer to a ping, nor by way of others"),
-        News(12_402_000, "n3", "election timeout: becomes candidate in term 6"),
-        News(12_210_000, "n4", "is promised 7.n4 by n1 n3 n4: leads"),
-        News(11_900_000, "n1", "fences n2: it has not been heard for 300 ms"),
-        News(12_390_000, "n3", "is elected in round 4: asks a quorum for its epochs"),
+        News(12_010_000, "n3", "n3 suspects n2, which answers neither direct nor indirect probes."),
+        News(12_402_000, "n3", "n3 starts an election for term 6."),
+        News(12_210_000, "n4", "n4 becomes the leader in ballot 7.n4 with 3 promises."),
+        News(11_900_000, "n1", "n1 fences broker n2, which sent no heartbeat within the session timeout."),
+        News(12_390_000, "n3", "n3 is elected in round 4 and waits for a quorum to report its epochs."),
     ),
 )  # fmt: skip
 

@@ -25,16 +25,33 @@ def test_a_failed_run_shows_by_itself_what_led_to_the_failure(capsys: pytest.Cap
     out = capsys.readouterr().out
     heading, _, rest = out.partition("what happened before 1.000 s, when steps failed")[2].partition("\n")
     assert "--events" in heading
-    assert "0.500000  n1: killed  [kill n1]" in rest
+    assert "0.500000  n1 is killed.  [kill n1]" in rest
     assert "[Raft 5.2]" in rest
 
 
 def test_events_are_printed_before_the_report(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["run", "bad.toml", "--events", "--only", "n1,killed"]) == 1
     first, second, third, *_ = capsys.readouterr().out.splitlines()
-    assert first == "   0.500000  n1: killed  [kill n1]"
+    assert first == "   0.500000  n1 is killed.  [kill n1]"
     assert second.startswith("   1.000000  ✗ steps: bad.toml, line 6")
     assert third.startswith("✗ bad")
+
+
+def test_routine_and_ids_are_printed_only_on_request(capsys: pytest.CaptureFixture[str]) -> None:
+    def printed(*options: str) -> tuple[bool, bool, bool]:
+        _main(["run", "bad.toml", "--events", *options])
+        events = capsys.readouterr().out.partition("✗ bad")[0]
+        return "commits up to index" in events, "raft.5.2.win]  #" in events, "Add --routine" in events
+
+    assert printed() == (False, False, True)
+    assert printed("--routine") == printed("--only", "commit index") == (True, False, False)
+    assert printed("--ids") == (False, True, True)
+
+
+def test_the_sentences_of_a_system_are_listed(capsys: pytest.CaptureFixture[str]) -> None:
+    assert _main(["events", "raft", "-v"]) == 0
+    assert "  n5 votes for n3 in term 2.\n    several: n5 and n6 vote for n3 in term 2.\n" in capsys.readouterr().out
+    assert _main(["events", "rafd"]) == 2
 
 
 def test_events_are_saved_as_json_lines(folder: Path) -> None:

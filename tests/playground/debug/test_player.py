@@ -67,7 +67,7 @@ def test_keys_move_through_time_and_branches_without_the_network(browser: Browse
     before = browser.picture()
     browser.press("m", "n", "n", "n")
     assert browser.texts(".leads .name") == ["n3"]
-    assert "n3: wins term 1" in browser.texts(".latest")[0]
+    assert "n3 wins the election for term 1" in browser.texts(".latest")[0]
     assert browser.texts(".flights path")
     browser.until(lambda: browser.picture() != before)
     browser.press("End", "b")

@@ -95,7 +95,10 @@ def test_the_log_of_the_controllers_is_routine_and_that_of_raft_is_not():
             faults.OfKind("Vote", faults.Cut("n1", "n2")),
             "Traffic from n1 to n2 is cut off, for Vote messages only.",
         ),
-        (faults.Partition((("n1", "n2"), ("n3",))), "The network is partitioned, separating n1 and n2 from n3."),
+        (
+            faults.Partition((("n1", "n2"), ("n3",))),
+            "The network is partitioned: one side has n1 and n2, the other n3.",
+        ),
         (faults.Skew("n1", -2_000_000), "The wall clock of n1 is set 2 s behind."),
         (
             faults.When("n1", "sends", "Vote", (faults.Kill("n1"), faults.Pause("n2"))),
