@@ -87,7 +87,7 @@ def rows_of(lines: Sequence[Happening], frame: Frame, width: int, rows: int, pic
     for line in reversed(lines):
         if len(shown) >= rows:
             break
-        parts = _parts(line, width, picked == line.number, _tag(line, frame))
+        parts = _parts(line, width, picked == line.number, _tag(line, frame), rows + 2 >= ROOM_FOR_REPEATS)
         shown += [Shown(line, text, part) for part, text in reversed(list(enumerate(parts)))]
     return tuple(reversed(shown[:rows]))
 
@@ -103,9 +103,10 @@ def whole(line: Happening) -> str:
     return f"{sentence(line)} ({origin})" if origin else sentence(line)
 
 
-def _parts(line: Happening, width: int, picked: bool, tag: str) -> list[str]:
-    """The text in rows. Important and selected events are shown in full, others are cut."""
-    if line.sort not in LOUD and not picked:
+def _parts(line: Happening, width: int, picked: bool, tag: str, is_tall: bool) -> list[str]:
+    """The text in rows. Important and selected events are shown in full, others only if two rows can be spared."""
+    is_spared = is_tall and width - INDENT < cell_len(tag + sentence(line) + repeats(line)) < 2 * (width - INDENT)
+    if line.sort not in LOUD and not picked and not is_spared:
         return [sentence(line)]
     room = width - INDENT - len(tag) - len(repeats(line))
     return _wrapped(whole(line) if picked else sentence(line), max(12, room), width - INDENT)
