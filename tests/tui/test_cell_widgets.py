@@ -234,4 +234,4 @@ async def test_what_one_reads_stays_where_it_is_while_new_lines_come() -> None:
         assert told == [line[2:40] for line in before.splitlines()[1:-1]]
         await pilot.press("end")
         await pilot.pause()
-        assert "append(15)" in screen_text(app)
+        assert "AppendEntries" in screen_text(app)
