@@ -14,7 +14,7 @@ GROUPS = {
     "Watch and learn": ("play", "learn", "list", "lab", "placement", "web"),
     "Inject faults and check the result": ("run", "sweep", "history", "explore", "museum", "coverage"),
     "Test your own code": ("test", "serve", "do", "ask", OWN_CODE, "check"),
-    "Understand a failure": ("why", "shrink", "blame", "trace", "diff"),
+    "Understand a failure": ("why", "shrink", "blame", "trace", "diff", "events"),
     "Repeat and share a run": ("replay", "open", "share", "export"),
     "Other": ("grade", "completion"),
 }
