@@ -37,7 +37,7 @@ class Description:
         raise failure(errno.EBADF)
 
     def status(self) -> os.stat_result:
-        return os.stat_result((self.kind | 0o600, 0, 0, 1, 0, 0, 0, 0, 0, 0))
+        return status(self.kind | 0o600, 0, 0, SCHEDULER.wall)
 
     def release(self) -> None:
         """The last descriptor has been closed."""
@@ -53,6 +53,15 @@ class Description:
             raise TimeoutError("timed out")
         if not self.references:
             raise failure(errno.EBADF)
+
+
+def status(mode: int, number: int, size: int, changed_at: int) -> os.stat_result:
+    """What `os.stat` says of a simulated file. `changed_at` is a Unix time (us)."""
+    more: dict[str, Any] = {"st_blksize": 4_096, "st_blocks": -(-size // 512), "st_rdev": 0}
+    for name in ("st_atime", "st_mtime", "st_ctime"):
+        more |= {name: changed_at / 1e6, f"{name}_ns": changed_at * 1_000}
+    known = {name: value for name, value in more.items() if hasattr(os.stat_result, name)}
+    return os.stat_result((mode, number, 0, 1, 0, 0, size, *[changed_at // 1_000_000] * 3), known)
 
 
 TABLE: dict[int, Description] = {}

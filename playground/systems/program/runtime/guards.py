@@ -16,6 +16,7 @@ import sys
 from _socket import AF_INET, AF_INET6
 from collections.abc import Sequence
 from contextlib import suppress
+from multiprocessing.process import BaseProcess
 from typing import Any
 
 from playground.systems.program.runtime.ending import refuse
@@ -96,8 +97,8 @@ def _find_library(name: str) -> str | None:
 
 def install() -> None:
     sys.meta_path.insert(0, Gate)
-    sys.dont_write_bytecode = True
     replace(subprocess.Popen, "__init__", lambda *arguments, **options: refuse(PROCESS))
+    replace(BaseProcess, "start", lambda process: refuse(PROCESS))
     replace(subprocess.Popen, "__del__", lambda self: None)
     replace(sys.modules.get("_posixsubprocess"), "fork_exec", lambda *arguments: refuse(PROCESS))
     replace(_thread, "start_joinable_thread", lambda *arguments, **options: refuse("starts a thread past `threading`"))
@@ -111,6 +112,7 @@ def install() -> None:
 
 def begin(has_real_files: bool) -> None:
     """The warm parent must be able to fork, so only a program's own process gets the audit hook."""
+    sys.dont_write_bytecode = True
     if sys.platform == "linux":
         _trap_system_calls()
     sys.addaudithook(_audit if has_real_files else _audit_with_files)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 import stat
 import sys
 from typing import Any
@@ -13,6 +14,7 @@ from playground.systems.program.runtime.scheduler import SCHEDULER
 
 LONGEST_LINE = 2_000
 """Characters. The rest of a line is dropped."""
+COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
 class Null(Description):
@@ -42,7 +44,7 @@ class Output(Description):
         *lines, rest = (self._rest + data).split(b"\n")
         self._rest = rest[: 4 * LONGEST_LINE]
         for line in lines:
-            if text := line.decode(errors="replace").rstrip():
+            if text := COLOUR.sub("", line.decode(errors="replace")).rstrip():
                 SCHEDULER.calls.append(Print(self._rule, text[:LONGEST_LINE]))
         return len(data)
 

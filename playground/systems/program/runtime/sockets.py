@@ -21,6 +21,7 @@ from playground.systems.program.runtime.endpoints import Mailbox, Stream
 from playground.systems.program.runtime.names import ANY
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure, replace
+from playground.systems.program.runtime.tree import TREE
 
 AF_UNIX = getattr(_socket, "AF_UNIX", 1)
 DONT_WAIT, WAIT_ALL = getattr(_socket, "MSG_DONTWAIT", 0), getattr(_socket, "MSG_WAITALL", 0)
@@ -129,7 +130,8 @@ class Socket:
 
     def _meant(self, address: Any) -> Any:
         if self._family == AF_UNIX:
-            return os.fsdecode(address)
+            path = os.fsdecode(address)
+            return path if path.startswith("\0") else TREE.absolute(path)
         if not isinstance(address, tuple) or len(address) < 2 or not isinstance(address[1], int):
             raise TypeError("an address must be a tuple of a host and a port")
         if self._family == AF_INET6 and not address[0].startswith("::ffff:"):
@@ -147,7 +149,10 @@ class Socket:
 
     def bind(self, address: Any) -> None:
         if self._family != AF_INET6:
-            self._end.bind(self._meant(address))
+            self._end.bind(place := self._meant(address))
+            if self._family == AF_UNIX:
+                with suppress(OSError, ValueError):  # Servers change the mode of this file, and remove it in the end.
+                    TREE.create(place)
         elif address[0] in ("", "::") and not Socket.getsockopt(self, _socket.IPPROTO_IPV6, _socket.IPV6_V6ONLY):
             self._end.bind((ANY, address[1]))
         else:

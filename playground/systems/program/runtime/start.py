@@ -71,7 +71,7 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
     requests = Requests(launch, script_of(launch.arguments))
     guards.begin(has_real_files=launch.is_for_trio)
     output.begin()
-    failure = _guarded(lambda: _run(launch, requests)) or _guarded(requests.stay) or _guarded(threads.join_all)
+    failure = _guarded(lambda: _run_and_stay(launch, requests)) or _guarded(threads.join_all)
     atexit._run_exitfuncs()
     files.flush_all()
     end(failure)
@@ -87,6 +87,11 @@ def _set_variables(launch: Launch) -> None:
 
 def _expanded(text: str) -> str:
     return VARIABLE.sub(lambda found: os.environ.get(found[1] or found[2], found[0]), text.replace("{folder}", DATA))
+
+
+def _run_and_stay(launch: Launch, requests: Requests) -> None:
+    _run(launch, requests)
+    requests.stay()
 
 
 def _run(launch: Launch, requests: Requests) -> None:

@@ -25,6 +25,7 @@ from playground.systems.program.calls import (
     Wrote,
     change_content,
 )
+from playground.systems.program.runtime.descriptors import status
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure
 
@@ -101,12 +102,7 @@ class Tree:
     def status(self, file: int) -> os.stat_result:
         """What `os.stat` says of a file of the node, or of `FOLDER`."""
         mode = stat.S_IFDIR | 0o755 if file == FOLDER else stat.S_IFREG | 0o644
-        size, at = len(self.contents.get(file, b"")), self._changed_at.get(file, self._booted_at)
-        more: dict[str, Any] = {"st_blksize": 4_096, "st_blocks": -(-size // 512), "st_rdev": 0}
-        for name in ("st_atime", "st_mtime", "st_ctime"):
-            more |= {name: at / 1e6, f"{name}_ns": at * 1_000}
-        known = {name: value for name, value in more.items() if hasattr(os.stat_result, name)}
-        return os.stat_result((mode, file, 0, 1, 0, 0, size, *[at // 1_000_000] * 3), known)
+        return status(mode, file, len(self.contents.get(file, b"")), self._changed_at.get(file, self._booted_at))
 
     # ------------------------------------------------------------ names
 

@@ -88,6 +88,7 @@ def test_real_files_can_be_read_and_never_change():
         ("z = zipfile.ZipFile('z', 'w'); z.write('a/c/d.txt'); z.close(); print(zipfile.is_zipfile('z'))", "True"),
         ("logging.basicConfig(filename='log'); logging.error('x'); print(open('log').read())", "ERROR:root:x"),
         ("with contextlib.suppress(FileExistsError): open('a/c/d.txt', 'x'); print('no')\nprint('end')", "end"),
+        ("print('x', file=open(os.devnull, 'w')); print(len(open('/dev/urandom', 'rb').read(3)))", "3"),
         ("print(sqlite3.connect(':memory:').execute('select 1').fetchone())", "(1,)"),
     ],
 )

@@ -21,7 +21,7 @@ from playground.session.cluster import run as run_trio
 from playground.session.digest import Digest
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
-from playground.systems.program.settings import CONSENT
+from playground.systems.program.settings import APPROVED, CONSENT
 
 ECHO = """
 async def echo(stream):
@@ -42,9 +42,14 @@ with trio.socket.socket(type=socket.SOCK_DGRAM) as out:
 """
 
 
-@pytest.fixture(autouse=True)
-def _folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+RUNTIME = {"setting": ""}
+
+
+@pytest.fixture(autouse=True, params=["", "runtime = 'shared'"], ids=["process", "shared"])
+def _folder_and_runtime(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest) -> None:
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv(APPROVED, "")
+    monkeypatch.setitem(RUNTIME, "setting", request.param)
 
 
 def scenario(server: str, client: str = "pass", steps: str = "wait 1s", arguments: str = "") -> Scenario:
@@ -56,7 +61,9 @@ def scenario(server: str, client: str = "pass", steps: str = "wait 1s", argument
 
 
 def with_settings(settings: str, steps: str = "") -> Scenario:
-    cluster = f"[cluster]\nnodes = 1\nservices = ['trio_program']\n[cluster.trio_program]\n{settings}"
+    cluster = (
+        f"[cluster]\nnodes = 1\nservices = ['trio_program']\n[cluster.trio_program]\n{settings}\n{RUNTIME['setting']}"
+    )
     return read_scenario(f"title = 'T'\nsteps = '''{steps}'''\n{cluster}", "test", "test.toml")
 
 

@@ -1,0 +1,62 @@
+"""The runtime inside the playground's own process, which stored runs need."""
+
+from __future__ import annotations
+
+import gc
+import sys
+from itertools import count
+from pathlib import Path
+from types import ModuleType
+
+import pytest
+
+from playground.session import recording
+from playground.session.digest import Digest
+from playground.session.own_code import RUN_PROGRAMS
+from playground.session.session import replay
+
+STORED = Path(__file__).parent / "stored"
+DIGEST = "2cbe2083da711ced71ee682a545e5dda794415a1884a3c2b14edfe4643578212"
+"""What release 0be8155 printed for the recording."""
+
+
+@pytest.fixture
+def stored(monkeypatch):
+    monkeypatch.chdir(STORED)
+    monkeypatch.setenv(RUN_PROGRAMS, "1")
+    return recording.load(Path("recording-0be8155.json").read_bytes(), "recording")
+
+
+def digest_of(stored):
+    digest = Digest()
+    replay(stored, observers=(digest.observe,))
+    return digest.hexdigest()
+
+
+def test_a_released_recording_keeps_its_digest(stored):
+    assert digest_of(stored) == DIGEST
+
+
+def test_a_finalizer_may_import_while_the_loaded_modules_are_listed(stored):
+    """Here every collection adds a module, and there are so many that listing them starts a collection."""
+    module, numbers, threshold = ModuleType("late"), count(), gc.get_threshold()
+
+    def add_module(*collection):
+        sys.modules[f"late_{next(numbers)}"] = module
+
+    digest_of(stored)  # The real imports happen now.
+    for _ in range(5_000):
+        add_module()
+    gc.callbacks.append(add_module)
+    gc.set_threshold(500, 10**6)
+    was_enabled = gc.isenabled()
+    gc.enable()
+    try:
+        assert digest_of(stored) == DIGEST
+    finally:
+        gc.callbacks.remove(add_module)
+        gc.set_threshold(*threshold)
+        if not was_enabled:
+            gc.disable()
+        for number in range(next(numbers)):
+            del sys.modules[f"late_{number}"]
