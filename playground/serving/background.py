@@ -16,26 +16,24 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import Any, TypeVar, overload
 
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES
-from playground.runs.result import RunResult, as_json
+from playground.runs.result import RunResult
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.serving.chaos import chaos_for
 from playground.serving.cluster import for_real_clients, served_scenario, without_steps
+from playground.serving.control_port import ControlPort
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.remote import HasEnded, NotYet, Remote
 from playground.serving.server import Server, script_check, warm_up, with_checks
 from playground.session.recording import changed
 from playground.session.session import Done, Session
 from playground.session.spec import Spec, with_gateways
-
-if TYPE_CHECKING:
-    from playground.serving.control import Control
 
 T = TypeVar("T")
 
@@ -51,8 +49,8 @@ class Served:
             self.server.disturb(run, chaos_for(run.session.spec, chaos))
         self.result: RunResult | None = None
         """What `finish` has returned."""
-        self._remote, self._began = Remote(run, self.server), time.perf_counter()
-        self._control: Control | None = None
+        self._remote = Remote(run, self.server)
+        self._control: ControlPort | None = None
         self._verdict: RunResult | None = None
         self._is_over = False
         self._life = thread.submit(self._serve)
@@ -115,9 +113,7 @@ class Served:
 
     def environment(self) -> dict[str, str]:
         """The variables by which another process finds the ports and the control API. The first call opens that API."""
-        from playground.serving.control import Control
-
-        self._control = self._control or Control(self._remote, is_strict=True)
+        self._control = self._control or ControlPort(self._remote, is_strict=True)
         return self._call(self.server.ports.variables) | self._control.variables
 
     def stop(self) -> None:
@@ -138,8 +134,7 @@ class Served:
     def _judged(self) -> RunResult:
         if self._verdict is None:
             self._verdict = with_checks(self.server.judge(self.run), *script_check(self._remote.mistakes))
-            counts = {"connections": self.server.ports.accepted}
-            self._remote.report.set_result(as_json(self._verdict, time.perf_counter() - self._began, counts))
+            self._remote.report.set_result(self._remote.as_json(self._verdict))
         return self._verdict
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from contextlib import suppress
@@ -15,10 +14,9 @@ import trio
 from algorithms.units import SECOND
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
-from playground.runs.result import as_json
-from playground.serving.http_server import HttpServer, Refused
+from playground.serving.http_server import Refused
 from playground.serving.remote import HasEnded, Remote
-from playground.serving.running import CONTROL, TOKEN, WITHIN
+from playground.serving.running import WITHIN
 from playground.session.language import read_duration
 from playground.session.session import Done
 
@@ -48,10 +46,10 @@ class Wait(msgspec.Struct, forbid_unknown_fields=True):
 
 
 class Control:
-    """Serves until `close`. If it `is_strict`, a command that cannot be carried out also fails the run."""
+    """The routes. If it `is_strict`, a command that cannot be carried out also fails the run."""
 
-    def __init__(self, remote: Remote, port: int = 0, is_strict: bool = False) -> None:
-        self._remote, self._is_strict, self._began = remote, is_strict, time.perf_counter()
+    def __init__(self, remote: Remote, is_strict: bool) -> None:
+        self._remote, self._is_strict = remote, is_strict
         self._routes: dict[str, tuple[str, Callable[[bytes], Awaitable[Any]]]] = {
             "/do": ("POST", self._do),
             "/ask": ("POST", self._ask),
@@ -60,19 +58,9 @@ class Control:
             "/verdict": ("GET", self._verdict),
             "/finish": ("POST", self._finish),
         }
-        self._http = HttpServer(self._handle, port)
-        self.url, self.token = self._http.url, self._http.token
 
-    @property
-    def variables(self) -> dict[str, str]:
-        """The environment variables by which a program finds it."""
-        return {CONTROL: self.url, TOKEN: self.token}
-
-    def close(self) -> None:
-        """Stop serving."""
-        self._http.close()
-
-    async def _handle(self, method: str, path: str, body: bytes) -> Any:
+    async def handle(self, method: str, path: str, body: bytes) -> Any:
+        """What to send as JSON. Raises Refused."""
         if path not in self._routes:
             routes = ", ".join(f"{wanted} {each}" for each, (wanted, _) in self._routes.items())
             raise Refused(HTTPStatus.NOT_FOUND, f'there is no route "{brief(path)}"; there are {routes}')
@@ -137,9 +125,7 @@ class Control:
             result = await self._call(lambda: remote.server.verdict_so_far(remote.run, remote.mistakes))
         except HasEnded:
             return await self._final_report()
-        return msgspec.json.decode(
-            as_json(result, time.perf_counter() - self._began, {"connections": remote.server.ports.accepted})
-        )
+        return msgspec.json.decode(remote.as_json(result))
 
     async def _finish(self, body: bytes) -> Any:
         self._remote.is_finishing = True

@@ -8,9 +8,9 @@ from contextlib import ExitStack
 
 from playground.checks.verdict import CheckResult
 from playground.runs.chaos.schedule import Chaos
-from playground.runs.result import RunResult, as_json
+from playground.runs.result import RunResult
 from playground.runs.run import Run
-from playground.serving.control import Control
+from playground.serving.control_port import ControlPort
 from playground.serving.program import Program
 from playground.serving.remote import Remote
 from playground.serving.running import announced
@@ -21,7 +21,7 @@ class Drivers:
     """They begin with `open` and `start_program`, and end with `stack`. `command` may be empty."""
 
     remote: Remote
-    control: Control
+    control: ControlPort
 
     def __init__(self, stack: ExitStack, command: Sequence[str], chaos: Chaos | None, control_port: int) -> None:
         self._stack, self._command, self._chaos, self._control_port = stack, command, chaos, control_port
@@ -35,7 +35,7 @@ class Drivers:
         self.remote = remote = Remote(run, server)
         if self._command and has_story(run):  # A program may take seconds to start, and would miss the first steps.
             server.is_held = lambda: not (server.ports.accepted or remote.was_called)
-        self.control = Control(remote, self._control_port, is_strict=bool(self._command))
+        self.control = ControlPort(remote, self._control_port, is_strict=bool(self._command))
         self._stack.callback(self.control.close)
         self._stack.callback(remote.close)
         self._stack.enter_context(announced(self.control.url, self.control.token))
@@ -68,7 +68,7 @@ class Drivers:
         if program is not None and not ports.accepted:
             detail = f"no client connected; a program finds the addresses in {', '.join(ports.variables())}"
             result = with_checks(result, CheckResult("connected", "fail", detail, rule="connected"))
-        remote.report.set_result(as_json(result, time.perf_counter() - self.began, {"connections": ports.accepted}))
+        remote.report.set_result(remote.as_json(result))
         if program is None:
             return own, result
         while not program.has_ended and not interrupted():  # It has asked for the report, and may still act on it.

@@ -1,4 +1,4 @@
-"""A small HTTP server on loopback, with Trio in a thread of its own. h11 reads and writes the protocol.
+"""A small HTTP server on Trio for a loopback port. h11 reads and writes the protocol.
 
 Only programs on this computer that know the token get through. A browser names the page's origin in the requests that
 a page can cause, and a page that has rebound its own name to loopback still sends that name as the host.
@@ -9,7 +9,6 @@ from __future__ import annotations
 import json
 import secrets
 import socket
-import threading
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from http import HTTPStatus
@@ -18,7 +17,6 @@ from typing import Any
 import h11
 import trio
 
-from playground.io.errors import BadInput
 from playground.serving.ports import LOOPBACK
 
 LARGEST_HEAD, LARGEST_BODY = 16 << 10, 1 << 20
@@ -42,44 +40,23 @@ class Refused(Exception):
 
 
 class HttpServer:
-    """Serves from its creation until `close`, one request for each connection. Raises BadInput if the port is taken."""
+    """Answers one request on each connection, if it has the `token`."""
 
-    def __init__(self, handler: Handler, port: int = 0) -> None:
-        try:
-            self._socket = socket.create_server((LOOPBACK, port), backlog=MOST_UNKNOWN)
-        except OSError as error:
-            raise BadInput(f"the control API cannot listen at port {port}: {error.strerror or error}") from None
-        self.port: int = self._socket.getsockname()[1]
-        self.url, self.token = f"http://{LOOPBACK}:{self.port}", secrets.token_hex(16)
-        self._handler = handler
+    def __init__(self, handler: Handler, token: str) -> None:
+        self._handler, self._token = handler, token
         self._unknown: dict[trio.CancelScope, None] = {}
         self._known = 0
-        self._closing = trio.Event()
-        started: list[trio.lowlevel.TrioToken] = []
-        is_started = threading.Event()
 
-        async def main() -> None:
-            started.append(trio.lowlevel.current_trio_token())
-            is_started.set()
-            await self._serve()
+    def run(self, listening: socket.socket, closed: socket.socket) -> None:
+        """Serve until `closed` is readable, and then send the replies that are ready."""
+        trio.run(self._serve, listening, closed)
 
-        self._thread = threading.Thread(target=trio.run, args=(main,), name="control API", daemon=True)
-        self._thread.start()
-        is_started.wait()
-        self._trio = started[0]
-
-    def close(self) -> None:
-        """Send the replies that are ready, and stop. Closing twice is fine."""
-        with suppress(trio.RunFinishedError):
-            self._trio.run_sync_soon(self._closing.set)
-        self._thread.join()
-
-    async def _serve(self) -> None:
-        listener = trio.SocketListener(trio.socket.from_stdlib_socket(self._socket))
+    async def _serve(self, listening: socket.socket, closed: socket.socket) -> None:
+        listener = trio.SocketListener(trio.socket.from_stdlib_socket(listening))
         async with trio.open_nursery() as connections:
             async with listener, trio.open_nursery() as accepting:
                 accepting.start_soon(self._accept, listener, connections)
-                await self._closing.wait()
+                await trio.lowlevel.wait_readable(closed)
                 accepting.cancel_scope.cancel()
             for each in self._unknown:
                 each.cancel()
@@ -139,9 +116,9 @@ class HttpServer:
         if b"origin" in headers or b"sec-fetch-site" in headers:
             raise Refused(HTTPStatus.FORBIDDEN, "the control API is closed to web pages")
         if headers.get(b"host", b"").lower().partition(b":")[0] not in (LOOPBACK.encode(), b"localhost"):
-            raise Refused(HTTPStatus.FORBIDDEN, f"the header Host must be {LOOPBACK}:{self.port}")
+            raise Refused(HTTPStatus.FORBIDDEN, f"the header Host must name {LOOPBACK} or localhost")
         scheme, _, token = headers.get(b"authorization", b"").partition(b" ")
-        if scheme.lower() != b"bearer" or not secrets.compare_digest(token.strip(), self.token.encode()):
+        if scheme.lower() != b"bearer" or not secrets.compare_digest(token.strip(), self._token.encode()):
             raise Refused(
                 HTTPStatus.UNAUTHORIZED, 'the request needs this run\'s token, as "Authorization: Bearer TOKEN"'
             )

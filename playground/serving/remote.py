@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import threading
+import time
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -10,6 +11,7 @@ from typing import Any, TypeVar
 
 from algorithms.machine import Failed, Ok, Record, Unknown
 from playground.runs.predicates import Nodes, evaluate, explain, look_up, tell
+from playground.runs.result import RunResult, as_json
 from playground.runs.run import Run
 from playground.runs.script import named
 from playground.serving.server import Server, real_now
@@ -35,12 +37,13 @@ class NotYet(Exception):
 
 
 class Remote:
-    """`submit` may be called from any thread. The other methods are for the functions that are submitted."""
+    """Any thread may call `submit` and `as_json`. The other methods are for the functions that are submitted."""
 
     def __init__(self, run: Run, server: Server) -> None:
         self.run, self.server, self.session = run, server, run.session
         self.mistakes: list[str] = []
         """Why commands of a script could not be carried out. Each fails the run."""
+        self.began = time.perf_counter()
         self.was_called = False
         self.is_finishing = False
         """Whether somebody has asked for the end of the run."""
@@ -74,6 +77,10 @@ class Remote:
         for _, future in left:
             if future.set_running_or_notify_cancel():
                 future.set_exception(HasEnded("the run has ended"))
+
+    def as_json(self, result: RunResult) -> bytes:
+        """The report, with the real time so far and the number of connections."""
+        return as_json(result, time.perf_counter() - self.began, {"connections": self.server.ports.accepted})
 
     def _attend(self) -> None:
         if not self._new and not (self._waiting and real_now() >= self._looked_at + LOOK):

@@ -35,7 +35,7 @@ from playground.runs.run import Run
 from playground.runs.scenario import Scenario
 from playground.serving.chaos import chaos_for
 from playground.serving.cluster import names_a_cluster, served_scenario
-from playground.serving.control import Control
+from playground.serving.control_port import ControlPort
 from playground.serving.drivers import Drivers
 from playground.serving.ports import LOOPBACK, Binding, Limits, Ports
 from playground.serving.program import find_program
@@ -152,7 +152,7 @@ def _serve_headless(scenario: Scenario, binding: Binding, options: Options, driv
     return run
 
 
-def _announce(ports: Ports, control: Control, is_brief: bool) -> None:
+def _announce(ports: Ports, control: ControlPort, is_brief: bool) -> None:
     examples: dict[str, str] = {}
     for title, group in ports.groups().items():
         adapter = ports.session.system(group[0].service).load_adapter()
@@ -167,7 +167,7 @@ def _announce(ports: Ports, control: Control, is_brief: bool) -> None:
     say(f'Type commands such as "kill {ports.session.spec.nodes[0]}". Ctrl-C ends the run and checks it.')
 
 
-def _announce_as_json(ports: Ports, control: Control) -> None:
+def _announce_as_json(ports: Ports, control: ControlPort) -> None:
     say_json(json.dumps({"ports": ports.listed(), "control": {"url": control.url, "token": control.token}}))
 
 

@@ -15,12 +15,12 @@ from collections.abc import Callable, Mapping
 from functools import cache
 from io import BytesIO
 from types import NoneType, SimpleNamespace, UnionType
-from typing import Any, NamedTuple, Union, get_args, get_origin
+from typing import Any, NamedTuple, Union, cast, get_args, get_origin
 
 from kio.schema.errors import ErrorCode
 from kio.serial import readers, writers
 from kio.serial.errors import SerialError
-from kio.static.primitive import uvarint
+from kio.static.primitive import i32, uvarint
 
 from algorithms.broker.errors import Error
 from playground.serving.gateway import ProtocolError
@@ -47,6 +47,20 @@ def _write_error(buffer: BytesIO, error: Error) -> None:
     writers.write_error_code(buffer, _code(error))
 
 
+def _write_varint(buffer: BytesIO, number: int) -> None:
+    """Nearly all fit into one byte, and kio's check of the type takes longer than writing a whole field."""
+    if number < 0x80:
+        buffer.write(number.to_bytes())
+    else:
+        writers.write_unsigned_varint(buffer, uvarint(number))
+
+
+def _write_compact(buffer: BytesIO, value: str | bytes | None) -> None:
+    data = value.encode() if isinstance(value, str) else value
+    _write_varint(buffer, 0 if data is None else len(data) + 1)
+    buffer.write(data or b"")
+
+
 def _read_compact_bytes(data: bytes, at: int) -> tuple[bytes | None, int]:
     length, size = readers.read_unsigned_varint(data, at)
     if not length:
@@ -68,8 +82,8 @@ PRIMITIVES: dict[str, tuple[Read, Write]] = {
     **dict.fromkeys(("bytes", "records"), (readers.read_nullable_legacy_bytes, writers.write_nullable_legacy_bytes)),
 }
 COMPACT: dict[str, tuple[Read, Write]] = PRIMITIVES | {
-    "string": (readers.read_compact_string_nullable, writers.write_nullable_compact_string),
-    **dict.fromkeys(("bytes", "records"), (_read_compact_bytes, writers.write_nullable_compact_string)),
+    "string": (readers.read_compact_string_nullable, _write_compact),
+    **dict.fromkeys(("bytes", "records"), (_read_compact_bytes, _write_compact)),
 }
 """For the flexible versions (KIP-482)."""
 UNSAID = {"string": "", "bytes": b"", "error_code": Error.NONE, "timedelta_i32": 0, "datetime_i64": -1}
@@ -174,6 +188,9 @@ class Reader:
         return value
 
     def _skip_tags(self) -> None:
+        if self._data.startswith(b"\0", self._at):  # There are hardly ever any.
+            self._at += 1
+            return
         for _ in self._elements(self._take(readers.read_unsigned_varint)):
             self._take(readers.read_unsigned_varint)
             size = self._take(readers.read_unsigned_varint)
@@ -203,22 +220,29 @@ def encode(schema: Any, values: Fields) -> bytes:
 def _write(buffer: BytesIO, schema: Any, values: Fields) -> None:
     is_flexible = schema.__flexible__
     for field in _fields(schema).values():
-        _write_field(buffer, field, values.get(field.name, field.default), is_flexible)
+        value = values.get(field.name, field.default)
+        if field.primitive is None or field.is_array:
+            _write_field(buffer, field, value, is_flexible)
+        else:
+            field.primitive[1](buffer, value)
     if is_flexible:
         given = [(tag, field) for tag, field in _tagged(schema).items() if values.get(field.name)]
-        writers.write_unsigned_varint(buffer, uvarint(len(given)))
+        _write_varint(buffer, len(given))
         for tag, field in given:
             part = BytesIO()
             _write_field(part, field, values[field.name], is_flexible)
-            writers.write_unsigned_varint(buffer, uvarint(tag))
-            writers.write_unsigned_varint(buffer, uvarint(part.tell()))
+            _write_varint(buffer, tag)
+            _write_varint(buffer, part.tell())
             buffer.write(part.getvalue())
 
 
 def _write_field(buffer: BytesIO, field: _Field, value: Any, is_flexible: bool) -> None:
     if field.is_array:
-        write_length: Write = writers.write_compact_array_length if is_flexible else writers.write_int32
-        write_length(buffer, -1 if value is None else len(value))
+        length = -1 if value is None else len(value)
+        if is_flexible:
+            _write_varint(buffer, length + 1)
+        else:
+            writers.write_int32(buffer, cast("i32", length))
         for each in value or ():
             if field.primitive is None:
                 _write(buffer, field.inner, each)
