@@ -92,7 +92,8 @@ def from_file(path: Path, usual: Config = USUAL) -> Config:
 
 def from_environment(config: Config, environment: Mapping[str, str]) -> Config:
     """`config`, overridden by the variables PLAYGROUND_... ."""
-    said = {name: text for name, text in environment.items() if name.startswith(PREFIX) and name not in NO_SETTINGS}
+    ours = {name: text for name, text in environment.items() if name.startswith(PREFIX)}
+    said = {name: text for name, text in ours.items() if name not in NO_SETTINGS and not name.endswith("_HOSTS")}
     found = {name.removeprefix(PREFIX).lower(): (text, f"environment variable {name}") for name, text in said.items()}
     return over(config, {name: (_parsed(name, *value), value[1]) for name, value in found.items()})
 

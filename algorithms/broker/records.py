@@ -61,7 +61,8 @@ class RecordBatch(Record, frozen=True):
     @property
     def next_offset(self) -> int:
         """The offset after the batch."""
-        return self.last_offset + 1
+        delta = self.last_offset_delta
+        return self.base_offset + (delta + 1 if delta >= 0 else len(self.records))
 
     @property
     def last_sequence(self) -> int:

@@ -36,7 +36,7 @@ from playground.session.language import (
 )
 from playground.session.language.names import IT
 from playground.session.language.requests import nodes_of, request_of
-from playground.session.language.sockets import SocketEvent, as_request
+from playground.session.language.sockets import SocketData, SocketEvent, as_request, data_line
 from playground.session.language.values import Group, Named, SetLoad
 from playground.session.load import set_load
 from playground.session.planted_bugs.catalogue import with_bug
@@ -179,7 +179,10 @@ class Session:
         `do` with the recorded text has the same effect, and takes longer.
         """
         self.world.run_until(self.world.now)
-        text = write(Ask(as_request(event), client, service))
+        if type(event) is SocketData:
+            text = data_line(event, client, service)
+        else:
+            text = write(Ask(as_request(event), client, service))
         self.interventions.append(Intervention(self.world.now, text))
         self.world.tell(client, service, event)
         return Done(text)

@@ -117,7 +117,7 @@ class DataTree:
 
     def walk(self) -> Iterator[Znode]:
         """All znodes, in the order of paths."""
-        return (self._znodes[path] for path in sorted(self._znodes))
+        return map(self._znodes.__getitem__, sorted(self._znodes))
 
     def paths_of(self, session_id: int) -> tuple[str, ...]:
         """The paths of a session's ephemerals, sorted."""
@@ -139,8 +139,8 @@ class DataTree:
 
     def contents(self) -> Contents:
         """The whole tree as a value."""
-        sessions = tuple(self.sessions[each] for each in sorted(self.sessions))
-        return Contents(self.last_zxid, tuple(each.stored() for each in self.walk()), sessions)
+        sessions = tuple(map(self.sessions.__getitem__, sorted(self.sessions)))
+        return Contents(self.last_zxid, tuple(map(Znode.stored, self.walk())), sessions)
 
     def restore(self, contents: Contents | None) -> None:
         """Replace the tree by what `contents` returned; None is the state before all transactions."""

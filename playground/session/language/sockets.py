@@ -7,6 +7,7 @@ verbs follow the name of a service and reserve no words. Bytes are written in ba
 from __future__ import annotations
 
 import re
+from base64 import b64encode
 from typing import Annotated
 
 import msgspec
@@ -73,6 +74,11 @@ _LINE = re.compile(rf"\w+: ({'|'.join(SOCKET_COMMANDS)}) ")
 def as_request(event: SocketEvent) -> PluginRequest:
     """The event in the command language."""
     return PluginRequest(_VERBS[type(event)], msgspec.to_builtins(msgspec.structs.astuple(event)))
+
+
+def data_line(event: SocketData, client: str, service: str) -> str:
+    """The command as `write` gives it, but several times as fast: there is one for every request of a real client."""
+    return f'{service}: socket-data {event.connection} "{b64encode(event.data).decode()}" on {client}'
 
 
 def is_socket_request(request: Record) -> bool:

@@ -19,6 +19,9 @@ from playground.io.errors import BadInput
 from playground.serving.ports import CHUNK, Binding, Limits, Ports
 from playground.serving.real_time import LONGEST_STRIDE, Lag, RealTime, marked
 from playground.serving.server import Server
+from playground.session.language import write
+from playground.session.language.sockets import SocketData, as_request, data_line
+from playground.session.language.values import Ask
 
 
 class Rig:
@@ -209,3 +212,9 @@ def test_the_reply_at_which_a_server_is_killed_is_lost_however_long_the_step_is(
                 server.advance(brokers.world.now + SECOND)
             ports.exchange()
             assert client.recv(100) == b""
+
+
+@pytest.mark.parametrize("data", [b"", bytes(range(256))])
+def test_the_bytes_of_a_client_are_recorded_as_any_command_is_written(data: bytes) -> None:
+    event = SocketData(7, data)
+    assert data_line(event, "app", "raft") == write(Ask(as_request(event), "app", "raft"))

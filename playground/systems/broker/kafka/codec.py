@@ -39,12 +39,12 @@ FREE_TEXT = ("client_id", "committed_metadata", "reason")
 
 
 @cache
-def _code(error: Error) -> ErrorCode:
-    return ErrorCode[error.name.lower()]
+def _code(error: Error) -> bytes:
+    return int(ErrorCode[error.name.lower()]).to_bytes(2, signed=True)
 
 
 def _write_error(buffer: BytesIO, error: Error) -> None:
-    writers.write_error_code(buffer, _code(error))
+    buffer.write(_code(error))
 
 
 def _write_varint(buffer: BytesIO, number: int) -> None:
@@ -182,8 +182,11 @@ class Reader:
             return None if is_null else self._structure(field.inner, field.inner)
         value, size = field.primitive[0](self._data, self._at)
         self._at += size
-        is_name = isinstance(value, str) and field.name not in FREE_TEXT
-        if is_name and (len(value) > LONGEST_NAME or not value.isprintable()):
+        if (
+            type(value) is str
+            and field.name not in FREE_TEXT
+            and (len(value) > LONGEST_NAME or not value.isprintable())
+        ):
             raise ProtocolError(f"{field.name} must be at most {LONGEST_NAME:,} printable characters")
         return value
 
@@ -226,7 +229,8 @@ def _write(buffer: BytesIO, schema: Any, values: Fields) -> None:
         else:
             field.primitive[1](buffer, value)
     if is_flexible:
-        given = [(tag, field) for tag, field in _tagged(schema).items() if values.get(field.name)]
+        tagged = _tagged(schema)
+        given = [(tag, field) for tag, field in tagged.items() if values.get(field.name)] if tagged else ()
         _write_varint(buffer, len(given))
         for tag, field in given:
             part = BytesIO()

@@ -44,7 +44,7 @@ OF_THE_WHOLE = ("FETCH_SESSION_ID_NOT_FOUND", "INVALID_FETCH_SESSION_EPOCH", "RE
 """These errors never concern a single topic or partition."""
 TIMED = ("Produce", "Fetch", "OffsetCommit", "TxnOffsetCommit", "EndTxn")
 """The requests that a program waits for. Others run in the background, or are slow by design."""
-ROUTINE = ("NONE", "MEMBER_ID_REQUIRED", "REBALANCE_IN_PROGRESS")
+ROUTINE = (Error.NONE, Error.MEMBER_ID_REQUIRED, Error.REBALANCE_IN_PROGRESS)
 """These errors are steps of the protocol, and no failures."""
 
 
@@ -135,6 +135,6 @@ def before_reply(slot: Slot, call: Call[Any], responses: Iterable[Response]) -> 
 def _has_failed(responses: Iterable[Response]) -> bool:
     for response in responses:
         for each in (response, *getattr(response, "partitions", ())):
-            if getattr(each, "error", Error.NONE).name not in ROUTINE:
+            if getattr(each, "error", Error.NONE) not in ROUTINE:
                 return True
     return False

@@ -94,7 +94,7 @@ class SessionRules:
 
     def of(self, client: str) -> ClientSession:
         """The session state of this client."""
-        return self._clients.setdefault(client, ClientSession())
+        return self._clients.get(client) or self._clients.setdefault(client, ClientSession())
 
     def begun(self, client: str) -> None:
         """Take a new connection, or the end of one. Requests on the old one will not be answered."""
