@@ -98,7 +98,7 @@ class Progress:
 
     def __init__(self) -> None:
         self.is_broken = False
-        """Whether a fault ends the connection, and not its client."""
+        """Whether a fault or its server ends the connection, and not its client."""
         self._last: Admitted | None = None
         """The last success that the program has waited for."""
         self._is_steady = self._was_blocked = False

@@ -10,10 +10,16 @@ import sys
 from pathlib import Path
 
 import pytest
+from helpers.dialing import settled
 from helpers.warm import run_python
 
 from playground.cli.main import app
 from playground.io.errors import BadInput
+from playground.runs.chaos.profiles import PROFILES
+from playground.runs.run import Run
+from playground.serving.chaos import begin_chaos, chaos_for
+from playground.serving.cluster import served_scenario
+from playground.serving.server import warm_up
 
 EXAMPLES = Path(__file__).parents[3] / "examples/clients"
 
@@ -60,6 +66,17 @@ def test_the_steps_of_a_scenario_wait_for_a_program_that_starts_slowly(tmp_path:
 def test_random_faults_strike_while_the_program_runs_and_are_healed() -> None:
     code, report, _ = serve("raft", "--chaos", "leaders", "--", sys.executable, "-Sc", PING + "ping(); time.sleep(5)")
     assert (code, "victims: leader" in report["drawn"][0], "warnings" in report) == (0, True, False)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("profile", PROFILES)
+def test_the_random_faults_of_any_profile_alone_fail_no_check(profile: str) -> None:
+    run = Run(served_scenario(["broker", "keeper", "raft"], None, (), print))
+    warm_up(run)
+    begin_chaos(run, chaos_for(run.session.spec, profile))
+    run.play_to(12_000_000)
+    assert run.session.interventions
+    assert settled(run) == {}
 
 
 @pytest.mark.parametrize(

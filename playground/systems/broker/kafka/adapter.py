@@ -297,6 +297,7 @@ class KafkaGateway(Gateway[KafkaConnection]):
     def _hang_up(self, connection: KafkaConnection, why: str) -> None:
         """Close a connection for a reason that is not the client's fault."""
         self.effects.append(Note(f"closes connection {connection.number}: {connection.server} {why}"))
+        connection.progress.is_broken = True
         self.close(connection)
 
     def on_close(self, connection: KafkaConnection) -> None:

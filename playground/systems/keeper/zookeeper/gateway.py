@@ -176,6 +176,7 @@ class KeeperGateway(Gateway[KeeperConnection]):
                 self.write(connection, words.answer(connection.word, message).encode())
                 self.close(connection)
             case _:
+                connection.progress.is_broken = True
                 self.close(connection)  # ZooKeeper, too, gives no reason when it turns a client away.
 
     def _replied(self, connection: KeeperConnection, reply: Reply) -> None:
