@@ -32,6 +32,7 @@ from playground.session.digest import Digest
 from playground.session.failure import crash_handler
 from playground.session.language.steps import readers_of_input
 from playground.session.language.validity import checks_of
+from playground.session.language.wire import is_wire_line
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import Checker, Section, System
 from playground.session.recording import Intervention, Recording
@@ -321,7 +322,7 @@ class Run:
 
     def _faults(self) -> tuple[Intervention, ...]:
         before_settling = self.session.interventions[: self._last_step[0] if self._liveness else None]
-        return tuple(each for each in before_settling if not each.is_request)
+        return tuple(each for each in before_settling if not each.is_request or is_wire_line(each.text))
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         used = self._script.storm.used_its_budget

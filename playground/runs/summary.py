@@ -147,7 +147,7 @@ def _one_by_one(faults: Sequence[Intervention]) -> str:
 
 
 def _by_kind(faults: Sequence[Intervention]) -> str:
-    kinds = Counter(each.text.partition(" ")[0] for each in faults)
+    kinds = Counter(each.text.split()[each.is_request] for each in faults)  # The verb may follow a service.
     return ", ".join(kind if times == 1 else f"{kind} ({times:,} times)" for kind, times in kinds.most_common())
 
 

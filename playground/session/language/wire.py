@@ -6,6 +6,7 @@ sockets, their verbs follow the name of a service and reserve no words.
 
 from __future__ import annotations
 
+import re
 from typing import Annotated
 
 import msgspec
@@ -70,6 +71,7 @@ WIRE_COMMANDS: dict[str, type[Record]] = {
     "reset-connections": ResetConnections,
     "heal-wire": HealWire,
 }
+_LINE = re.compile(rf"\w+: ({'|'.join(WIRE_COMMANDS)}) ")
 
 FORMS = tuple(
     Form(example.split()[1], f"SERVICE: {example.split()[1]}{arguments}", f"real clients: {effect}", example)
@@ -111,6 +113,11 @@ def usage(verb: str) -> str:
 def is_wire_request(request: Record) -> bool:
     """Whether the request is one of `WIRE_COMMANDS`."""
     return isinstance(request, PluginRequest) and request.verb in WIRE_COMMANDS
+
+
+def is_wire_line(text: str) -> bool:
+    """Whether a recorded command is one of `WIRE_COMMANDS`."""
+    return _LINE.match(text) is not None
 
 
 def verb_of_fault(fault: RequestFault) -> str:
