@@ -48,12 +48,12 @@ def test_programs(options: dict[str, Any]) -> int:
         progress.show()
         return progress.elapsed < limit
 
-    try:
-        search.run(range(first, first + count), options["jobs"] or cores(), goes_on)
+    def on_failure() -> None:
         progress.hide()
-        if search.first is not None and len(search.first.run.interventions) > 1:
-            tell(f"Seed {search.failed_seed} fails after {span(progress.elapsed)}. Shrinking it...")
-        search.shrink()
+        tell(f"Seed {search.failed_seed} fails after {span(progress.elapsed)}. Shrinking it...")
+
+    try:
+        search.run(range(first, first + count), options["jobs"] or cores(), goes_on=goes_on, on_failure=on_failure)
     except KeyboardInterrupt:
         is_interrupted = True
     finally:

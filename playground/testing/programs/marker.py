@@ -43,8 +43,7 @@ def call(item: pytest.Function, marker: pytest.Mark) -> None:
         seeds = _seeds(marker.kwargs.get("seeds", USUAL_SEEDS), option)
         plan = plan_of(_setup(item, marker))
         search = Search(plan.scenario)
-        search.run(seeds, jobs=1)
-        search.shrink(option.chaos_shrink)
+        search.run(seeds, seconds=option.chaos_shrink)
     except BadInput as error:
         raise pytest.fail.Exception(f"{item.originalname}: {error}", pytrace=False) from None
     if search.first is not None and search.smallest is not None:

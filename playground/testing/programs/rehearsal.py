@@ -7,6 +7,7 @@ processed a record. Each conclusion is told, so that the user can correct it.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -169,6 +170,9 @@ def processed_pattern(lines: list[Printed], record: str) -> tuple[str, str] | No
             naming.setdefault(name, []).append(line.text)
     if not naming:
         return None
+    # The run may have stopped in the middle of the work for a record, and another may have been tried twice.
+    usual = Counter(map(len, naming.values())).most_common(1)[0][0]
+    naming = {name: each for name, each in naming.items() if len(each) == usual}
     last = [each[-1] for each in naming.values()]
     elsewhere = _words(" ".join((record, "record", *(text for each in naming.values() for text in each[:-1]))))
     telling = [word for word in _words(last[0]) if word not in elsewhere and all(word in _words(each) for each in last)]

@@ -20,12 +20,13 @@ from playground.io.release import PACKAGES
 from playground.search.sweeps.progress import span
 from playground.session.recording import Intervention
 from playground.testing.programs.rehearsal import Plan
-from playground.testing.programs.search import Search
+from playground.testing.programs.search import LONG_PATIENCE, Search
 from playground.testing.programs.shrinking import Failure, Fault
 from playground.testing.programs.transcript import FAILED, Printed
 
-BEFORE, AFTER = 4, 4
+BEFORE, AFTER = 3, 2
 """Lines of output that are shown around each fault and around the violation."""
+MOST_MENTIONS = 6
 LONGEST_TRACEBACK = 40
 LONGEST_LINE = 200
 FRAME = re.compile(r'[ |]+File "(.+)", line [0-9]+, in ')
@@ -90,6 +91,9 @@ def passed_rows(search: Search, plan: Plan, seconds: float) -> Iterator[Row]:
             yield Row(f"  {visible(name)} was true in {counted(count, 'run')}.")
         else:
             yield Row(f"✗ {visible(name)} was true in no run.", "failure")
+    if search.slow_seed is not None:
+        waited = f"so the search has waited up to {LONG_PATIENCE // SECOND} s from there on"
+        yield Row(f"  Under seed {search.slow_seed} the programs were slow to recover, {waited}.")
     for seed, crash in search.crashes[:1]:
         yield Row(f"  A program crashed in {counted(len(search.crashes), 'run')}. First: {visible(brief(crash, 150))}")
         yield Row(f"  To see that crash, add --no-restart --seed {seed}.", "faint")
@@ -120,7 +124,7 @@ def _timeline(failure: Failure) -> Iterator[Row]:
     moments = _moments(failure)
     shown = {place for place, each in enumerate(moments) if each.style}
     shown |= {near for place in shown for near in range(place - BEFORE, place + AFTER + 1)}
-    shown |= _tracebacks(moments)
+    shown |= _tracebacks(moments) | _mentions(moments)
     width, skipped = max(len(each.node) for each in moments), 0
     for place, (at, node, text, style) in enumerate(moments):
         if place not in shown and not {place - 1, place + 1} <= shown:
@@ -155,6 +159,13 @@ def _without_library_frames(lines: list[Printed]) -> Iterator[Printed]:
             is_hidden = False
         if not is_hidden:
             yield line if line.by_program or not line.text.startswith(FAILED) else line._replace(text=FAILED[:-2])
+
+
+def _mentions(moments: list[Moment]) -> set[int]:
+    """The first lines that name the record, or whatever else the violation quotes first."""
+    quoted = next((re.match(r'"([^"]{3,})"', each.text) for each in moments if each.style == "failure"), None)
+    name = re.compile(rf"(?<!\w){re.escape(quoted[1])}(?!\w)") if quoted else None
+    return set([place for place, each in enumerate(moments) if name and name.search(each.text)][:MOST_MENTIONS])
 
 
 def _tracebacks(moments: list[Moment]) -> set[int]:

@@ -7,8 +7,9 @@ their cluster are the subject of the test, and stay. A dozen attempts are enough
 from __future__ import annotations
 
 import re
+import time
 from collections import Counter
-from collections.abc import Callable, Collection
+from collections.abc import Collection
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -81,13 +82,13 @@ def failure_of(scenario: Scenario, seed: int) -> Failure | None:
 
 
 class ProgramShrinker:
-    """`best` is the smallest run so far that fails in the same way. No attempt begins once `is_late()`.
+    """`best` is the smallest run so far that fails in the same way. No attempt begins after `seconds`.
 
     A run ends with its last command, but not before `least_time` (us), so that programs without input get to work.
     """
 
-    def __init__(self, failure: Failure, least_time: int, is_late: Callable[[], bool]) -> None:
-        self.best, self._is_late = failure, is_late
+    def __init__(self, failure: Failure, least_time: int, seconds: float) -> None:
+        self.best, self._end = failure, time.monotonic() + seconds
         verbs = Counter(_verb(each) for each in failure.run.interventions if not _is_fault(each))
         self._frequent = {verb for verb, count in verbs.items() if count > FREQUENT}
         self._least_time = least_time
@@ -131,7 +132,7 @@ class ProgramShrinker:
         return [each for each in self.best.run.interventions if is_request(each) and _verb(each) in self._frequent]
 
     def _try_without(self, commands: Collection[Intervention]) -> bool:
-        if not commands or self._is_late():
+        if not commands or time.monotonic() > self._end:
             return False
         before = self.best
         kept = tuple(each for each in before.run.interventions if each not in commands)

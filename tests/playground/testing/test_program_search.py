@@ -78,6 +78,14 @@ def test_a_crash_that_a_restart_has_covered_is_still_told(command, folder):
     assert "A program crashed in 1 run. First: OSError: no route" in report
 
 
+def test_a_program_that_recovers_after_a_long_timeout_of_its_own_is_not_blamed(command, folder):
+    source = "import os, time\ntime.sleep(60 * os.path.exists('began'))\nopen('began', 'w').close()\ntime.sleep(1)\n"
+    (folder / "slow.py").write_text(source)
+    code, report = command("slow.py", "--seeds", 8)
+    assert (code, "slow to recover" in report) == (0, True)
+    assert command("slow.py", "--seeds", 8, "--patience", "20s")[0] == 1
+
+
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
@@ -110,6 +118,7 @@ def test_programs_get_nodes_with_names_that_commands_can_use():
     [
         (("got record-1", "INFO shipped record-1"), "INFO shipped record-7", "got record-7"),
         (('<- {"id": "record-1"}', "record-1 is done"), "record-7 is done", '<- {"id": "record-7"}'),
+        (("got record-1", "sent record-1", "got record-2"), "sent record-7", "got record-7"),
         (("record-1",), "record-7", "started"),
     ],
 )
