@@ -255,6 +255,13 @@ class Broken(Message):
     error: int
 
 
+class Host(Message):
+    """A node has been added to the cluster."""
+
+    node: str
+    address: str
+
+
 class Request(Message):
     """Asks to call a function of a client's script."""
 
@@ -269,7 +276,7 @@ class Terminated(Message):
 
 Both = Bytes | End | Room | Packet | Sync
 Call = Both | Port | Hidden | Connect | Close | Store | Print | Offer | Reply | Exit | Refuse
-News = Both | Accepted | Connected | Broken | Request | Terminated
+News = Both | Accepted | Connected | Broken | Host | Request | Terminated
 
 Question = tuple[int, int, list[News]]
 """The time since the node's boot, its wall clock, and what has happened."""

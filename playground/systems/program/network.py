@@ -22,13 +22,14 @@ from playground.systems.program.calls import (
     Connected,
     End,
     Hidden,
+    Host,
     Launch,
     News,
     Packet,
     Port,
     Room,
 )
-from playground.systems.program.packets import Datagram, Dial, Dialled, Segment
+from playground.systems.program.packets import Datagram, Dial, Dialled, Segment, ServerAdded
 from playground.systems.program.transport import Connection, Endpoint, Transport
 
 
@@ -78,6 +79,7 @@ class Network:
     def __init__(self, launch: Launch, dice: Dice, news: list[News], effects: list[Effect]) -> None:
         self.transport = Transport(dice)
         self._launch, self._news, self._effects = launch, news, effects
+        self._servers = dict.fromkeys(launch.servers)
         self._ports: dict[tuple[bool, int], None] = {}
         """The program's open ports, each after whether it is for TCP. The tasks of a test may have others."""
         self._hidden: list[int] = []
@@ -114,7 +116,7 @@ class Network:
 
     def connect(self, call: Connect) -> None:
         launch = self._launch
-        if call.peer_port in launch.served and call.node in launch.servers:
+        if call.peer_port in launch.served and call.node in self._servers:
             self._dialled += 1
             self._lines[call.stream] = self._dialling[self._dialled] = Line(call.stream)
             self._to_gateway(Dial(self._dialled, launch.service, launch.served[call.peer_port], call.node))
@@ -203,6 +205,9 @@ class Network:
         """Take a message of the switchboard."""
         if type(message) is Dialled:
             self._on_dialled(message)
+        elif type(message) is ServerAdded:
+            self._servers[message.server] = None
+            self._news.append(Host(message.server, message.address))
         elif (line := self._connected.get(getattr(message, "connection", 0))) is None:
             return
         elif type(message) is Written:

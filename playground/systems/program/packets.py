@@ -69,4 +69,11 @@ class Dialled(Record, frozen=True):
     connection: int
 
 
+class ServerAdded(Record, frozen=True):
+    """Tells a program's machine of a server that the cluster did not begin with. This never leaves the node."""
+
+    server: str
+    address: str
+
+
 PACKETS = (Syn, Data, Fin, Ack, Reset, Datagram)

@@ -26,9 +26,9 @@ from playground.session.language.sockets import (
 )
 from playground.session.plugin.registry import system_of
 from playground.systems.program.calls import EPOCH
-from playground.systems.program.cluster import served
+from playground.systems.program.cluster import addresses, served
 from playground.systems.program.disk import JOURNAL, power_loss
-from playground.systems.program.packets import Dial, Dialled
+from playground.systems.program.packets import Dial, Dialled, ServerAdded
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec, Spec
@@ -55,6 +55,8 @@ class Wire:
         self.to_server: list[Record] = []
         self.to_program: list[Record] = []
         self.is_broken = False
+        self.known_nodes = 0
+        """How many nodes there were when its gateway and its program were last told of the servers."""
 
 
 class Switchboard:
@@ -63,12 +65,12 @@ class Switchboard:
     def __init__(self, world: World, spec: Spec) -> None:
         self.services: list[str] = []
         """Those that run programs."""
-        self._world, self._servers = world, spec.nodes
+        self._world, self._clients, self._first_servers = world, spec.clients, spec.nodes
         self._kinds = {each.name: each.kind for each in spec.services}
         self._ports = {name: port for port, (name, _) in served(spec).items()}
         self._wires: dict[int, Wire] = {}
         self._introduced: dict[tuple[str, str], Machine] = {}
-        """By node and service: the last gateway that was told of the ports and the date."""
+        """By node and service: the last gateway that was told of the date."""
         self._next = FIRST_NUMBER
 
     def carry(self, node: str, message: Record) -> None:
@@ -113,6 +115,8 @@ class Switchboard:
             return
         if not wire.is_broken and (machine is not wire.server or gateway is not wire.gateway):
             self._break(wire, gateway)
+        if wire.known_nodes < len(self._world.nodes):
+            self._introduce_added_servers(wire)
         if wire.to_server and can_send and not server.paused:
             self._pass_to_server(wire)
         if wire.to_program and can_hear and not server.paused:
@@ -127,11 +131,21 @@ class Switchboard:
         if self._introduced.get((wire.client, dial.service)) is not gateway:
             self._introduced[wire.client, dial.service] = gateway
             self._tell(wire, dial.service, SocketClock(EPOCH // 1_000))
-            for each in self._servers:
+            for each in self._first_servers:
                 self._tell(wire, dial.service, SocketListens(each, self._ports[dial.service]))
+        wire.known_nodes = len(self._first_servers) + len(self._clients)
         wire.server, wire.gateway = machine, gateway
         self._tell(wire, dial.service, SocketOpened(wire.number, dial.server, dial.server))
         self._tell(wire, dial.caller, Dialled(dial.call, wire.number), ROUND_TRIP)
+
+    def _introduce_added_servers(self, wire: Wire) -> None:
+        """The program learns their names before a reply can mention them."""
+        names, service = self._world.names, wire.dial.service
+        found = addresses((each for each in names if each not in self._clients), ())
+        for each in names[wire.known_nodes :]:
+            self._tell(wire, wire.dial.caller, ServerAdded(each, found[each]))
+            self._tell(wire, service, SocketListens(each, self._ports[service]))
+        wire.known_nodes = len(names)
 
     def _break(self, wire: Wire, gateway: Machine | None) -> None:
         wire.is_broken = True

@@ -11,6 +11,8 @@ from typing import Any
 
 from playground.systems.program.runtime.stand_ins import replace
 
+PROCESS_IDS = range(5_000_000, 6_000_000)
+"""No real process has such an id, so code in C cannot act on a stranger by it."""
 CORES = 4
 """What `os.cpu_count` says. The size of an executor depends on it."""
 
@@ -36,7 +38,7 @@ def begin(seed: str, node: str) -> None:
     """Draw from this life's seed from now on."""
     global _pid, _has_begun
     _source.seed(f"{seed} entropy")
-    _pid, _has_begun = _source.randrange(1_000, 30_000), True
+    _pid, _has_begun = _source.choice(PROCESS_IDS), True
     for each in _unseeded:
         if (generator := each()) is not None:
             generator.seed()

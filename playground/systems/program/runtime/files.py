@@ -149,7 +149,7 @@ def _is_real(file: Any, mode: str, opener: object) -> bool:
         return file < FIRST and file not in TABLE
     if opener is not None or set(mode) & set("wax+") or _device(os.fsdecode(file)) is not None:
         return False
-    return TREE.is_real(TREE.absolute(file)) and (os.path.isabs(file) or TREE.is_at_start)
+    return TREE.is_real(TREE.absolute(file)) and TREE.is_as_given(file)
 
 
 def _open(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 import sys
 from collections.abc import Callable, Coroutine, Sequence
 from importlib import import_module
@@ -48,6 +49,12 @@ def _run_forever(loop: asyncio.BaseEventLoop) -> None:
 def _call_exception_handler(loop: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
     _real_handler(loop, context)
     end_if_assertion(context.get("exception"))
+
+
+async def _getaddrinfo(loop: asyncio.BaseEventLoop, host: Any, port: Any, **options: int) -> Any:
+    """No look-up blocks, so it needs no thread. A program with only one thread runs faster."""
+    await asyncio.sleep(0)
+    return socket.getaddrinfo(host, port, **options)
 
 
 def _is_step_of_a_task(handle: Any) -> bool:
@@ -129,6 +136,7 @@ def install() -> None:
     sys.meta_path.insert(0, TrioFinder)
     replace(asyncio.BaseEventLoop, "run_forever", _run_forever)
     replace(asyncio.BaseEventLoop, "call_exception_handler", _call_exception_handler)
+    replace(asyncio.BaseEventLoop, "getaddrinfo", _getaddrinfo)
     replace(asyncio.BaseEventLoop, "time", lambda loop: (UPTIME + SCHEDULER.now) / 1e6)
     if sys.platform == "win32":  # The usual loop there is built on completion ports.
         replace(asyncio, "ProactorEventLoop", asyncio.SelectorEventLoop)

@@ -6,11 +6,11 @@ import _socket
 import errno
 import os
 import platform
-from collections.abc import Mapping
 from ipaddress import ip_address
 from typing import Any
 
-from playground.systems.program.calls import Launch
+from playground.systems.program.calls import Host, Launch
+from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import failure, replace
 
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
@@ -24,15 +24,21 @@ class Hosts:
 
     def __init__(self) -> None:
         self.own = "localhost"
-        self.addresses: Mapping[str, str] = {self.own: LOOPBACK}
+        self.addresses = {self.own: LOOPBACK}
         """By node."""
         self._nodes: dict[str, str] = {}
         """By name in lower case, and by address."""
 
     def begin(self, launch: Launch) -> None:
-        self.own, self.addresses = launch.node, launch.addresses
+        self.own, self.addresses = launch.node, {}
         self._nodes = {alias.lower(): node for alias, node in launch.aliases.items()}
-        self._nodes |= {alias: node for node, address in launch.addresses.items() for alias in (node.lower(), address)}
+        for node, address in launch.addresses.items():
+            self._add(Host(node, address))
+        SCHEDULER.handlers[Host] = self._add
+
+    def _add(self, host: Host) -> None:
+        self.addresses[host.node] = host.address
+        self._nodes |= dict.fromkeys((host.node.lower(), host.address), host.node)
 
     def address_of(self, host: str | bytes) -> str:
         """The IP address that a name stands for. Raises gaierror."""

@@ -9,7 +9,7 @@ import sys
 from typing import Any
 
 from playground.systems.program.calls import STDERR, STDOUT, Print
-from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description
+from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description, find
 from playground.systems.program.runtime.scheduler import SCHEDULER
 
 LONGEST_LINE = 2_000
@@ -68,7 +68,7 @@ class Raw(io.RawIOBase):
         return 0
 
     def write(self, data: Any) -> int:
-        return TABLE[self._number].write(bytes(data))
+        return find(self._number).write(bytes(data))
 
 
 _outputs = Output(STDOUT), Output(STDERR)

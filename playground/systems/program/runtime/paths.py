@@ -23,7 +23,7 @@ def _stat(path: Any, *, dir_fd: int | None = None, follow_symlinks: bool = True)
     if isinstance(path, int):
         return os.fstat(path)
     if TREE.is_real(full := located(path, dir_fd)):
-        return real_stat(path if dir_fd is None and TREE.is_at_start else full, follow_symlinks=follow_symlinks)
+        return real_stat(path if dir_fd is None and TREE.is_as_given(path) else full, follow_symlinks=follow_symlinks)
     return TREE.status(TREE.existing(full))
 
 
@@ -121,6 +121,12 @@ def _ignore(path: Any, *arguments: Any, dir_fd: int | None = None, **options: An
     _stat(path, dir_fd=dir_fd)
 
 
+def _statvfs(path: Any) -> Any:
+    """The disk has 64 GiB, half of which are free."""
+    _stat(path)
+    return os.statvfs_result((4_096, 4_096, 1 << 24, 1 << 23, 1 << 23, 1 << 20, 1 << 19, 1 << 19, 0, 255))
+
+
 def _of_one(change: Callable[[str], None]) -> Callable[..., None]:
     return lambda path, mode=0, *, dir_fd=None: change(located(path, dir_fd))
 
@@ -142,6 +148,7 @@ def install() -> None:
         "scandir": _scandir,
         "getcwd": lambda: TREE.current,
         "getcwdb": lambda: os.fsencode(TREE.current),
+        "statvfs": _statvfs,
         "truncate": _truncate,
         "mkdir": _of_one(TREE.make_folder),
         "rmdir": _of_one(TREE.remove_folder),

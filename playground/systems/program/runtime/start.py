@@ -9,6 +9,7 @@ import os
 import re
 import runpy
 import sys
+import time
 import traceback
 from collections.abc import Callable
 from os import getcwd as real_getcwd
@@ -80,9 +81,11 @@ def main(argument: tuple[Launch, str, Files], line: Line) -> None:
 def _set_variables(launch: Launch) -> None:
     for name in [each for each in os.environ if each.lower().endswith("_proxy")]:
         del os.environ[name]  # No node could reach a proxy.
-    for each in launch.variables:
+    for each in ("TZ=UTC", *launch.variables):
         name, _, value = each.partition("=")
         os.environ[name] = _expanded(value)
+    if sys.platform != "win32":
+        time.tzset()
 
 
 def _expanded(text: str) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import _multiprocessing
 import _thread
 import logging
 import queue
@@ -31,7 +32,7 @@ class Lock:
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         if timeout != -1 and (timeout < 0 or not blocking):
             raise ValueError("timeout value must be a non-negative number, and is for blocking calls only")
-        if not self._is_held:
+        if not (self._is_held and blocking):
             SCHEDULER.preempt()
         if self._is_held and not (blocking and SCHEDULER.wait(self._is_free, None if timeout < 0 else timeout)):
             return False
@@ -67,6 +68,49 @@ class RLock(_threading._PyRLock):  # type: ignore[misc]
 
     # Trio insists on the class in C, which a signal cannot interrupt. Here signals come only where a thread waits.
     __module__ = "_thread"
+
+
+class Semaphore:
+    """In place of the one in C on which the locks, events and queues of `multiprocessing` are built."""
+
+    SEM_VALUE_MAX = (1 << 31) - 1
+    RECURSIVE = 0
+    """The `kind` of a lock that its holder may take again."""
+    handle, name = 0, None
+
+    def __init__(self, kind: int, value: int, maxvalue: int, name: str, unlink: bool) -> None:
+        self.kind, self.maxvalue, self._value, self._taken, self._holder = kind, maxvalue, value, 0, 0
+
+    def acquire(self, block: bool = True, timeout: float | None = None) -> bool:
+        if not (self.kind == self.RECURSIVE and self._is_mine()):
+            if not SCHEDULER.wait(self._get_value, timeout if block else 0):
+                return False
+            self._value, self._holder = self._value - 1, get_ident()
+        self._taken += 1
+        return True
+
+    def release(self) -> None:
+        if self._value >= self.maxvalue:
+            raise ValueError("semaphore or lock released too many times")
+        self._taken -= 1
+        self._value += self.kind != self.RECURSIVE or not self._taken
+
+    def _get_value(self) -> int:
+        return self._value
+
+    def _is_zero(self) -> bool:
+        return not self._value
+
+    def _count(self) -> int:
+        return self._taken
+
+    def _is_mine(self) -> bool:
+        return self._taken > 0 and self._holder == get_ident()
+
+    def __exit__(self, *exception: object) -> None:
+        self.release()
+
+    __enter__ = acquire
 
 
 def get_ident() -> int:
@@ -166,6 +210,7 @@ def install() -> None:
         replace(_thread, name, get_ident)
     for name in ("start_new_thread", "start_new"):
         replace(_thread, name, start_new_thread)
+    replace(_multiprocessing, "SemLock", Semaphore)
     replace(queue, "SimpleQueue", vars(queue)["_PySimpleQueue"])
     replace(threading.Thread, "start", _start)
     replace(threading.Thread, "join", _join)

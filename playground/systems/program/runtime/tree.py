@@ -61,14 +61,15 @@ class Tree:
     def absolute(self, path: Any, folder: str = "") -> str:
         if not (text := os.fsdecode(path)):
             raise failure(errno.ENOENT, text)
+        if text.startswith(own := f"/proc/{os.getpid()}"):  # psutil looks there.
+            text = text.replace(own, "/proc/self", 1)
         return os.path.normpath(os.path.join(folder or self.current, text))
 
     # ------------------------------------------------------------ looking
 
-    @property
-    def is_at_start(self) -> bool:
-        """Whether the working folder is still that of the real process."""
-        return self.current == self._start
+    def is_as_given(self, path: Any) -> bool:
+        """Whether the real process means the same by this path, which may be relative."""
+        return not os.fsdecode(path).startswith("/proc/") if os.path.isabs(path) else self.current == self._start
 
     def is_real(self, path: str) -> bool:
         """Whether no program has touched the path."""

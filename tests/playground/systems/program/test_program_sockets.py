@@ -5,6 +5,9 @@ from __future__ import annotations
 import pytest
 from helpers.programs import failures, played, printed, scenario
 
+from playground.session.digest import Digest
+from playground.session.session import Session
+
 ECHO = """
 import asyncio
 async def echo(reader, writer):
@@ -205,3 +208,26 @@ def test_a_client_with_a_program_gets_a_gateway_and_another_one_takes_the_comman
     story = scenario(client="pass", steps="at 1s put x 1\nwait 1s", **WITH_RAFT)
     assert (story.spec.clients, story.spec.gateways) == (("admin", "c1"), ("c1",))
     assert played(story)[1] == [("c1", "the program has ended")]
+
+
+def test_a_server_that_is_added_can_be_reached():
+    client = f"""{PING}
+stream = socket.create_connection(("n1", 6379))
+time.sleep(2)
+print(ping(stream), ping(socket.create_connection(("n4", 6379))), socket.gethostbyname("n4"))
+"""
+    pong = "b'+PONG\\r\\n'"
+    found = printed(client=client, steps="at 1s add node n4\nwait 2s", services='"ring", "program"', nodes=3)
+    assert found == [f"{pong} {pong} 10.0.0.4"]
+
+
+def test_a_fork_keeps_the_connections_to_a_store():
+    client = f"{PING}\nstream = socket.create_connection(('n1', 6379))\nwhile ping(stream): time.sleep(0.1)"
+    session, digests = Session(scenario(client=client, **WITH_RAFT).spec, 1), []
+    session.run_until(450_000)
+    for each in (session.fork(), session):
+        digests.append(Digest())
+        each.world.add_observer(digests[-1].observe)
+        each.run_until(1_000_000)
+        assert each.world.view("c1", "program").streams == 1
+    assert digests[0].hexdigest() == digests[1].hexdigest()

@@ -80,6 +80,16 @@ def test_queues_executors_and_logging_work_in_virtual_time():
     assert printed(server) == ["[0, 1, 2, 3, 4] 5"]
 
 
+def test_the_events_and_queues_of_multiprocessing_work_between_threads():
+    server = """
+    import multiprocessing, threading, time
+    event, items, began = multiprocessing.Event(), multiprocessing.Queue(), time.time()
+    threading.Timer(1, event.set).start(), threading.Timer(2, items.put, ("item",)).start()
+    print(event.wait(5), items.get(), round(time.time() - began))
+    """
+    assert printed(server) == ["True item 2"]
+
+
 def test_a_thread_beside_trio_runs_in_virtual_time():
     server = """
     import threading, time, trio
