@@ -7,6 +7,7 @@ from contextlib import closing
 from helpers.screen.piloting import let_pass, opened, press, shown, zoomed_in
 
 from playground.session.default_cluster import working
+from playground.session.events.sentences import sentence
 from tui.drawing.glyphs import Kind
 from tui.live.pace import Pace
 from tui.live.runs import fresh
@@ -54,7 +55,7 @@ async def test_a_selected_event_stays_is_shown_whole_and_can_be_copied() -> None
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "E", "up", "up", "y")
         picked = app.main.query_one(EventsPane).picked
-        assert f"{picked.text} ({picked.source}, rule {picked.rule})" in app.clipboard
+        assert f"{sentence(picked)} ({picked.source}, rule {picked.rule})" in app.clipboard
         app.main.playback.act("kill n1")
         await let_pass(app, pilot, 1_000)
         assert [each in shown(app) for each in (picked.rule, "scrolled back", "killed")] == [True, True, False]

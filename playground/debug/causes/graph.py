@@ -33,6 +33,7 @@ from playground.debug.causes.sentences import contents_words, outcome_words, req
 from playground.debug.travel.keyframes import Keyframe
 from playground.io.job import checkpoint
 from playground.session.events.faults import fault_line
+from playground.session.events.sentences import note_clause
 from playground.session.plugin.registry import BUILT_IN, OWN_CODE, system_of
 from playground.session.recording import Recording
 from playground.session.session import Session
@@ -69,6 +70,8 @@ class Point:
     """What the node's monotonic clock showed, and the offset of its wall clock."""
     state: bytes = b""
     """For a few turns: the pickled machine afterwards."""
+    system: str = ""
+    """The kind of its service."""
 
     @property
     def notes(self) -> list[Note]:
@@ -117,7 +120,9 @@ class Point:
         if self.turn is None:
             return self.command
         sends = ", ".join(dict.fromkeys(each.kind for each in self.sent))
-        what = "; ".join(self.deeds) or (sends and f"sends {sends}")
+        notes = {each.text for each in self.notes}
+        told = (note_clause(self.system, self.node, each) if each in notes else each for each in self.deeds)
+        what = "; ".join(told) or (sends and f"sends {sends}")
         return f"{self.node}: {self.trigger}{' → ' if what else ''}{what}"
 
     def earlier(self) -> Iterator[Point]:
@@ -178,6 +183,7 @@ class Graph:
         """By node and service: each change of its role, `DOWN` and `PAUSED` included, with its time."""
         self.resets: dict[tuple[str, str], dict[str, None]] = {}
         """By service and first word of a timer: the kinds of message that have reset or cancelled it."""
+        self._kinds = {each.name: each.kind for each in recording.spec.services}
         self._systems = {each.name: system_of(each.kind) for each in recording.spec.services}
         self._own = [each.name for each in recording.spec.services if _is_own(each)]
         self._machines: dict[tuple[str, str], _Life] = {}
@@ -254,6 +260,7 @@ class Graph:
         key, event = (turn.node, turn.service), turn.event
         life = self._machines.get(key)
         point = Point(len(self.points), turn.at, *key, turn, before=life.last if life else None)
+        point.system = self._kinds[turn.service]
         self.points.append(point)
         if life is None or type(event) is Started:
             life = self._machines[key] = _Life(point)

@@ -23,8 +23,8 @@ from playground.runs.run import Run
 from playground.runs.scenario import Expectations, Scenario
 from playground.runs.statistics import latencies, percentile
 from playground.session.digest import without_notes
-from playground.session.events.faults import fault_line
 from playground.session.events.log import EventLog
+from playground.session.events.sentences import fault_sentence
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording, changed
 
@@ -82,7 +82,7 @@ def words_of(seen: Observation | None, instead: Observation | None) -> str:
         case Turn():
             what = _turn_words(seen, instead)
         case Injected():
-            what = " ".join(filter(None, fault_line(seen.fault)[1:]))
+            what = fault_sentence(seen.fault).removesuffix(".")
         case Lost():
             what = f"{type_name(seen.message)} from {seen.source} to {seen.target} is lost: {seen.reason}"
         case Crashed():

@@ -25,9 +25,10 @@ def sentence(line: Happening) -> str:
     return _sentence(line.system, line.sort, line.node, line.text)
 
 
-def note_sentence(system: str, node: str, text: str) -> str:
-    """Like `sentence`, for the text of a note of a machine of this system."""
-    return _sentence(system, Sort.NOTE, node, text)
+def note_clause(system: str, node: str, text: str) -> str:
+    """A note as a clause, for a line that has named its node already. Without a template it stays as it is."""
+    found = log_of(system).sentences.sentence(text, subject(node), " " in node) if system else None
+    return found.removesuffix(".") if found else text
 
 
 def fault_sentence(fault: Fault) -> str:

@@ -26,10 +26,13 @@ from playground.io.wording import listed
 Pair = tuple[str, str]
 
 LONGEST = 1_000
-"""A longer text is shown as it is. It may come from a stranger's file, and matching it could take long."""
+"""A longer text has its long values cut, or else gets no template, since matching it could take long."""
+MOST_WORDS = 60
+"""A longer phrase stays as it is. Phrases nest, so this limits the recursion."""
 
 _SLOT = re.compile(r"\{([^{}]+)\}")
 _SIGN = re.compile(r"\{([^{}]+)\}|\[([^][|]*)\|?([^][]*)\]|@|\(s\)")
+_LONG_VALUE = re.compile(r"(\S{40})\S+")
 _WORD = re.compile(r"[nc]?\d+")
 _NAMES = re.compile(r"\S+\d(,? \S+\d)+")
 
@@ -92,10 +95,14 @@ class Sentences:
 
     def sentence(self, text: str, subject: str, plural: bool = False) -> str | None:
         """The event with this short text as a sentence; None if no template fits."""
+        if len(text) > LONGEST:
+            text = _LONG_VALUE.sub(r"\1…", text)
         return self._reworded(self._all_events, text, subject, plural) if len(text) <= LONGEST else None
 
     def phrase(self, text: str, subject: str, plural: bool = False) -> str:
         """The phrase reworded, or as it is if no template fits."""
+        if text.count(" ") > MOST_WORDS:
+            return text
         return self._reworded(self._all_phrases, text, subject, plural) or text
 
     def _reworded(self, templates: Iterable[Template], text: str, subject: str, plural: bool) -> str | None:

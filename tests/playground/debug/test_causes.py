@@ -143,7 +143,7 @@ def test_a_subject_that_does_not_exist_gets_a_sentence(subject: str, complaint: 
 
 def test_a_stale_read_leads_back_to_the_partition() -> None:
     texts = [each.text for each in explain(load("raft-deposed-leader-read"), "violation", None).reasons]
-    assert "from its own store" in texts[1]
+    assert "from its local state" in texts[1]
     assert texts[-1].startswith("partition")
 
 

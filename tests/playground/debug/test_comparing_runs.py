@@ -49,7 +49,7 @@ def test_two_runs_part_at_the_first_thing_that_differs() -> None:
     assert divergence(RUN, RUN) is None
     found = divergence(RUN, replace(RUN, interventions=(Intervention(SECOND, "pause n1"),)))
     assert found is not None
-    assert found[1:] == ("1.000000 s  n1 killed", "1.000000 s  n1 process paused", SECOND)
+    assert found[1:] == ("1.000000 s  n1 is killed", "1.000000 s  n1 is paused", SECOND)
 
 
 def test_a_workload_without_a_service_is_that_of_the_first() -> None:

@@ -164,7 +164,7 @@ def test_the_answer_starts_where_a_replica_diverged_and_shows_the_difference():
     first, second, *_ = texts(load("raft-minority-leader"), "same-store", "unverified-entries-committed")
     assert first == 'n3 diverged at entry 18: ak1 is "c1.2 c1.5 " there, and "c1.2 c1.9 " on n2, n4 and n5'
     assert second.startswith("n3: receives AppendEntries")
-    assert "commit index -> 18" in second
+    assert "committed up to index 18" in second
 
 
 def test_the_replica_that_diverged_need_not_be_the_one_at_which_the_check_noticed(tmp_path, capsys):

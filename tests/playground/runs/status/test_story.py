@@ -121,7 +121,7 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
     session, monitor = watched(Spec())
     after(session, monitor, "kill leader(raft)", SECOND)
     graph = Graph.of(session.recording())
-    for line, words in zip(list(monitor.story)[-4:], ("kill", "kill", "its timer ran out", "wins"), strict=True):
+    for line, words in zip(list(monitor.story)[-4:], ("kill", "kill", "times out", "wins"), strict=True):
         assert words in of_event(graph, line.at, line.nodes[:1], line.service).heading
 
 

@@ -15,7 +15,7 @@ from playground.session.events.happening import Happening, Sort
 from playground.session.events.lines import event, text_lines
 from playground.session.events.run_log import RunLog
 from playground.session.events.selection import Selection
-from playground.session.events.sentences import fault_sentence, is_routine, note_sentence, sentence
+from playground.session.events.sentences import fault_sentence, is_routine, note_clause, sentence
 from playground.session.plugin.registry import BUILT_IN
 
 TABLES = [*COMMON, *tables(BUILT_IN)]
@@ -24,6 +24,15 @@ ALGORITHMS = Path(algorithms.__file__).parent
 
 def line(node, text, system="raft", sort=Sort.NOTE, rule=""):
     return Happening(1, 0, sort, node, text, service=system, rule=rule, system=system)
+
+
+def note_sentence(system, node, text):
+    return sentence(line(node, text, system))
+
+
+def test_a_clause_has_no_full_stop_and_leaves_other_notes_alone():
+    said = [note_clause("raft", "n1", each) for each in ("follows n2 in term 1", "sulks.")]
+    assert said == ["n1 follows n2 in term 1", "sulks."]
 
 
 @pytest.mark.parametrize(
@@ -51,6 +60,16 @@ def test_a_reason_is_reworded_and_agrees_too():
 def test_a_noun_agrees_with_its_number():
     said = [note_sentence("broker", "n1", f"boots with {count} replicas on disk") for count in (1, 2)]
     assert said == ["n1 starts with 1 replica on disk.", "n1 starts with 2 replicas on disk."]
+
+
+def test_a_huge_value_is_cut():
+    said = note_sentence("raft", "c1", f"put k {'v' * 5_000} failed: no server accepted it in 1 try")
+    assert said == f"c1 gives up its write of {'v' * 40}… to k: no server accepted it."
+
+
+def test_a_phrase_that_nests_without_end_stays_as_it_is():
+    commas = ", " * 480 + "x"
+    assert sentence(line("n1", f"when it sends Vote: y{commas}", "")).endswith(f"{commas}.")
 
 
 def test_signs_in_a_key_stay_text():
