@@ -175,6 +175,7 @@ MOVED = {
     "playground.runs.chaos.profiles:LONGEST_STORM": ":LONGEST_CHAOS",
     "playground.runs.chaos.schedule:ServiceStorm": ":ServiceFaults",
     "playground.runs.chaos.schedule:Weather": ":FaultGenerator",
+    "playground.runs.chaos.schedule:storm": ":uniform_faults",
     "playground.runs.chaos.schedule:storms_of": ":service_faults",
     "playground.runs.chaos.swarm:Errands": ":ExtraRequests",
     "playground.runs.run:Judged": ":CheckedService",

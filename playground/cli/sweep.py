@@ -41,6 +41,9 @@ a_count = click.IntRange(1, 10**9)
 def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: bool, **options: Any) -> int:
     """Run scenarios under many seeds to find rare failures.
 
+    Without --profile, the seeds of a scenario with random faults are shared among several profiles, and those that
+    reach new behaviour get more of them.
+
     Prints each failure at once, with the command that repeats it. It tries 100 seeds by default, and has no limit
     with --time or --until-failure. Ctrl-C keeps and reports the results so far.
 

@@ -22,8 +22,8 @@ from playground.io.ranges import PERIOD, STEPS
 from playground.io.tables import Table, read_toml
 from playground.runs.chaos.profiles import CHOICES, PROFILE_NAMES, SwarmDraw, draw, with_profile
 from playground.runs.chaos.programs import KINDS, USUAL, ProgramFaults
-from playground.runs.chaos.schedule import PROGRAMS, UNIFORM, Chaos, kinds_for, storm
-from playground.runs.chaos.swarm import Swarm
+from playground.runs.chaos.schedule import PROGRAMS, UNIFORM, Chaos, kinds_for, uniform_faults
+from playground.runs.chaos.sequences import drawn_faults
 from playground.runs.script import Line
 from playground.runs.titles import LABS, SUFFIX, built_in, source_of
 from playground.session.language import introduced, names_of, parse_step, write_step
@@ -111,8 +111,8 @@ class Scenario(Record, frozen=True):
             return ProgramFaults(self.chaos, seed, self.spec)
         asked = tuple(ask for line in self.lines for ask in requests(line.step))
         if (climate := self.under(seed).climate) is not None:
-            return Swarm(self.chaos, climate, seed, self.spec, asked)
-        return storm(self.chaos, seed, self.spec, asked)
+            return drawn_faults(self.chaos, climate, seed, self.spec, asked)
+        return uniform_faults(self.chaos, seed, self.spec, asked)
 
 
 # ---------------------------------------------------------------- finding them
@@ -252,6 +252,7 @@ def _storm_of(root: Table, spec: Spec) -> Chaos:
         spare=table.all_of("spare", (*spec.nodes, *spec.clients), ()),
         fixed=table.all_of("fixed", CHOICES, ()),
         unfair=table.flag("unfair", False),
+        stated=stated,
     )
     table.finish()
     if profile == PROGRAMS and not {*chaos.kinds} & {*KINDS}:

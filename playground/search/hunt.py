@@ -32,7 +32,7 @@ Result = Literal["caught", "unnoticed", "no effect", "never reached", "equivalen
 
 
 class Method(NamedTuple):
-    """How to hunt. Without a scenario it is the storm of the bug's system, without a profile the scenario's own."""
+    """How to hunt. Without a scenario it is the random-chaos one of the bug's system; without a profile, its own."""
 
     seeds: range
     scenario: str | None = None

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.runs.chaos.profiles import CHOICES, draw, with_profile
-from playground.runs.chaos.schedule import UNIFORM, Chaos, kinds_for, storm
-from playground.runs.chaos.swarm import Swarm
+from playground.runs.chaos.schedule import UNIFORM, Chaos, kinds_for, uniform_faults
+from playground.runs.chaos.sequences import drawn_faults
 from playground.runs.run import Run
 from playground.session.spec import Spec
 
@@ -27,8 +27,8 @@ def begin_chaos(run: Run, chaos: Chaos) -> tuple[str, ...]:
     """Let the faults begin now. Returns what the seed has chosen, for the report."""
     chaos, spec = replace(chaos, start=run.session.world.now), run.session.spec
     if chaos.profile == UNIFORM:
-        run.script.add_storm(storm(chaos, run.seed, spec))
+        run.script.add_storm(uniform_faults(chaos, run.seed, spec))
         return ()
-    climate, _ = draw(chaos, spec, "", run.seed)
-    run.script.add_storm(Swarm(chaos, replace(climate, core=0), run.seed, spec, ()))
-    return (f"{next(climate.lines())}; seed {run.seed}",)
+    drawn, _ = draw(chaos, spec, "", run.seed)
+    run.script.add_storm(drawn_faults(chaos, replace(drawn, core=0), run.seed, spec, ()))
+    return (f"{next(drawn.lines())}; seed {run.seed}",)

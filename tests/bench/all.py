@@ -28,6 +28,7 @@ BENCHES = (
     "throughput.py",
     "turns.py",
     "seeds.py",
+    "hunting.py",
     "shares.py",
     "idle.py",
     "startup.py",
@@ -54,7 +55,7 @@ BENCHES = (
     "five_systems.py",
     "paxos_vs_raft.py",
 )
-COMPARING = ("turns.py", "seeds.py", "startup.py", "ring_idle.py")
+COMPARING = ("turns.py", "seeds.py", "hunting.py", "startup.py", "ring_idle.py")
 """The benchmarks that take `--before TREE`."""
 TREE = Path(__file__).resolve().parents[2]
 

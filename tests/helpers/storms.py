@@ -6,7 +6,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from playground.runs.chaos.schedule import Chaos, kinds_for, storm
+from playground.runs.chaos.schedule import Chaos, kinds_for, uniform_faults
 from playground.runs.script import Line
 from playground.session.language import parse_step, write, write_step
 from playground.session.language.steps import At
@@ -26,7 +26,7 @@ def cluster(*systems: str, servers: tuple[str, ...] = SERVERS, **settings: Any) 
 
 def drawn(spec: Spec, seed: int, *only: str, requests: tuple[Ask, ...] = ()) -> tuple[Line, ...]:
     """One minute of a storm with all possible misfortunes, or only with these."""
-    return tuple(storm(Chaos(kinds=only or kinds_for(spec)), seed, spec, requests))
+    return tuple(uniform_faults(Chaos(kinds=only or kinds_for(spec)), seed, spec, requests))
 
 
 def commands(lines: tuple[Line, ...]) -> list[Command]:

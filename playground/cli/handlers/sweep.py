@@ -101,8 +101,9 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
         with _hire(options, total) as workers:
             store.begin(scenarios, str(workers))
             follower = Follower(scenarios, store, SweepProgress(total, limit), files.speak)
+            sweep = Sweep(scenarios, seeds, workers, mixes=options.profile is None)
             try:
-                state = follower.follow(Sweep(scenarios, seeds, workers), workers, options.until_failure)
+                state = follower.follow(sweep, workers, options.until_failure)
             except BadInput as error:
                 state, trouble = "broken off", error
             summary = store.end(state)

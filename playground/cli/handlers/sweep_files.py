@@ -53,7 +53,7 @@ class Files:
         for total in summary.totals:
             for case in _never(total):
                 annotate(named[total.scenario], case, self.speak)
-        first = next((replace(named[each.scenario], seed=each.seed) for each in failures if each.digest), None)
+        first = next((_as_run(named[each.scenario], each) for each in failures if each.digest), None)
         if output := self._outputs.get("--html"):
             from playground.debug.reports.page import sweep_page
 
@@ -69,6 +69,10 @@ class Files:
                 shrink_run(scenario, "", SHRINKING, output)
         except BadInput as error:
             tell(f"playground: seed {scenario.seed} was not shrunk: {error}")
+
+
+def _as_run(scenario: Scenario, run: SeedResult) -> Scenario:
+    return replace(scenario.with_profile(run.profile or None), seed=run.seed)
 
 
 def as_case(run: SeedResult) -> Case:

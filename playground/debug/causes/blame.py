@@ -20,7 +20,7 @@ from msgspec.structs import replace
 from algorithms.machine import Record
 from nodes.dice import Dice
 from nodes.world import World
-from playground.runs.chaos.schedule import Chaos, kinds_for, storm
+from playground.runs.chaos.schedule import Chaos, kinds_for, uniform_faults
 from playground.runs.run import Run
 from playground.runs.script import Line
 from playground.session.failure import Crash
@@ -102,7 +102,7 @@ def _commands(future: Future) -> Iterator[Line]:
     later = [At(each.at - now, (StepAction(parse(each.text)),)) for each in run.interventions if each.at > future.at]
     if future.other_faults:
         chaos = Chaos(0, max(0, run.until - now), kinds=kinds_for(run.spec))
-        gusts = (each.step for each in storm(chaos, future.luck, run.spec) if isinstance(each.step, At))
+        gusts = (each.step for each in uniform_faults(chaos, future.luck, run.spec) if isinstance(each.step, At))
         requests = [each for each in later if isinstance(each.deeds[0].command, Ask)]
         later = list(merge(requests, gusts, key=lambda step: step.at))
     return (Line(0, each) for each in later)

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 
 class FaultKind(StrEnum):
-    """The kinds of misfortune, by their names in scenarios."""
+    """The kinds of faults, by their names in scenarios."""
 
     KILL = "kill"
     KILL_LEADER = "kill-leader"

@@ -40,6 +40,7 @@ class Moments:
     def __init__(self, clients: tuple[str, ...]) -> None:
         self.messages: dict[str, None] = {}
         """The kinds that were seen so far."""
+        self._between_servers = Counter[str]()
         self.latest = ""
         """The kind of the latest message between two servers. Most such messages are replication traffic."""
         self._clients = clients
@@ -50,7 +51,7 @@ class Moments:
         self._turns = self._sent = 0
 
     def next_look(self, world: World, now: int) -> int:
-        """When something can have changed, on the clock of the storm, which shows `now`."""
+        """When something can have changed, on the clock of the fault schedule, which shows `now`."""
         heap = world.agenda.heap
         # Whether a task outside waits must not matter.
         items = (heap if heap and type(heap[0][2]) is Wake else heap[:1]) + world.agenda.timers[:1]
@@ -69,6 +70,11 @@ class Moments:
             self._turns, self._sent = world.turns, world.messages
         return found
 
+    def occasional(self) -> list[str]:
+        """The kinds of messages between servers that are not their everyday traffic."""
+        most = max(self._between_servers.values(), default=0)
+        return [name for name, times in self._between_servers.items() if times * 5 < most]
+
     def _activity(self, session: Session) -> Iterator[tuple[str, str, str, str]]:
         world, clients, sent = session.world, self._clients, self._sent
         for each in sorted([each for each in world.agenda.packets() if each.number > sent], key=attrgetter("number")):
@@ -76,6 +82,7 @@ class Moments:
             self.messages[name] = None
             if each.source not in clients and each.target not in clients:
                 self.latest = name
+                self._between_servers[name] += 1
                 yield name, each.source, name, each.target
         for node in world.nodes.values():
             for service, file in node.disk.files.items():

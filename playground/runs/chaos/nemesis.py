@@ -1,6 +1,6 @@
 """Partitions as Jepsen's nemesis makes them, and so Maelstrom's: one at a time, and as long as the quiet between them.
 
-They outlast election timeouts of several seconds, which the short faults of `storm` do not.
+They outlast election timeouts of several seconds, which the short faults of the profile `uniform` do not.
 """
 
 from __future__ import annotations

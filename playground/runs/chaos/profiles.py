@@ -1,4 +1,4 @@
-"""What a seed draws before a storm begins: its kinds of fault, their rates, and the cluster itself.
+"""What a seed draws before its faults begin: its kinds of fault, their rates, and the cluster itself.
 
 Faults hide one another: with every kind in every run, none lasts or repeats long enough to reach a deep state. So each
 seed leaves most kinds out (Groce and others, "Swarm Testing", ISSTA 2012), as TigerBeetle's simulator does.
@@ -7,7 +7,7 @@ seed leaves most kinds out (Groce and others, "Swarm Testing", ISSTA 2012), as T
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import reduce
 from typing import Any, TypeVar
@@ -20,6 +20,7 @@ from nodes.dice import Dice
 from playground.io.errors import BadInput
 from playground.runs.chaos.fault_kinds import FaultKind
 from playground.runs.chaos.schedule import PROGRAMS, UNIFORM, Chaos
+from playground.runs.chaos.timescales import stated_timeouts
 from playground.session.language import write_duration
 from playground.session.language.names import no_such
 from playground.session.plugin.registry import system_of
@@ -35,6 +36,10 @@ RELATIVES = {
 }  # fmt: skip
 """Kinds that `uniform` lacks. Each takes part if the scenario allows its relative."""
 
+RECOVERY, OUTAGES, RETRIES = SEQUENCES = "recovery", "outages", "retries"
+"""The profiles of the module `sequences`."""
+OF_CLIENTS = ("client-crash", "client-pause", "client-cut")
+
 PROFILES: dict[str, str] = {
     "swarm": "",
     "calm": "delay duplicate reorder slow-disk slow-kind hold-kind echo",
@@ -44,6 +49,9 @@ PROFILES: dict[str, str] = {
     "clocks": "skew drift strobe pause halves",
     "clients": "client-crash client-pause client-cut duplicate bounce",
     "membership": "kill halves",
+    RECOVERY: "",
+    OUTAGES: "",
+    RETRIES: "client-crash client-pause client-cut kill bounce duplicate delay lose echo slow-kind",
     UNIFORM: "",
 }
 """The kinds that each one draws from; none for all. `membership` adds those of the systems themselves."""
@@ -77,6 +85,8 @@ VARIED = 0.25
 """The share of its draws in which a run differs from the one that it is `like`."""
 LONGEST_CHAOS = 10 * SECOND
 """Short runs try more different draws in the same time."""
+LONGEST_OUTAGE = 90 * SECOND
+"""Longer times in settings are mostly periods of retention, which no run could afford to wait for."""
 CORE_TIMEOUTS = 20
 """Election timeouts within which a healthy core must serve a client."""
 
@@ -94,7 +104,7 @@ class SwarmDraw(Record, frozen=True, tag="Climate"):
     aim: int
     """The percentage of critical moments at which a fault strikes."""
     core: int
-    """How long only a majority is healthy after the storm; 0 if that is not tried."""
+    """How long only a majority is healthy after the other faults; 0 if that is not tried."""
     settings: tuple[str, ...] = ()
 
     def lines(self) -> Iterator[str]:
@@ -131,34 +141,62 @@ def with_profile(chaos: Chaos, text: str) -> Chaos:
 
 
 def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDraw, Spec]:
-    """The climate and the cluster of a seed. Nodes or clients that the `steps` name are kept as they are."""
+    """The draws and the cluster of a seed. Nodes or clients that the `steps` name are kept as they are."""
+    chaos = replace(chaos, fixed=(*chaos.fixed, *_also_fixed(chaos, spec)))
 
     def pick(choice: str, among: Sequence[T], fixed: T) -> T:
         return fixed if choice in chaos.fixed else among[_dice(chaos, seed, choice).below(len(among))]
 
-    rows = (row for choice, row in _variations(spec, steps) if choice not in chaos.fixed)
+    variations = [*_variations(spec, steps), *(_rare_variations(spec) if chaos.profile in SEQUENCES else ())]
+    rows = (row for choice, row in variations if choice not in chaos.fixed)
     kinds = _kinds(
         chaos,
         _dice(chaos, seed, "kinds"),
         any(system_of(each.kind).fault_model.extra_requests for each in spec.services),
     )
     unfair = [] if chaos.unfair else _unfair_settings(spec, kinds)
-    drawn = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)
-    spec, settings = _applied(spec, [[each for each in group if each not in unfair] for group in drawn])
+    chosen = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)
+    spec, settings = _applied(spec, [[each for each in group if each not in unfair] for group in chosen])
     core = pick("core", (_core_time(chaos, spec, kinds),), 0)
     victims = ("one", "leader", "leader one", "leader minority", "leader one one majority", " ".join(VICTIMS))
-    climate = SwarmDraw(
+    gaps = (300, 1_000, 3_000) if chaos.profile == RETRIES else (10, 30, 60, 100, 100, 200, 300, 1_000)
+    drawn = SwarmDraw(
         kinds,
         ("leader",) if chaos.profile == "leaders" else tuple(pick("victims", victims, "one").split()),
-        min(chaos.duration - core, chaos.duration if "duration" in chaos.fixed else LONGEST_CHAOS),
-        pick("gap", [each * MS for each in (10, 30, 60, 100, 100, 200, 300, 1_000)], chaos.gap),
+        min(chaos.duration - core, usual_duration(chaos, spec)),
+        pick("gap", [each * MS for each in gaps], chaos.gap),
         pick("longest", [chaos.longest // each for each in (1, 1, 2, 2, 2, 4, 4, 8, 8, 100)], chaos.longest),
         0 if chaos.unfair else budget_of(spec),
         pick("aim", (3, 10, 20, 30, 50), 0),
         core,
         settings,
     )
-    return climate, _ending_earlier(spec, chaos.duration - climate.duration - core, chaos.start + chaos.duration)
+    return drawn, _ending_earlier(spec, chaos.duration - drawn.duration - core, chaos.start + chaos.duration)
+
+
+def kept_for_fairness(chaos: Chaos, spec: Spec) -> tuple[str, ...]:
+    """Those of `CHOICES` on which a guarantee may depend, as a lease does on the latency that the file states."""
+    stated = (each for each in ("nodes", "network", "disk") if each in chaos.stated)
+    own = (choice for each in spec.services for choice in system_of(each.kind).fault_model.fixed)
+    return tuple(each for each in dict.fromkeys((*stated, *own)) if each not in chaos.fixed)
+
+
+def _also_fixed(chaos: Chaos, spec: Spec) -> tuple[str, ...]:
+    return kept_for_fairness(chaos, spec) if chaos.profile in SEQUENCES else ()
+
+
+def usual_duration(chaos: Chaos, spec: Spec) -> int:
+    """How long the faults of a run go on at most (us). An outage needs room for the longest timeout."""
+    if chaos.profile == UNIFORM or "duration" in (*chaos.fixed, *_also_fixed(chaos, spec)):
+        return chaos.duration
+    timeouts = stated_timeouts(spec, longest_outage(chaos) * 4 // 5) if chaos.profile == OUTAGES else []
+    return min(chaos.duration, LONGEST_CHAOS + max(timeouts, default=0))
+
+
+def longest_outage(chaos: Chaos) -> int:
+    """How long a fault of the profile `outages` may last (us). Only a `longest` that was asked for limits it."""
+    is_limited = "longest" in (*chaos.stated, *chaos.fixed)
+    return chaos.longest if is_limited else max(chaos.longest, min(chaos.duration * 2 // 3, LONGEST_OUTAGE))
 
 
 def budget_of(spec: Spec) -> int:
@@ -169,7 +207,7 @@ def budget_of(spec: Spec) -> int:
 
 
 def _dice(chaos: Chaos, seed: int | str, *choice: str) -> Dice:
-    """Each choice has dice of its own, so fixing or varying one changes no other."""
+    """Each choice has a random stream of its own, so fixing or varying one changes no other."""
     lineage: tuple[int | str, ...] = (*chaos.like, seed)
     varied = (each for each in lineage[:0:-1] if Dice(each, "varied", *choice).random() < VARIED)
     return Dice(next(varied, lineage[0]), "swarm", *choice)
@@ -192,22 +230,24 @@ def _applied(spec: Spec, drawn: list[list[str]]) -> tuple[Spec, tuple[str, ...]]
     return spec, settings
 
 
-def _kinds(chaos: Chaos, dice: Dice, has_errands: bool) -> tuple[str, ...]:
+def _kinds(chaos: Chaos, dice: Dice, has_extra_requests: bool) -> tuple[str, ...]:
     own = [each for each in chaos.kinds if each not in tuple(FaultKind)]
     allowed = [OF_THE_LEADER.get(each, str(each)) for each in chaos.kinds if each not in own]
     if "kinds" in chaos.fixed:
         return tuple(dict.fromkeys((*allowed, *own)))
-    own += [EXTRA_REQUEST] if own and has_errands else []
+    own += [EXTRA_REQUEST] if own and has_extra_requests else []
     allowed += [kind for kind, relative in RELATIVES.items() if relative in allowed]
+    if chaos.profile in SEQUENCES and "reorder" not in allowed:
+        allowed = [each for each in allowed if each != "echo"]
     wanted = [each for each in dict.fromkeys(allowed) if each in (PROFILES[chaos.profile].split() or allowed)]
     # Most kinds only slow things down. One that unseats a leader gives the others something to disturb.
-    crashes, clients = ("kill", "bounce", "power-loss"), ("client-crash", "client-pause", "client-cut")
-    families = [
-        each for each, odds in ((SEVERE, 1), (crashes, 0.5), (LATE, 0.75), (clients, 0.4)) if dice.random() < odds
-    ]
+    odds = (SEVERE, 1), (("kill", "bounce", "power-loss"), 0.5), (LATE, 0.75), (OF_CLIENTS, 0.4)
+    families = [each for each, probability in odds if dice.random() < probability]
     pools = [[each for each in wanted if each in family] for family in families] + [wanted] * (1 + dice.below(3))
     chosen = [each[dice.below(len(each))] for each in pools if each]
-    share = {"swarm": 0.7 * (dice.random() < 0.65), "membership": 1.0}.get(chaos.profile, 0.0)
+    usual = 0.7 * (dice.random() < 0.65)
+    share = usual if chaos.profile in ("swarm", *SEQUENCES) else float(chaos.profile == "membership")
+    chosen += ["client-crash"] * (chaos.profile == RETRIES and "client-crash" in wanted)
     chosen += [each for each in own if dice.random() < share]
     if chaos.profile == "swarm" and dice.random() < CALM:
         chosen = [each for each in wanted if each in ("echo", "slow-kind")] or chosen
@@ -221,7 +261,7 @@ def _core_time(chaos: Chaos, spec: Spec, kinds: tuple[str, ...]) -> int:
     end, time = chaos.start + chaos.duration, CORE_TIMEOUTS * max(timeouts)
     is_busy = all(each and each.start <= chaos.start and (each.until or end) >= end for each in works)
     may_change = any(each.members for each in spec.services) or not {*kinds} <= {*FaultKind, *RELATIVES}
-    is_wanted = "kill" in chaos.kinds and chaos.profile != "calm" and not chaos.unfair
+    is_wanted = "kill" in chaos.kinds and chaos.profile not in ("calm", *SEQUENCES) and not chaos.unfair
     return time if is_wanted and is_busy and all(timeouts) and not may_change and 2 * time <= chaos.duration else 0
 
 
@@ -247,12 +287,24 @@ def _variations(spec: Spec, steps: str) -> Iterator[tuple[str, tuple[str, ...]]]
             yield "workload", ("", *(f"workload.{name}.rate={each}" for each in (work.rate // 3 + 1, work.rate * 2)))
             yield "workload", ("", *(f"workload.{name}.{each}" for each in ("keys=3", "keys=8", "skew=1")))
             yield "workload", ("", *(f"workload.{name}.{each}={4 * share}" for each, share in shares.items() if share))
-        for alternatives in system_of(service.kind).fault_model.variations:
-            if not any(_is_set(cluster[name], each) for each in " ".join(alternatives).split()):
-                yield (
-                    "settings",
-                    tuple(" ".join(f"{name}.{one}" for one in each.split()) for each in ("", *alternatives)),
-                )
+        yield from _open_settings(cluster, name, system_of(service.kind).fault_model.variations)
+
+
+def _rare_variations(spec: Spec) -> Iterator[tuple[str, tuple[str, ...]]]:
+    """Each is drawn in one run of four. With many at once, a run would hardly resemble a real cluster."""
+    cluster = cluster_table(spec)
+    for service in spec.services:
+        rows = ((*row, *[""] * (3 * len(row) - 1)) for row in system_of(service.kind).fault_model.rare_variations)
+        yield from _open_settings(cluster, service.name, rows)
+
+
+def _open_settings(
+    cluster: dict[str, Any], name: str, rows: Iterable[tuple[str, ...]]
+) -> Iterator[tuple[str, tuple[str, ...]]]:
+    """The rows of a service's variations of which the scenario sets nothing. The default is added to each."""
+    for row in rows:
+        if not any(_is_set(cluster[name], each) for each in " ".join(row).split()):
+            yield "settings", tuple(" ".join(f"{name}.{one}" for one in each.split()) for each in ("", *row))
 
 
 def _is_set(table: dict[str, Any], setting: str) -> bool:
@@ -262,7 +314,7 @@ def _is_set(table: dict[str, Any], setting: str) -> bool:
 
 
 def _ending_earlier(spec: Spec, by: int, end: int) -> Spec:
-    """Workloads that last until the storm's `end` are shortened with it."""
+    """Workloads that last until the `end` of the faults are shortened with them."""
     works = {each.name: spec.work(each.name) for each in spec.services}
     ends = {
         name: work.until - by for name, work in works.items() if work and work.until >= max(end, work.start + by + 1)

@@ -1,16 +1,16 @@
-"""Generates a storm of random misfortunes from a seed, in the language of scenarios.
+"""The profile `uniform`: generates a schedule of random faults from a seed, in the language of scenarios.
 
-The same seed, nodes and settings always give the same storm. A storm stays within the fault model that consensus
+The same seed, nodes and settings always give the same schedule. It stays within the fault model that consensus
 algorithms tolerate: processes that crash and restart, power losses, disks that fail or are slow, wrong clocks, and
 arbitrary behaviour of links. It never wipes a disk, and a node whose disk lies about syncs never loses power: a server
 that forgets its promises is outside that model (Raft, paper section 5.2 and Figure 2, "persistent state"), so losing an
 acknowledged write would not be a bug. The servers that may have lying disks (a minority) and those that may lose power
-are chosen once for the whole storm.
+are chosen once for the whole schedule.
 
-Misfortunes of a single system are generated in its room.
+The faults of a single system are generated in its package.
 
-Every misfortune ends by itself. Misfortunes may overlap, and a storm may temporarily leave no majority; the cluster has
-to make progress only after the storm.
+Every fault ends by itself. Faults may overlap, and may leave no majority for a while; the cluster has to make progress
+only after the last one.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from algorithms.machine import Record
 from algorithms.units import MS, SECOND
 from nodes.dice import Dice
 from nodes.faults import Exponential, Uniform
+from playground.io.keywords import old_keywords
 from playground.runs.chaos.fault_kinds import OF_ALL, FaultKind
 from playground.runs.chaos.nemesis import PARTITIONS, Nemesis
 from playground.runs.script import Line
@@ -37,7 +38,7 @@ from playground.session.plugin.registry import HOSTS, names, system_of
 from playground.session.spec import Spec
 
 UNIFORM = "uniform"
-"""The profile of this module's storm: every kind in every run, on the scenario's own cluster."""
+"""The profile that this module generates: every kind in every run, on the scenario's own cluster."""
 PROGRAMS = "programs"
 """The profile for users' programs, which the module of that name generates."""
 
@@ -45,9 +46,9 @@ T = TypeVar("T")
 
 
 class Chaos(Record, frozen=True):
-    """The settings of a storm. Times are microseconds.
+    """The settings of random faults. Times are microseconds.
 
-    Misfortunes begin at random, on average one per `gap`, and last up to `longest`. `kinds` are the permitted ones.
+    Faults begin at random, on average one per `gap`, and last up to `longest`. `kinds` are the permitted ones.
     """
 
     start: int = 1 * SECOND
@@ -60,57 +61,60 @@ class Chaos(Record, frozen=True):
     fixed: tuple[str, ...] = ()
     """Those of `profiles.CHOICES` that are not drawn."""
     unfair: bool = False
-    """Whether any number of servers may be out at once. Liveness is not judged then."""
+    """Whether any number of servers may be out at once. Liveness is not checked then."""
     like: tuple[int, ...] = ()
     """Seeds whose draws are kept for the most part. Each is a variation of the one before."""
     nemesis: Nemesis | None = None
     """If there is one, it makes the partitions of the profile `uniform`."""
     spare: tuple[str, ...] = ()
     """Nodes that the profile `programs` never kills."""
+    stated: tuple[str, ...] = ()
+    """Those of `profiles.CHOICES` for which the scenario's file has a value of its own."""
 
 
 def kinds_for(spec: Spec) -> tuple[str, ...]:
-    """The names of all misfortunes that are possible in this cluster, in the order in which random numbers refer to
+    """The names of all faults that are possible in this cluster, in the order in which random numbers refer to
     them."""
     general = tuple(FaultKind) if _with_leader(spec) else OF_ALL
     return (*general, *(kind for each in service_faults(spec, ()) for kind in each.kinds))
 
 
-def storm(chaos: Chaos, seed: int | str, spec: Spec, requests: Sequence[Ask] = ()) -> Iterator[Line]:
-    """The misfortunes in order of time, each as a line for the storm of a `Script`.
+def uniform_faults(chaos: Chaos, seed: int | str, spec: Spec, requests: Sequence[Ask] = ()) -> Iterator[Line]:
+    """The faults in order of time, each as a line for a `Script`.
 
-    They are generated lazily, so a storm can be of any length. `requests` are the client requests of the scenario's
+    They are generated lazily, so a schedule can be of any length. `requests` are the client requests of the scenario's
     steps.
     """
     if chaos.nemesis is None:
-        return _misfortunes(chaos, seed, spec, requests)
+        return _independent_faults(chaos, seed, spec, requests)
     partitions = chaos.nemesis.lines(seed, spec.nodes, chaos.start, chaos.start + chaos.duration)
     kinds = tuple(each for each in chaos.kinds if each not in PARTITIONS)
-    others = _misfortunes(replace(chaos, kinds=kinds), seed, spec, requests) if kinds else ()
-    return heapq.merge(partitions, others, key=_time_of)
+    others = _independent_faults(replace(chaos, kinds=kinds), seed, spec, requests) if kinds else ()
+    return heapq.merge(partitions, others, key=time_of)
 
 
-def _time_of(line: Line) -> int:
-    assert isinstance(line.step, At), "Every line of a storm has its time."
+def time_of(line: Line) -> int:
+    """When a line of a fault schedule is due (us)."""
+    assert isinstance(line.step, At), "Every line of a fault schedule has its time."
     return line.step.at
 
 
-def _misfortunes(chaos: Chaos, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> Iterator[Line]:
-    storms = service_faults(spec, requests)
-    weather = FaultGenerator(chaos, Dice(seed, "chaos"), spec.nodes, spec.clients, _with_leader(spec), storms)
-    at = chaos.start + weather.gap()
+def _independent_faults(chaos: Chaos, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> Iterator[Line]:
+    own = service_faults(spec, requests)
+    generator = FaultGenerator(chaos, Dice(seed, "chaos"), spec.nodes, spec.clients, _with_leader(spec), own)
+    at = chaos.start + generator.gap()
     while at < chaos.start + chaos.duration:
-        yield Line(0, At(at, weather.misfortune(at)))
-        at += weather.gap()
+        yield Line(0, At(at, generator.fault(at)))
+        at += generator.gap()
 
 
 def _with_leader(spec: Spec) -> str:
-    """The first service with a leader, which is the target of all misfortunes of leaders; empty if there is none."""
+    """The first service with a leader, which is the target of all faults of leaders; empty if there is none."""
     return next((each.name for each in spec.services if "leader" in system_of(each.kind).inspection.roles), "")
 
 
 def service_faults(spec: Spec, requests: Sequence[Ask]) -> tuple[ServiceFaults, ...]:
-    """The storms of single services. Of several services with the same misfortunes, only the first takes part.
+    """The faults of single services. Of several services with the same kinds, only the first takes part.
 
     They are in the order of the registry, so the order of services in a file does not affect random choices.
     """
@@ -124,11 +128,12 @@ def service_faults(spec: Spec, requests: Sequence[Ask]) -> tuple[ServiceFaults, 
 
 
 class FaultGenerator:
-    """The random generator and the nodes of a storm.
+    """The random generator and the nodes of a fault schedule.
 
     `honest` are the servers that may lose power, because their disks never lie.
     """
 
+    @old_keywords(storms="own")
     def __init__(
         self,
         chaos: Chaos,
@@ -136,20 +141,20 @@ class FaultGenerator:
         servers: tuple[str, ...],
         clients: tuple[str, ...],
         service: str,
-        storms: Sequence[ServiceFaults],
+        own: Sequence[ServiceFaults],
     ) -> None:
         self.chaos, self.dice, self.servers, self.clients, self.service = chaos, dice, servers, clients, service
         shuffled = self.shuffled(servers)
         self.liars = shuffled[: (len(servers) - 1) // 2]
         self.honest = shuffled[len(self.liars) :]
-        self._storms = {kind: each for each in storms for kind in each.kinds}
-        for each in storms:
+        self._own = {kind: each for each in own for kind in each.kinds}
+        for each in own:
             each.begin(self)
 
-    # ------------------------------------------------------------ dice
+    # ------------------------------------------------------------ random choices
 
     def gap(self) -> int:
-        """The time until the next misfortune. It is exponentially distributed, so storms have bursts and lulls."""
+        """The time until the next fault. It is exponentially distributed, so faults come in bursts."""
         return 1 + int(-math.log(1.0 - self.dice.random()) * self.chaos.gap)
 
     def between(self, least: int, most: int) -> int:
@@ -162,7 +167,7 @@ class FaultGenerator:
         return among[int(self.dice.random() * len(among))]
 
     def target(self, among: Sequence[str]) -> str:
-        """The node that a system's own misfortune concerns."""
+        """The node that a system's own fault concerns."""
         return self.any(among)
 
     def shuffled(self, names: tuple[str, ...]) -> tuple[str, ...]:
@@ -171,10 +176,10 @@ class FaultGenerator:
     def sometimes(self, probability: float) -> bool:
         return self.dice.random() < probability
 
-    # ------------------------------------------------------------ misfortunes
+    # ------------------------------------------------------------ faults
 
-    def misfortune(self, at: int) -> StepActions:
-        """A random misfortune, including its end."""
+    def fault(self, at: int) -> StepActions:
+        """A random fault, including its end."""
         kind = self.any(self.chaos.kinds)
         most = min(self.chaos.longest, self.chaos.start + self.chaos.duration - at)
         lasts = self.between(min(50 * MS, most), most)
@@ -182,9 +187,11 @@ class FaultGenerator:
             return self._of_nodes(kind, lasts)
         if kind in _OF_LINKS:
             return self._of_links(kind, lasts)
-        if kind in self._storms:
-            return self._storms[kind].deeds(kind, lasts, self)
+        if kind in self._own:
+            return self._own[kind].deeds(kind, lasts, self)
         return self._of_all(kind, lasts)
+
+    misfortune = fault  # The released name.
 
     def _of_nodes(self, kind: str, lasts: int) -> StepActions:
         node: Group = (Named(self.any(self.servers)),)

@@ -1,8 +1,8 @@
-"""A storm that watches the cluster: it picks its victims by their roles, and strikes at critical moments.
+"""Random faults that watch the cluster: they pick their victims by role, and strike at critical moments.
 
-All that it does are plain commands with names, so a recording replays without it.
+They are plain commands with the names of nodes, so a recording replays without this module.
 
-The fault model is that of `storm`. A fault ends only what it began.
+The fault model is that of the profile `uniform`. A fault ends only what it began.
 """
 
 from __future__ import annotations
@@ -12,8 +12,11 @@ from heapq import heappop, heappush
 from itertools import count
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from algorithms.units import MS
 from nodes.dice import Dice
+from playground.io.keywords import old_keywords
 from playground.runs.chaos.moments import Moment, Moments
 from playground.runs.chaos.profiles import EXTRA_REQUEST, SEVERE, SwarmDraw
 from playground.runs.chaos.schedule import Chaos, FaultGenerator, service_faults
@@ -60,7 +63,7 @@ class Strike(NamedTuple):
 
 
 class ExtraRequests:
-    """The `FaultModel.extra_requests` of all services, as a `ServiceStorm`."""
+    """The `FaultModel.extra_requests` of all services, as a `ServiceFaults`."""
 
     kinds = (EXTRA_REQUEST,)
 
@@ -72,33 +75,40 @@ class ExtraRequests:
         )
         self._spec, self._texts = spec, tuple(texts)
 
-    def begin(self, weather: FaultDraws) -> None:
-        """Errands need no preparation."""
+    @old_keywords(weather="draws")
+    def begin(self, draws: FaultDraws) -> None:
+        """The requests need no preparation."""
 
-    def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
-        step = parse_step(weather.any(self._texts), "an extra request", 1, names_of(self._spec))
-        assert isinstance(step, Now), f"An errand begins at once, unlike {step}."
+    @old_keywords(weather="draws")
+    def deeds(self, kind: str, lasts: int, draws: FaultDraws) -> StepActions:
+        step = parse_step(draws.any(self._texts), "an extra request", 1, names_of(self._spec))
+        assert isinstance(step, Now), f"An extra request begins at once, unlike {step}."
         return step.deeds
 
 
 class Swarm(FaultGenerator, Watchful):
-    """The storm of a `climate`. `requests` are those of the scenario's steps."""
+    """The faults of what a seed has `drawn`. `requests` are those of the scenario's steps."""
 
-    def __init__(self, chaos: Chaos, climate: SwarmDraw, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> None:
-        storms = (*service_faults(spec, requests), ExtraRequests(spec))
-        chaos = Chaos(chaos.start, climate.duration, climate.gap, climate.longest, climate.kinds)
-        super().__init__(chaos, Dice(seed, "chaos"), spec.nodes, spec.clients, "", storms)
-        if "lying-disk" not in climate.kinds:
+    @old_keywords(climate="drawn")
+    def __init__(self, chaos: Chaos, drawn: SwarmDraw, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> None:
+        own = (*service_faults(spec, requests), ExtraRequests(spec))
+        chaos = Chaos(chaos.start, drawn.duration, drawn.gap, drawn.longest, drawn.kinds)
+        super().__init__(chaos, Dice(seed, "chaos"), spec.nodes, spec.clients, "", own)
+        if "lying-disk" not in drawn.kinds:
             self.liars = ()
-        self.climate = climate
-        if climate.budget and any(each in SEVERE for each in climate.kinds):
+        self.drawn = self.climate = drawn  # `climate` is the released name.
+        self.ordinary_clients = spec.clients
+        """The clients that may crash, pause or be cut off."""
+        self.cut_clients = spec.clients
+        """The clients whose links the faults of servers' links may include."""
+        if drawn.budget and any(each in SEVERE for each in drawn.kinds):
             self.used_its_budget = False
         self._plan: list[tuple[int, int, Moment | Blow]] = []
         """A heap of the strikes to come, and of the ends of the faults under way."""
         self._tickets = count()
         self._strikes: list[Strike] = []
         """Those under way, oldest first."""
-        self._moments = Moments(spec.clients)
+        self.moments = Moments(spec.clients)
         self._has_leaders = any(
             role in LEADING for each in spec.services for role in system_of(each.kind).inspection.roles
         )
@@ -109,7 +119,14 @@ class Swarm(FaultGenerator, Watchful):
         return self.chaos.start + self.chaos.duration
 
     def __iter__(self) -> Iterator[Line]:
-        now, due = self.chaos.start, self.chaos.start + self.gap()
+        yield from self.during(self.chaos.start, self.end)
+        if self.drawn.core:
+            yield from self._leave_a_core()
+
+    def during(self, start: int, end: int) -> Iterator[Line]:
+        """Faults that begin and end between these times (us)."""
+        self.chaos = replace(self.chaos, start=start, duration=end - start)
+        now, due = start, start + self.gap()
         while now < self.end or self._plan:
             yield Line(0, At(now, ()))  # The script asks for the next line when the world has reached this instant.
             if now < self.end:
@@ -120,10 +137,8 @@ class Swarm(FaultGenerator, Watchful):
             while self._plan and self._plan[0][0] <= now:
                 what = heappop(self._plan)[2]
                 yield from self._lift(now, what) if isinstance(what, Blow) else self._strike(now, what)
-            now = min(due, self._moments.next_look(self.session.world, now), *(each[0] for each in self._plan[:1]))
+            now = min(due, self.moments.next_look(self.session.world, now), *(each[0] for each in self._plan[:1]))
         yield Line(0, At(self.end, ()))
-        if self.climate.core:
-            yield from self._leave_a_core()
 
     def _schedule(self, at: int, what: Moment | Blow) -> None:
         heappush(self._plan, (min(at, self.end), next(self._tickets), what))
@@ -132,19 +147,19 @@ class Swarm(FaultGenerator, Watchful):
 
     def _look(self, now: int) -> None:
         """Plan a strike for some of what is new: at once, or a few round trips later."""
-        for moment in self._moments.new(self.session):
+        for moment in self.moments.new(self.session):
             for held in [each for each in self._strikes if each.message and each.message == moment.message]:
-                if self.climate.aim:  # The answers of the last round arrive in the next one.
+                if self.drawn.aim:  # The answers of the last round arrive in the next one.
                     self._cut_short(now, held)
-            if self.sometimes(self.climate.aim / 100 * moment.rarity):
+            if self.sometimes(self.drawn.aim / 100 * moment.rarity):
                 aimed = moment._replace(node=self.any((moment.node, moment.target or moment.node)))
-                self._schedule(now + self.any((0, 0, self._scaled(MS, 60 * MS))), aimed)
+                self._schedule(now + self.any((0, 0, self.scaled(MS, 60 * MS))), aimed)
 
     def _cut_short(self, now: int, strike: Strike) -> None:
         self._strikes.remove(strike)
         self._plan = sorted((now if what in strike.blows else at, ticket, what) for at, ticket, what in self._plan)
 
-    def _scaled(self, least: int, most: int) -> int:
+    def scaled(self, least: int, most: int) -> int:
         """A time of which each order of magnitude is as likely as the next. Whole numbers make it portable."""
         upper = most >> self.between(0, max(0, (most // max(1, least)).bit_length() - 1))
         return self.between(upper // 2, upper)
@@ -156,10 +171,12 @@ class Swarm(FaultGenerator, Watchful):
         out = [each for each in among if each in self._out()]
         return self.any(out if out and self.sometimes(0.5) else among)
 
-    def _servers(self) -> Names:
+    def present(self) -> Names:
+        """The servers that exist now."""
         return tuple(each for each in self.servers if each in self.session.world.nodes)
 
-    def _leading(self) -> str:
+    def leading(self) -> str:
+        """The leader of a random service; empty if it has none."""
         service = self.any(self.session.spec.services).name
         system = self.session.system(service)
         roles = (each for each in system.inspection.roles if each in LEADING)
@@ -169,9 +186,10 @@ class Swarm(FaultGenerator, Watchful):
 
     def _victims(self, kind: str, moment: Moment) -> Names:
         if kind.startswith("client-"):
-            return self.shuffled(self.clients)[: self.between(1, (len(self.clients) + 1) // 2)]
-        who, servers = self.any(self.climate.victims), self.shuffled(self._servers())
-        first = moment.node or (self._leading() if who == "leader" or self.sometimes(0.3) else "")
+            clients = self.shuffled(self.ordinary_clients)
+            return clients[: self.between(1, (len(clients) + 1) // 2)]
+        who, servers = self.any(self.drawn.victims), self.shuffled(self.present())
+        first = moment.node or (self.leading() if who == "leader" or self.sometimes(0.3) else "")
         minority = max(1, (len(servers) - 1) // 2)
         size = {"minority": minority, "majority": len(servers) // 2 + 1, "all": len(servers)}.get(who, 1)
         ordered = sorted(servers, key=lambda each: each != first)
@@ -180,28 +198,28 @@ class Swarm(FaultGenerator, Watchful):
     # ------------------------------------------------------------ what
 
     def _strike(self, now: int, moment: Moment) -> Iterator[Line]:
-        if now >= self.end or not self.climate.kinds:
+        if now >= self.end or not self.drawn.kinds:
             return
         self._strikes = [each for each in self._strikes if each.until > now]
-        kinds = self.climate.kinds
+        kinds = self.drawn.kinds
         is_in_a_write = moment.node and not moment.message and "power-loss" in kinds
         kind = "power-loss" if is_in_a_write and self.sometimes(0.7) else self.any(kinds)
         if not self._make_room(now, kind, moment):
             return
-        victims, lasts = self._victims(kind, moment), self._scaled(self.climate.longest // 8, self.climate.longest)
+        victims, lasts = self._victims(kind, moment), self.scaled(self.drawn.longest // 8, self.drawn.longest)
         out = victims if kind in SEVERE else ()
-        if 0 < self.climate.budget < len({*out, *self._out()}) and out and self.sometimes(0.7):
+        if 0 < self.drawn.budget < len({*out, *self._out()}) and out and self.sometimes(0.7):
             lasts //= BLACKOUT
         lasts = min(lasts, self.end - now)
-        if kind in self._storms:
+        if kind in self._own:
             self._strikes.append(Strike(kind, now + lasts))
-            yield Line(0, At(now, self._storms[kind].deeds(kind, lasts, self)))
+            yield Line(0, At(now, self._own[kind].deeds(kind, lasts, self)))
             return
         blows = self._of_each(kind, victims)
         blows = self._between(kind, victims, moment) if blows is None else blows
         if blows:
             self._strikes.append(Strike(kind, now + lasts, out, tuple(blows), moment.message * (kind == "hold-kind")))
-        if 0 < self.climate.budget <= len(self._out()):
+        if 0 < self.drawn.budget <= len(self._out()):
             self.used_its_budget = True
         for blow in blows:
             yield _line(now, blow.begin)
@@ -216,14 +234,14 @@ class Swarm(FaultGenerator, Watchful):
 
         So a deposed leader returns just when its successor is struck, and the cluster always has the means to go on.
         """
-        if not self.climate.budget:
+        if not self.drawn.budget:
             return True
-        if kind == "bounce" and self._has_leaders and not moment.node and not self._leading():
+        if kind == "bounce" and self._has_leaders and not moment.node and not self.leading():
             return False  # Every restart sets a timer back, and a slow election would never end.
-        if kind in self._storms or kind == "bounce":
+        if kind in self._own or kind == "bounce":
             return sum(each.kind == kind for each in self._strikes) <= bool(moment.node)
         alike = [each for each in self._strikes if each.blows and bool(each.out) == (kind in SEVERE)]
-        if len(self._out()) < self.climate.budget if kind in SEVERE else len(alike) < MILD_AT_ONCE:
+        if len(self._out()) < self.drawn.budget if kind in SEVERE else len(alike) < MILD_AT_ONCE:
             return True
         if moment.node and moment.node not in self._out():
             self._cut_short(now, alike[0])
@@ -252,7 +270,7 @@ class Swarm(FaultGenerator, Watchful):
             case "bounce":
                 verb, undo = "restart", ""
             case "slow-node":
-                begin, end = (self._scaled(100, 10 * MS),), (None,)
+                begin, end = (self.scaled(100, 10 * MS),), (None,)
             case "drift":
                 begin, end = (self.between(-100_000, 100_000),), (0,)
             case "skew":
@@ -261,7 +279,7 @@ class Swarm(FaultGenerator, Watchful):
                 jumps = [_on("skew", each, (sign * 300 * MS,)) for each in victims for sign in (1, -1) * 3]
                 return [Blow(each, each) for each in jumps]
             case "slow-disk":
-                verb, undo, begin = "disk slow", "disk ok", (self._scaled(10 * MS, 500 * MS),)
+                verb, undo, begin = "disk slow", "disk ok", (self.scaled(10 * MS, 500 * MS),)
             case "power-loss" | "lying-disk":
                 victims = tuple(each for each in victims if (each in self.liars) == (kind == "lying-disk"))
             case _ if kind not in ENDED_BY:
@@ -273,23 +291,23 @@ class Swarm(FaultGenerator, Watchful):
     def _between(self, kind: str, victims: Names, moment: Moment) -> list[Blow]:
         if kind == "echo" and self.sometimes(0.5):
             return self._echo_everywhere()
-        others = self.shuffled(tuple(each for each in self._servers() if each not in victims))
+        others = self.shuffled(tuple(each for each in self.present() if each not in victims))
         if kind in ("isolate", "swizzle") or not others:
-            return [blow for each in victims for blow in self._links(kind, (each,), self._servers(), moment)]
+            return [blow for each in victims for blow in self._links(kind, (each,), self.present(), moment)]
         if kind == "halves" and self.sometimes(0.5):
-            clients = self.shuffled(self.clients)
+            clients = self.shuffled(self.cut_clients)
             victims, others = victims + clients[::2], others + clients[1::2]
         elif kind == "bridge":
             others = others[1:]
         elif kind.endswith(("-kind", "echo")) and self.sometimes(0.6):
-            others += self.clients
+            others += self.cut_clients
         elif kind not in ("halves", "mute", "deafen"):
-            others = others[: self.between(1, len(others))] + self.clients * self.sometimes(0.3)
+            others = others[: self.between(1, len(others))] + self.cut_clients * self.sometimes(0.3)
         return self._links(kind, victims, others, moment)
 
     def _echo_everywhere(self) -> list[Blow]:
         """One of two copies is nearly always on time, so a late one meets a cluster that has moved on."""
-        nodes, late = tuple(map(Named, (*self._servers(), *self.clients))), self._scaled(100 * MS, 800 * MS)
+        nodes, late = tuple(map(Named, (*self.present(), *self.cut_clients))), self.scaled(100 * MS, 800 * MS)
         begins: dict[str, tuple[Argument, ...]] = {"duplicate": (1.0,), "reorder": (0.15, late)}
         end = OnLinks("heal", nodes, nodes, False)
         return [Blow(OnLinks(verb, nodes, nodes, False, given), end) for verb, given in begins.items()]
@@ -298,10 +316,10 @@ class Swarm(FaultGenerator, Watchful):
         others = tuple(each for each in others if each not in ones)
         (fault, arguments), message = self._link_fault(kind), ""
         if kind in ("lose-kind", "slow-kind", "hold-kind", "echo"):
-            message = moment.message or self.any(tuple(self._moments.messages) or ("",))
+            message = moment.message or self.any(tuple(self.moments.messages) or ("",))
             if not moment.message and self.sometimes(0.5):
-                message = self._moments.latest  # So replication falls behind while elections go on.
-        late = self._scaled(self.climate.longest // 16, self.climate.longest // 2 + MS)
+                message = self.moments.latest  # So replication falls behind while elections go on.
+        late = self.scaled(self.drawn.longest // 16, self.drawn.longest // 2 + MS)
         faults: dict[str, list[tuple[str, tuple[Argument, ...]]]] = {
             "slow-kind": [("slow", (late,))],
             "hold": [("hold", ())],
@@ -319,15 +337,15 @@ class Swarm(FaultGenerator, Watchful):
     def _leave_a_core(self) -> Iterator[Line]:
         """Heal a majority and break the others for good, so that progress cannot depend on their return."""
         # Those that were out until now know least, so a core with them has most to do.
-        late, leader = self._out(), self._leading()
-        ordered = sorted(self.shuffled(self._servers()), key=lambda each: (each != leader, each in late))
+        late, leader = self._out(), self.leading()
+        ordered = sorted(self.shuffled(self.present()), key=lambda each: (each != leader, each in late))
         outside = ordered[: (len(ordered) - 1) // 2]
-        self.core = tuple(each for each in self._servers() if each not in outside)
-        self.core_time = range(self.end, self.end + self.climate.core)
+        self.core = tuple(each for each in self.present() if each not in outside)
+        self.core_time = range(self.end, self.end + self.drawn.core)
         yield _line(self.end, Calm())
         for each in outside:
             yield _line(self.end, _on(self.any(("kill", "pause", "isolate", "mute", "deafen", "deafen")), each))
-        yield Line(0, At(self.end + self.climate.core, ()))
+        yield Line(0, At(self.end + self.drawn.core, ()))
 
 
 def _line(at: int, command: Command) -> Line:

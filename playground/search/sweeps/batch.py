@@ -5,18 +5,21 @@ from __future__ import annotations
 import os
 import pickle
 import platform
+from collections.abc import Sequence
 from functools import lru_cache
 from time import process_time
 from typing import Literal, NamedTuple
 
 import msgspec
 
+from nodes.observation import Observer
 from playground.debug.reports.cases import complaint_of
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible_lines
 from playground.io.release import hash_of_files, this_release
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
+from playground.search.sweeps.behaviour import Behaviours, Reach
 from playground.session.own_code import SECRET
 from playground.session.plugin.registry import system_of
 
@@ -37,11 +40,14 @@ class SeedResult(NamedTuple):
     host: str = ""
     missed: str = ""
     """The `sometimes` steps that did not hold, a line each."""
+    profile: str = ""
+    """The one that the sweep has chosen for this seed, as `--profile` takes it; empty for the scenario's own."""
 
     @property
     def repeat(self) -> str:
         """The command that repeats the run."""
-        return f"playground run {self.scenario} --seed {self.seed}"
+        profile = f" --profile {self.profile}" if self.profile else ""
+        return f"playground run {self.scenario}{profile} --seed {self.seed}"
 
 
 def run_batch(packed: bytes, seeds: range, wanted: str) -> list[SeedResult]:
@@ -49,11 +55,22 @@ def run_batch(packed: bytes, seeds: range, wanted: str) -> list[SeedResult]:
 
     Raises BadInput if this worker does not have the `wanted` version; it may have joined after the sweep began.
     """
+    scenario = _received(packed, wanted)
+    return [run_seed(scenario, seed) for seed in seeds]
+
+
+def run_mixed(packed: bytes, seeds: range, wanted: str, profiles: Sequence[str]) -> list[tuple[SeedResult, Reach]]:
+    """Like `run_batch`, with a profile for each seed. It also returns what each run has reached."""
+    scenario = _received(packed, wanted)
+    return [run_profile(scenario, seed, profile) for seed, profile in zip(seeds, profiles, strict=True)]
+
+
+def _received(packed: bytes, wanted: str) -> Scenario:
     if version() != wanted:
         raise BadInput(f"a worker on {platform.node()} has the playground {version()}, and this is {wanted}")
     scenario, variables = _unpacked(packed)
     os.environ.update(variables)
-    return [run_seed(scenario, seed) for seed in seeds]
+    return scenario
 
 
 def pack(scenario: Scenario) -> bytes:
@@ -76,19 +93,26 @@ def forget_scenarios() -> None:
     _unpacked.cache_clear()
 
 
-def run_seed(scenario: Scenario, seed: int) -> SeedResult:
+def run_profile(scenario: Scenario, seed: int, profile: str) -> tuple[SeedResult, Reach]:
+    """Run and check one seed under this profile, or under the scenario's own if it is empty."""
+    behaviours = Behaviours(scenario.spec)
+    result = run_seed(scenario.with_profile(profile or None), seed, (behaviours,))
+    return result._replace(scenario=scenario.typed, profile=profile), behaviours.reach()
+
+
+def run_seed(scenario: Scenario, seed: int, observers: Sequence[Observer] = ()) -> SeedResult:
     """Run and check one seed."""
     began = process_time()
     try:
-        found = _checked(scenario, seed)
+        found = _checked(scenario, seed, observers)
     except RunFailed as failure:
         found = SeedResult(scenario.typed, seed, "error", complaint=f"{failure}\n  {failure.again}")
     took = round(process_time() - began, 6)
     return found._replace(cpu_seconds=took, python=platform.python_version(), host=platform.node())
 
 
-def _checked(scenario: Scenario, seed: int) -> SeedResult:
-    with Run.guarded(scenario, seed) as running:
+def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> SeedResult:
+    with Run.guarded(scenario, seed, observers=observers) as running:
         result = running.play().result()
     failed = [each for each in result.checks if each.verdict != "pass"]
     return SeedResult(

@@ -12,7 +12,7 @@ from algorithms.machine import counted
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
 from playground.search.sweeps.progress import span
-from playground.search.sweeps.store import Flake, Store, Summary, open_store, usual_path
+from playground.search.sweeps.store import Flake, Store, Summary, Total, open_store, usual_path
 
 
 def existing(path: str | None) -> AbstractContextManager[Store]:
@@ -38,16 +38,21 @@ def facts(summary: Summary) -> dict[str, Any]:
 
 def totals_text(summary: Summary) -> str:
     """A line for each scenario, and one for the whole sweep."""
-    lines = [
-        f"{'✓' if each.passed == each.runs else '✗'} {each.scenario}: {each.passed:,} of {each.runs:,} seeds passed"
-        for each in summary.totals
-    ]
+    lines = [line for each in summary.totals for line in _total_lines(each)]
     lines += [f"✗ {each.scenario}: {step}" for each in summary.totals for step in each.gaps]
     runs, cpu = sum(each.runs for each in summary.totals), sum(each.cpu_seconds for each in summary.totals)
     if runs >= 30 and all(each.passed == each.runs for each in summary.totals):
         lines.append(f"with 95% confidence, fewer than 1 in {int(1 / (1 - 0.05 ** (1 / runs))):,} such runs fail")
     took = f"{counted(runs, 'run')} in {span(summary.wall_seconds)} on {summary.workers}"
     return "\n".join([*lines, f"{summary.state}: {took}, {span(cpu)} of processor time"])
+
+
+def _total_lines(total: Total) -> Iterator[str]:
+    mark = "✓" if total.passed == total.runs else "✗"
+    yield f"{mark} {total.scenario}: {total.passed:,} of {total.runs:,} seeds passed"
+    if total.profiles:
+        counts = (f"{name.partition(',')[0] or 'its own'} {runs:,}" for name, runs in total.profiles.items())
+        yield f"  seeds by profile: {', '.join(counts)}"
 
 
 def sweeps_text(summaries: Sequence[Summary]) -> str:
@@ -81,7 +86,8 @@ def run_lines(store: Store, summary: Summary, failed: bool) -> Iterator[str]:
         width = max(len(str(seed)) for seed in (total.first_seed, total.last_seed, "seed"))
         yield f"{total.scenario}\n  {'seed':>{width}}  verdict  {'digest':<16}  {'CPU':>9}  Python   host"
         for each in store.runs(summary.id, total.scenario, failed):
-            where = f"{each.cpu_seconds:>7.3f} s  {each.python:<7}  {each.host}  {each.checks}"
+            where = f"{each.cpu_seconds:>7.3f} s  {each.python:<7}  {each.host}  {each.checks}".rstrip()
+            where += f"  --profile {each.profile}" if each.profile else ""
             yield f"  {each.seed:>{width}}  {each.verdict:<7}  {each.digest[:16]:<16}  {where}".rstrip()
     yield totals_text(summary)
 

@@ -10,7 +10,7 @@ import os
 import sqlite3
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from datetime import UTC, datetime
 from itertools import starmap
@@ -23,6 +23,7 @@ from playground.io.notices import warn
 from playground.runs.chaos.profiles import AT_THE_BUDGET
 from playground.runs.scenario import Scenario
 from playground.search.sweeps.batch import SeedResult, identity, version
+from playground.search.sweeps.mix import profiles_to_mix
 
 APPLICATION = int.from_bytes(b"CPlg", "big")
 VERSION = 1
@@ -42,7 +43,16 @@ PRAGMA application_id = {APPLICATION};
 PRAGMA user_version = {VERSION};
 COMMIT;
 """
-COLUMNS = ", ".join(SeedResult._fields)
+PROFILES = """
+CREATE TABLE IF NOT EXISTS profiles (
+    sweep INTEGER NOT NULL REFERENCES sweeps, scenario TEXT NOT NULL, seed INTEGER NOT NULL, profile TEXT NOT NULL,
+    PRIMARY KEY (sweep, scenario, seed)
+) WITHOUT ROWID
+"""
+"""The runs that did not have their scenario's own profile. The first of them adds the table. A column of `runs` would
+need a migration, after which earlier releases could not use the store."""
+STORED = SeedResult._fields[:-1]
+COLUMNS = ", ".join(STORED)
 EQUAL_RUNS = "FROM runs JOIN sweeps ON id = sweep WHERE digest != '' GROUP BY version, identity, seed"
 
 LOCKED = 60.0
@@ -63,6 +73,8 @@ class Total(NamedTuple):
     cpu_seconds: float
     never: list[str]
     """The `sometimes` steps that held in none of them, and `AT_THE_BUDGET` if that held too seldom."""
+    profiles: Mapping[str, int] = {}
+    """If the sweep has mixed profiles: the number of runs of each. The scenario's own has an empty name."""
 
     @property
     def gaps(self) -> list[str]:
@@ -97,7 +109,8 @@ class Store:
     def __init__(self, connection: sqlite3.Connection, path: str | None = None, is_optional: bool = False) -> None:
         self._connection, self.path, self._is_optional = connection, path, is_optional
         self._sweep = 0
-        self._identities: dict[str, str] = {}
+        self._identities: dict[tuple[str, str], str] = {}
+        """By scenario and profile."""
         self._unwritten: list[SeedResult] = []
         self._written_at = self._began = time.monotonic()
 
@@ -105,7 +118,11 @@ class Store:
 
     def begin(self, scenarios: Sequence[Scenario], workers: str) -> None:
         """Begin a sweep."""
-        self._identities = {each.typed: identity(each) for each in scenarios}
+        self._identities = {
+            (each.typed, profile): identity(each.with_profile(profile or None))
+            for each in scenarios
+            for profile in profiles_to_mix(each)
+        }
         row = datetime.now(UTC).isoformat(timespec="seconds"), version(), workers
         statement = "INSERT INTO sweeps (began, version, workers) VALUES (?, ?, ?)"
         added = self._commit(lambda writing: writing.execute(statement, row))
@@ -123,12 +140,17 @@ class Store:
         return self.summary(self._sweep)
 
     def _write(self, state: str) -> None:
-        rows = [(self._sweep, self._identities[each.scenario], *each) for each in self._unwritten]
+        results = self._unwritten
+        rows = [(self._sweep, self._identities[each.scenario, each.profile], *each[: len(STORED)]) for each in results]
+        profiles = [(self._sweep, each.scenario, each.seed, each.profile) for each in results if each.profile]
         progress = state, round(time.monotonic() - self._began, 3), self._sweep
 
         def write(writing: sqlite3.Connection) -> sqlite3.Cursor:
             # Ctrl-C may come between the commit and the end of this method, and then the rows are written again.
-            writing.executemany(f"INSERT OR IGNORE INTO runs VALUES (?, ?{', ?' * len(SeedResult._fields)})", rows)
+            writing.executemany(f"INSERT OR IGNORE INTO runs VALUES (?, ?{', ?' * len(STORED)})", rows)
+            if profiles:
+                writing.execute(PROFILES)
+                writing.executemany("INSERT OR IGNORE INTO profiles VALUES (?, ?, ?, ?)", profiles)
             return writing.execute("UPDATE sweeps SET state = ?, wall_seconds = ? WHERE id = ?", progress)
 
         self._commit(write)
@@ -151,7 +173,8 @@ class Store:
     def _copy_this_sweep(self, file: sqlite3.Connection) -> None:
         if not self._sweep:
             return
-        for table, column in (("sweeps", "id"), ("runs", "sweep")):
+        self._connection.execute(PROFILES)
+        for table, column in (("sweeps", "id"), ("runs", "sweep"), *[("profiles", "sweep")] * _has_profiles(file)):
             rows = file.execute(f"SELECT * FROM {table} WHERE {column} = ?", (self._sweep,))
             self._connection.executemany(f"INSERT INTO {table} VALUES ({', '.join('?' * len(rows.description))})", rows)
 
@@ -176,21 +199,38 @@ class Store:
             round(sum(cpu_seconds), 3) FROM runs WHERE sweep = ? GROUP BY scenario""",
             (sweep,),
         )
-        return Summary._make((*row, tuple(Total._make((*each, self._never(sweep, each[0]))) for each in totals)))
+        rows = ((*each, self._never(sweep, each[0]), self._profiles(sweep, each[0])) for each in totals)
+        return Summary._make((*row, tuple(map(Total._make, rows))))
+
+    def _runs(self) -> str:
+        """The table `runs` with the column `profile`, for a query."""
+        if not _has_profiles(self._connection):
+            return "(SELECT *, '' AS profile FROM runs)"
+        joined = "runs LEFT JOIN profiles USING (sweep, scenario, seed)"
+        return f"(SELECT runs.*, coalesce(profile, '') AS profile FROM {joined})"
+
+    def _profiles(self, sweep: int, scenario: str) -> dict[str, int]:
+        query = f"SELECT profile, count(*) FROM {self._runs()} WHERE sweep = ? AND scenario = ? GROUP BY 1 ORDER BY 1"
+        found = dict(self._connection.execute(query, (sweep, scenario)))
+        return found if any(found) else {}
 
     def _never(self, sweep: int, scenario: str) -> list[str]:
-        query = "SELECT missed, count(*) FROM runs WHERE sweep = ? AND scenario = ? AND verdict != 'error' GROUP BY 1"
-        runs, missed = 0, Counter[str]()
-        for steps, count in self._connection.execute(query, (sweep, scenario)):
-            runs += count
+        """Only the scenario's own profile can be vacuous. Nobody has asked the others to use up the budget."""
+        chosen = "sweep = ? AND scenario = ? AND verdict != 'error'"
+        query = f"SELECT missed, profile = '', count(*) FROM {self._runs()} WHERE {chosen} GROUP BY 1, 2"
+        runs = own = used = 0
+        missed = Counter[str]()
+        for steps, is_own, count in self._connection.execute(query, (sweep, scenario)):
+            runs, own = runs + count, own + count * is_own
+            used += count * (is_own and AT_THE_BUDGET not in steps.splitlines())
             missed.update(dict.fromkeys(steps.splitlines(), count))
-        used = runs - missed.pop(AT_THE_BUDGET, 0)
-        return [step for step in sorted(missed) if missed[step] == runs] + [AT_THE_BUDGET] * (used < runs // 10)
+        del missed[AT_THE_BUDGET]
+        return [step for step in sorted(missed) if missed[step] == runs] + [AT_THE_BUDGET] * (used < own // 10)
 
     def runs(self, sweep: int, scenario: str | None = None, failed: bool = False) -> Iterator[SeedResult]:
         """The runs of a sweep by scenario and seed; all, or those of one `scenario`, or those that `failed`."""
         chosen = f"{' AND scenario = :scenario' * (scenario is not None)}{' AND verdict != :good' * failed}"
-        query = f"SELECT {COLUMNS} FROM runs WHERE sweep = :sweep{chosen} ORDER BY scenario, seed"
+        query = f"SELECT {COLUMNS}, profile FROM {self._runs()} WHERE sweep = :sweep{chosen} ORDER BY scenario, seed"
         rows = self._connection.execute(query, {"sweep": sweep, "scenario": scenario, "good": "pass"})
         return starmap(SeedResult, rows)
 
@@ -261,6 +301,10 @@ def _prepare(connection: sqlite3.Connection) -> None:
         raise sqlite3.DatabaseError(f"a newer playground wrote it, with version {schema} of the schema")
     elif connection.execute("PRAGMA quick_check(1)").fetchone() != ("ok",):
         raise sqlite3.DatabaseError("it is damaged")
+
+
+def _has_profiles(connection: sqlite3.Connection) -> bool:
+    return connection.execute("SELECT 1 FROM sqlite_master WHERE name = 'profiles'").fetchone() is not None
 
 
 def _unusable(path: str | None, reason: object) -> BadInput:

@@ -8,12 +8,14 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, CancelledError, Future, wait
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from playground.io.errors import BadInput
 from playground.io.processes import Workers
 from playground.runs.scenario import Scenario
-from playground.search.sweeps.batch import SeedResult, pack, run_batch, version
+from playground.search.sweeps.batch import SeedResult, pack, run_batch, run_mixed, version
+from playground.search.sweeps.behaviour import Reach
+from playground.search.sweeps.mix import Mix, profiles_to_mix
 
 BATCH = 0.5
 """Processor seconds of a batch: long beside the cost of sending it, and short for a person who waits for a failure."""
@@ -28,14 +30,21 @@ SUSPECT = 2
 class Lane:
     """A scenario, and its seeds that have not been handed out."""
 
-    def __init__(self, scenario: Scenario, seeds: range) -> None:
+    def __init__(self, scenario: Scenario, seeds: range, profiles: tuple[str, ...] = ("",)) -> None:
         self.typed, self.packed, self.seeds = scenario.typed, pack(scenario), seeds
         self.size = 1
         """How many seeds take the time of a batch."""
+        self.mix = Mix(scenario, profiles, seeds.start) if len(profiles) > 1 else None
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether it has a seed to hand out. A mix may have to wait for results."""
+        return bool(self.seeds) and (self.mix is None or bool(self.mix.chosen))
 
     def take(self, capacity: int) -> range:
         """The next seeds. Towards the end there are fewer of them, so that all workers finish together."""
         size = max(1, min(self.size, (self.seeds.stop - self.seeds.start) // capacity))
+        size = size if self.mix is None else min(size, len(self.mix.chosen))
         taken, self.seeds = self.seeds[:size], self.seeds[size:]
         return taken
 
@@ -51,29 +60,38 @@ class Batch(NamedTuple):
     lane: Lane
     seeds: range
     deaths: int = 0
+    profiles: tuple[str, ...] = ()
+    """One for each seed, if the lane has a mix."""
 
 
 class Sweep:
     """Iterating runs every scenario under every seed, low seeds first.
 
     It yields the results that have come in, or an empty list after a `PULSE` without any, so that the caller can stop.
+    With `mixes`, each seed of a scenario with random faults gets one of several profiles.
     """
 
-    def __init__(self, scenarios: Sequence[Scenario], seeds: range, workers: Workers) -> None:
+    def __init__(self, scenarios: Sequence[Scenario], seeds: range, workers: Workers, mixes: bool = False) -> None:
         self._workers = workers
-        self._lanes = [Lane(each, seeds) for each in scenarios]
-        self._under_way: dict[Future[list[SeedResult]], Batch] = {}
+        self._lanes = [Lane(each, seeds, profiles_to_mix(each) if mixes else ("",)) for each in scenarios]
+        self._under_way: dict[Future[Any], Batch] = {}
         self._again: deque[Batch] = deque()
 
     def __iter__(self) -> Iterator[list[SeedResult]]:
         while True:
             while batch := self._next():
-                self._under_way[self._workers.submit(run_batch, batch.lane.packed, batch.seeds, version())] = batch
+                self._under_way[self._submit(batch)] = batch
             if not self._under_way:
                 return
             wait(self._under_way, PULSE, FIRST_COMPLETED)
             done = [each for each in self._under_way if each.done()]
             yield from map(self._collect, done) if done else ([],)
+
+    def _submit(self, batch: Batch) -> Future[Any]:
+        task = batch.lane.packed, batch.seeds, version()
+        if batch.profiles:
+            return self._workers.submit(run_mixed, *task, batch.profiles)
+        return self._workers.submit(run_batch, *task)
 
     def _next(self) -> Batch | None:
         """The batch to hand out now, if any."""
@@ -82,19 +100,29 @@ class Sweep:
             return None
         if self._again:
             return None if under_way and self._again[0].deaths == SUSPECT else self._again.popleft()
-        lane = min((each for each in self._lanes if each.seeds), key=lambda each: each.seeds.start, default=None)
-        return Batch(lane, lane.take(capacity)) if lane else None
+        lane = min((each for each in self._lanes if each.is_ready), key=lambda each: each.seeds.start, default=None)
+        if lane is None:
+            return None
+        seeds, mix = lane.take(capacity), lane.mix
+        return Batch(lane, seeds, profiles=tuple(mix.chosen.popleft() for _ in seeds) if mix else ())
 
-    def _collect(self, future: Future[list[SeedResult]]) -> list[SeedResult]:
-        lane, seeds, deaths = self._under_way.pop(future)
+    def _collect(self, future: Future[Any]) -> list[SeedResult]:
+        lane, seeds, deaths, profiles = self._under_way.pop(future)
         try:
-            results = future.result()
+            found = future.result() if profiles else [(each, Reach()) for each in future.result()]
         except self._workers.deaths:
-            if deaths == SUSPECT:
-                return [SeedResult(lane.typed, seeds[0], "error", complaint="every worker that ran this seed has died")]
-            self._again += (Batch(lane, range(seed, seed + 1), deaths + 1) for seed in seeds)
-            return []
+            if deaths < SUSPECT:
+                singles = (slice(place, place + 1) for place in range(len(seeds)))
+                self._again += (Batch(lane, seeds[each], deaths + 1, profiles[each]) for each in singles)
+                return []
+            lost = SeedResult(lane.typed, seeds[0], "error", complaint="every worker that ran this seed has died")
+            found = [(lost._replace(profile=profiles[0] if profiles else ""), Reach())]
         except CancelledError:
             raise BadInput("the cluster has dropped the sweep, perhaps because its scheduler has ended") from None
-        lane.learn(results)
+        results = [result for result, _ in found]
+        if deaths < SUSPECT:
+            lane.learn(results)
+        if lane.mix is not None:
+            for result, reach in found:
+                lane.mix.learn(result.seed, result.profile, reach)
         return results

@@ -9,6 +9,8 @@ from playground.session.language.steps import StepActions
 from playground.session.language.values import Ask
 
 if TYPE_CHECKING:
+    from algorithms.machine import Record
+    from playground.checks.histories.history import Key
     from playground.session.spec import ServiceSpec
 
 T = TypeVar("T")
@@ -45,10 +47,10 @@ class ServiceFaults(Protocol):
     def kinds(self) -> tuple[str, ...]:
         """The names of its faults in scenarios, which must be unique among all systems."""
 
-    def begin(self, weather: FaultDraws) -> None:
+    def begin(self, draws: FaultDraws, /) -> None:
         """Make the random choices that hold for the whole fault schedule."""
 
-    def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
+    def deeds(self, kind: str, lasts: int, draws: FaultDraws, /) -> StepActions:
         """Generate a fault of this kind that ends after `lasts` us."""
 
 
@@ -58,14 +60,31 @@ class FaultModel:
     variations: tuple[tuple[str, ...], ...] = ()
     """Settings under which it keeps its guarantee, for a swarm to draw from. Each tuple has alternatives to the
     default, such as `("reads=log", "reads=lease lease_drift_bound=50ms")` or `("client.linger=5ms",)`."""
+    rare_variations: tuple[tuple[str, ...], ...] = ()
+    """More of them, which only the profiles `recovery`, `outages` and `retries` draw, each in one run of four."""
     unfair_with: tuple[tuple[str, str], ...] = ()
     """Pairs of a kind of fault and a setting of `variations` under which the system does not claim to survive it."""
     extra_requests: tuple[str, ...] = ()
     """Steps with requests that no workload makes, for a swarm to add. `{service}` stands for the service's name."""
+    spared: tuple[str, ...] = ()
+    """Client nodes that stand for reliable infrastructure. `recovery`, `outages` and `retries` leave them alone."""
+    fixed: tuple[str, ...] = ()
+    """What those profiles, and any other that a sweep mixes in, do not draw, such as `nodes` or `network`."""
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> ServiceFaults | None:
         """The service's own faults. `asked` are the requests in the scenario's steps."""
         return None
+
+    def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
+        """The requests that read, through this server, what the operation `f` of a history has written to `key`.
+
+        With none, a system that has the command `get` is read by a client whose links to the other servers are cut.
+        """
+        return ()
+
+    def has_targets(self, settings: Any) -> bool:
+        """Whether it is checked against figures, such as a latency, that hold only under the scenario's own faults."""
+        return False
 
     def budget(self, settings: Any) -> int | None:
         """How many servers may be out while the service still serves all clients; None for any minority."""

@@ -21,6 +21,7 @@ from playground.session.language.values import Ask, Named, Reach
 from playground.session.plugin.system import (
     Checker,
     Checking,
+    FaultModel,
     Inspection,
     Machines,
     Messaging,
@@ -171,6 +172,10 @@ class BalancerChecking(Checking):
         return (BalancerChecker(world, service.name),)
 
 
+class BalancerFaultModel(FaultModel):
+    rare_variations = (("retries=0", "retry_budget=0"), ("try_timeout=50ms",), ("unhealthy_after=1",))
+
+
 SYSTEM = System(
     name="balancer",
     guarantee="stores nothing; a request is served while one balancer and one free worker can be reached",
@@ -188,4 +193,5 @@ SYSTEM = System(
     messaging=BalancerMessaging(),
     inspection=BalancerInspection(),
     checking=BalancerChecking(),
+    fault_model=BalancerFaultModel(),
 )

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from algorithms.broker.commands import Consume, CreateTopic, ElectLeader, StopConsuming
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Record
+from playground.io.keywords import old_keywords
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Group, Named, OnNodes, PlaceSelector, Who
 from playground.systems.broker.verbs import Reassign, write_partition
@@ -51,11 +52,13 @@ class BrokerFaults(Record, frozen=True, tag="BrokerStorm"):
             "pause-consumer",
         )  # fmt: skip
 
-    def begin(self, weather: FaultDraws) -> None:
+    @old_keywords(weather="draws")
+    def begin(self, draws: FaultDraws) -> None:
         """Brokers need no preparation."""
 
-    def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
-        drawn = self._draw(lasts, weather)
+    @old_keywords(weather="draws")
+    def deeds(self, kind: str, lasts: int, draws: FaultDraws) -> StepActions:
+        drawn = self._draw(lasts, draws)
         match kind:
             case "kill-partition-leader":
                 return _killed(PlaceSelector("partition-leader", write_partition(drawn.partition)), lasts)
@@ -71,13 +74,13 @@ class BrokerFaults(Record, frozen=True, tag="BrokerStorm"):
             case _:
                 return self._of_a_member(kind, drawn)
 
-    def _draw(self, lasts: int, weather: FaultDraws) -> Drawn:
+    def _draw(self, lasts: int, draws: FaultDraws) -> Drawn:
         return Drawn(
-            TopicPartition(self.topic, weather.between(0, self.partitions - 1)),
-            weather.any(weather.servers),
-            weather.shuffled(weather.servers)[: self.replicas],
-            weather.any(weather.clients) if weather.clients else None,
-            weather.any(self.consumers or weather.clients),
+            TopicPartition(self.topic, draws.between(0, self.partitions - 1)),
+            draws.any(draws.servers),
+            draws.shuffled(draws.servers)[: self.replicas],
+            draws.any(draws.clients) if draws.clients else None,
+            draws.any(self.consumers or draws.clients),
             lasts,
         )
 

@@ -156,6 +156,15 @@ class BrokerFaultModel(FaultModel):
         ("client.session_timeout=1s",),
         ("client.transaction_timeout=1s",),
     )
+    rare_variations = (
+        ("leader_imbalance_check_interval=1s",),
+        ("replica_high_watermark_checkpoint_interval=5s",),
+        ("segment_time=500ms",),
+        ("client.static_membership=true",),
+        ("client.max_poll_records=1", "client.fetch_max_bytes=128"),
+        ("client.batch_size=64",),
+        ("client.delivery_timeout=2s",),
+    )
 
 
 SYSTEM = System(

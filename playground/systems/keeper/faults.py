@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from algorithms.keeper.commands import CloseSession, Reconnect
+from playground.io.keywords import old_keywords
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Named, OnNodes
 
@@ -20,11 +21,13 @@ class KeeperFaults:
     def __init__(self, service: str) -> None:
         self.service = service
 
-    def begin(self, weather: FaultDraws) -> None:
+    @old_keywords(weather="draws")
+    def begin(self, draws: FaultDraws) -> None:
         """A keeper needs no preparation."""
 
-    def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
-        client = weather.any(weather.clients)
+    @old_keywords(weather="draws")
+    def deeds(self, kind: str, lasts: int, draws: FaultDraws) -> StepActions:
+        client = draws.any(draws.clients)
         who = (Named(client),)
         match kind:
             case "pause-client":

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from algorithms.keeper import forwarding, messages
 from algorithms.keeper.client.machine import KeeperClient
 from algorithms.keeper.client_settings import KeeperClientSettings
+from algorithms.keeper.commands import GetData, Reconnect
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.settings import KeeperSettings
 from algorithms.keeper.zab import messages as zab
@@ -18,7 +19,7 @@ from algorithms.keeper.zab.messages import NewLeader, PeerSegment
 from algorithms.machine import Record
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
+from playground.checks.histories.history import HistoryRecorder, Key
 from playground.checks.invariants import INVARIANTS
 from playground.session.language.values import Ask
 from playground.session.plugin.system import (
@@ -146,6 +147,14 @@ class KeeperFaultModel(FaultModel):
         ("client.session_timeout=500ms", "client.session_timeout=500ms", "client.session_timeout=4s"),
         ("finalize_wait=1ms",),
     )
+    rare_variations = (
+        ("max_in_flight=2",),
+        ("initial_zxid=4294967200",),
+        ("read_only_mode=true client.can_be_read_only=true",),
+        ("client.request_timeout=500ms",),
+        ("client.lock_wait=300ms",),
+        ("client.connect_on_demand=true",),
+    )
     extra_requests = (
         '{service}: create /hidden --acl "world:anyone:cdw" then {service}: delete /hidden after 200ms',
         "{service}: lock /long --timeout 1s then {service}: unlock /long after 3s",
@@ -153,6 +162,9 @@ class KeeperFaultModel(FaultModel):
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
         return KeeperFaults(service.name) if clients else None
+
+    def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
+        return (Reconnect(server), GetData(str(key))) if f in ("create", "set", "delete") else ()
 
 
 SYSTEM = System(

@@ -14,7 +14,7 @@ from algorithms.maelstrom.protocol import CONVERGENT, LOCAL_SERVICES, OPERATOR
 from nodes.node import Factory
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.histories.history import Compound, HistoryRecorder
+from playground.checks.histories.history import Compound, HistoryRecorder, Key
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.session.events.happening import Sort
@@ -25,6 +25,7 @@ from playground.session.own_code import OPTIONS, with_node
 from playground.session.plugin.system import (
     Checker,
     Checking,
+    FaultModel,
     Inspection,
     Machines,
     Messaging,
@@ -41,7 +42,15 @@ from playground.systems.maelstrom.guests.transcript import known, packed
 from playground.systems.maelstrom.ledger import Ledger, excuse, lives, section, servers
 from playground.systems.maelstrom.sentences import OWN_CLIENTS, OWN_NODES
 from playground.systems.maelstrom.server import DIES, LEADS, RESIGNS, Lives
-from playground.systems.maelstrom.settings import NAME, RANGES, MaelstromClientSettings, MaelstromSettings, Setup, check
+from playground.systems.maelstrom.settings import (
+    NAME,
+    RANGES,
+    SERVICES_NODE,
+    MaelstromClientSettings,
+    MaelstromSettings,
+    Setup,
+    check,
+)
 from playground.systems.maelstrom.settling import Settling, repair_time
 from playground.systems.maelstrom.workloads import Draws, MaelstromReading
 
@@ -191,6 +200,21 @@ class MaelstromChecking(Checking):
         return Conduct(world, service.name), Answers(Ledger(world, service.name, clients, history))
 
 
+class MaelstromFaultModel(FaultModel):
+    """A user's node says which faults it survives. Its timeouts may suit only the scenario's cluster and load."""
+
+    spared = (SERVICES_NODE,)
+    fixed = ("nodes", "clients", "network", "disk", "workload", "duration")
+
+    def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
+        """Only for `lin-kv`. The workloads that converge end with a read on every server."""
+        return (PluginRequest("rpc", (server, "read", key)),) if f in ("put", "cas") else ()
+
+    def has_targets(self, settings: MaelstromSettings) -> bool:
+        costs = settings.messages_per_operation, settings.median_latency, settings.max_latency, settings.disk_bytes
+        return any((settings.availability, settings.recovery, *costs))
+
+
 SYSTEM = System(
     name=NAME,
     guarantee="whatever your code guarantees; the workload decides what is checked",
@@ -201,4 +225,5 @@ SYSTEM = System(
     messaging=MaelstromMessaging(),
     inspection=MaelstromInspection(),
     checking=MaelstromChecking(),
+    fault_model=MaelstromFaultModel(),
 )

@@ -147,6 +147,14 @@ class PaxosFaultModel(LogFaultModel):
         ("election_timeout_longest=180ms",),
         ("snapshot_after=10 keep_slots=2",),
     )
+    rare_variations = (
+        ("heartbeat_channel=true",),
+        ("max_sessions=3",),
+        ("alpha=2",),
+        ("max_kept_slots=5",),
+        ("check_quorum=false",),
+        ("client.try_timeout=20ms",),
+    )
 
     def election_timeout(self, settings: PaxosSettings) -> int | None:
         """A majority is enough if quorums are majorities, and if a deaf server can neither lead on nor disturb."""

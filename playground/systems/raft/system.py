@@ -161,6 +161,14 @@ class RaftFaultModel(LogFaultModel):
         ("client.request_timeout=400ms",),
         ("snapshot_after=10 keep_entries=2",),
     )
+    rare_variations = (
+        ("heartbeat_channel=true",),
+        ("max_sessions=3",),
+        ("single_server_changes=true",),
+        ("max_kept_entries=5",),
+        ("check_quorum=false",),
+        ("client.try_timeout=20ms",),
+    )
     # Without stickiness, a removed server deposes every leader (dissertation 4.2.3).
     unfair_with = (("members", "leader_stickiness=false"),)
 

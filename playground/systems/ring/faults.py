@@ -6,6 +6,7 @@ from itertools import count, islice
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
+from playground.io.keywords import old_keywords
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Named
 from playground.systems.ring.verbs import AddNode, RemoveNode, SetWeight
@@ -31,30 +32,32 @@ class RingFaults:
         self.service, self.n = service, n
         self.leavers: tuple[str, ...] = ()
 
-    def begin(self, weather: FaultDraws) -> None:
+    @old_keywords(weather="draws")
+    def begin(self, draws: FaultDraws) -> None:
         names = (f"n{number}" for number in count(1))
-        free = (name for name in names if name not in (*weather.servers, *weather.clients))
+        free = (name for name in names if name not in (*draws.servers, *draws.clients))
         newcomers = tuple(islice(free, NEWCOMERS))
-        self.leavers = (*weather.shuffled(weather.servers)[self.n :], *newcomers)
-        weather.servers = (*weather.servers, *newcomers)
-        weather.honest = (*weather.honest, *newcomers)
+        self.leavers = (*draws.shuffled(draws.servers)[self.n :], *newcomers)
+        draws.servers = (*draws.servers, *newcomers)
+        draws.honest = (*draws.honest, *newcomers)
 
-    def deeds(self, kind: str, lasts: int, weather: FaultDraws) -> StepActions:
+    @old_keywords(weather="draws")
+    def deeds(self, kind: str, lasts: int, draws: FaultDraws) -> StepActions:
         match kind:
             case "add-node":
-                return (self._ask(AddNode(weather.any(self.leavers)), weather),)
+                return (self._ask(AddNode(draws.any(self.leavers)), draws),)
             case "remove-node":
-                return self._remove_node(lasts, weather)
+                return self._remove_node(lasts, draws)
             case _:
-                weight = weather.any(WEIGHTS)
-                return (self._ask(SetWeight(Named(weather.any(weather.servers)), weight), weather),)
+                weight = draws.any(WEIGHTS)
+                return (self._ask(SetWeight(Named(draws.any(draws.servers)), weight), draws),)
 
-    def _remove_node(self, lasts: int, weather: FaultDraws) -> StepActions:
+    def _remove_node(self, lasts: int, draws: FaultDraws) -> StepActions:
         """Remove a member, which may rejoin after a while."""
-        node = weather.target(self.leavers)
-        gone = self._ask(RemoveNode(Named(node)), weather)
-        return (gone, self._ask(AddNode(node), weather, lasts)) if weather.sometimes(0.5) else (gone,)
+        node = draws.target(self.leavers)
+        gone = self._ask(RemoveNode(Named(node)), draws)
+        return (gone, self._ask(AddNode(node), draws, lasts)) if draws.sometimes(0.5) else (gone,)
 
-    def _ask(self, wish: Record, weather: FaultDraws, delay: int = 0) -> StepAction:
-        client = weather.any(weather.clients) if weather.clients else None
+    def _ask(self, wish: Record, draws: FaultDraws, delay: int = 0) -> StepAction:
+        client = draws.any(draws.clients) if draws.clients else None
         return StepAction(Ask(wish, client, self.service), delay)

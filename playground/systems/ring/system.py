@@ -146,6 +146,12 @@ class RingFaultModel(FaultModel):
         ("transfer_chunk=16",),
         ("anti_entropy_interval=2s",),
     )
+    rare_variations = (
+        ("hint_lifetime=300ms", "hint_interval=2s"),
+        ("transfer_rate=20000",),
+        ("indirect_probes=0", "suspicion_time=300ms"),
+        ("client.try_timeout=100ms",),
+    )
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
         assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, get_args
 
+from algorithms.machine import Record
 from algorithms.synod.client import SynodClient
 from algorithms.synod.commands import Learn, Propose
 from algorithms.synod.machine import SynodMachine
@@ -12,13 +13,14 @@ from algorithms.synod.messages import Message
 from algorithms.synod.settings import SynodClientSettings, SynodSettings
 from nodes.node import Factory
 from nodes.world import World
-from playground.checks.histories.history import HistoryRecorder
+from playground.checks.histories.history import HistoryRecorder, Key
 from playground.checks.invariants import INVARIANTS
 from playground.session.language.requests import verb_of
 from playground.session.language.values import Ask, Reach
 from playground.session.plugin.system import (
     Checker,
     Checking,
+    FaultModel,
     Inspection,
     Machines,
     Messaging,
@@ -101,6 +103,13 @@ class SynodChecking(Checking):
         return SynodChecker(world, service.name, there.quorums), SynodInvariants(world, service.name)
 
 
+class SynodFaultModel(FaultModel):
+    rare_variations = (("learn_interval=50ms",), ("retry_timeout=30ms",), ("client.try_timeout=100ms",))
+
+    def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
+        return (Learn(server),)
+
+
 SYSTEM = System(
     name="synod",
     guarantee="one value, chosen by a majority of the acceptors, for ever",
@@ -110,4 +119,5 @@ SYSTEM = System(
     messaging=SynodMessaging(),
     inspection=SynodInspection(),
     checking=SynodChecking(),
+    fault_model=SynodFaultModel(),
 )

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from nodes.dice import Dice
 from playground.io.errors import BadInput
-from playground.runs.chaos.schedule import storm
+from playground.runs.chaos.schedule import uniform_faults
 from playground.runs.meter import breaks_something
 from playground.runs.predicates import Value, evaluate, look_up
 from playground.runs.script import GRID, Claim, Line, Script, named
@@ -64,7 +64,7 @@ class Scene:
         with ExitStack() as planting:
             planting.enter_context(with_bug(setup.bug))
             self.session = opener(code.admit(setup.spec, planting) if code else setup.spec, setup.seed)
-            faults = storm(setup.chaos, setup.seed, setup.spec, ()) if setup.chaos else ()
+            faults = uniform_faults(setup.chaos, setup.seed, setup.spec, ()) if setup.chaos else ()
             self._planting = planting.pop_all()
         self._chaos = Script(self.session, (), WHERE, faults)
         self._chaos.advance()

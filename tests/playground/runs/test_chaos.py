@@ -20,7 +20,7 @@ from hypothesis import strategies as st
 
 from playground.io.ranges import CENTURY
 from playground.runs.chaos.fault_kinds import OF_ALL, FaultKind
-from playground.runs.chaos.schedule import Chaos, kinds_for, storm
+from playground.runs.chaos.schedule import Chaos, kinds_for, uniform_faults
 from playground.session.language.steps import At
 from playground.session.language.values import Named, OnNodes
 
@@ -62,7 +62,7 @@ def test_a_power_loss_names_its_node() -> None:
 @given(st.integers(0, 10**6))
 def test_a_storm_begins_and_ends_in_its_time(seed: int) -> None:
     chaos = Chaos(start=2_000_000, duration=10_000_000, kinds=kinds_for(RAFT))
-    for line in storm(chaos, seed, RAFT):
+    for line in uniform_faults(chaos, seed, RAFT):
         assert isinstance(line.step, At)
         assert chaos.start <= line.step.at < chaos.start + chaos.duration
         assert line.step.at + sum(deed.delay for deed in line.step.deeds) <= chaos.start + chaos.duration
@@ -82,7 +82,7 @@ def test_a_minute_has_misfortunes_that_overlap() -> None:
 
 def test_a_storm_of_a_century_begins_at_once() -> None:
     """Storms are generated lazily."""
-    storm_without_end = storm(Chaos(duration=int(CENTURY), kinds=kinds_for(RAFT)), 1, RAFT)
+    storm_without_end = uniform_faults(Chaos(duration=int(CENTURY), kinds=kinds_for(RAFT)), 1, RAFT)
     assert tuple(islice(storm_without_end, 10)) == drawn(RAFT, 1)[:10]
 
 

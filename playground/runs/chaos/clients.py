@@ -1,0 +1,82 @@
+"""What the clients of a run are doing, seen from outside: which writes were acknowledged, and who is in trouble.
+
+It reads only the effects of their turns, so it needs no knowledge of any system.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from algorithms.machine import Answer, Asked, Failed, Invoke, Record, Send, TimerFired, Unknown
+from nodes.observation import Booted, Observation, Turn
+from playground.checks.histories.history import Key
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
+
+READS = ("get", "read", "poll", "learn", "exists", "ls", "stat", "look")
+"""The names in histories of operations that change nothing."""
+REMEMBERED = 6
+"""How many of the keys that were written last are kept."""
+
+
+class Write(NamedTuple):
+    """An acknowledged write. `f` and `key` are as in the history of the service."""
+
+    service: str
+    f: str
+    key: Key
+
+
+class ClientActivity:
+    """Attach `observe` to the turns of the client nodes."""
+
+    def __init__(self, spec: Spec) -> None:
+        self._readings = {each.name: system_of(each.kind).requests.reading for each in spec.services}
+        self._open: dict[str, dict[tuple[str, int], Record]] = {each: {} for each in spec.clients}
+        self.writes: list[Write] = []
+        """The latest ones to different keys, oldest first."""
+        self.acknowledged = 0
+        """How many writes were acknowledged so far."""
+        self.succeeded = 0
+        """How many requests have succeeded, reads included."""
+        self.peers: dict[str, str] = {}
+        """By client: the node to which it has sent last."""
+        self.sent = dict.fromkeys(spec.clients, 0)
+        """By client: its turns that have sent something."""
+        self.retried = dict.fromkeys(spec.clients, 0)
+        """By client: its turns in which a timer made it send while a request was open."""
+        self.gave_up = dict.fromkeys(spec.clients, 0)
+        """By client: its requests that have failed or ended with an unknown outcome."""
+
+    def observe(self, seen: Observation) -> None:
+        if type(seen) is Turn:
+            self._turn(seen)
+        elif type(seen) is Booted and seen.node in self._open:
+            self._open[seen.node].clear()
+
+    def _turn(self, turn: Turn) -> None:
+        client, under_way, has_sent = turn.node, self._open[turn.node], False
+        may_be_a_retry = type(turn.event) is TimerFired and bool(under_way)
+        if type(turn.event) is Asked:
+            under_way[turn.service, turn.event.request_id] = turn.event.command
+        for effect in turn.effects:
+            if type(effect) is Invoke:
+                under_way[turn.service, effect.request_id], may_be_a_retry = effect.command, False
+            elif type(effect) is Send:
+                self.peers[client], has_sent = effect.target, True
+            elif type(effect) is Answer and (command := under_way.pop((turn.service, effect.request_id), None)):
+                self._ended(turn, command, effect.result)
+        self.sent[client] += has_sent
+        self.retried[client] += has_sent and may_be_a_retry
+
+    def _ended(self, turn: Turn, command: Record, result: Record) -> None:
+        if type(result) is Failed or type(result) is Unknown:
+            self.gave_up[turn.node] += 1
+            return
+        call = self._readings[turn.service].call(command)
+        self.succeeded += call is not None
+        if call is not None and call[0] not in READS:
+            write = Write(turn.service, *call[:2])
+            others = (each for each in self.writes if (each.service, each.key) != (write.service, write.key))
+            self.writes = [*others, write][-REMEMBERED:]
+            self.acknowledged += 1

@@ -1,0 +1,125 @@
+"""What a sequence of faults is written with: it begins and ends faults, and waits for what clients do.
+
+A sequence is a generator of a script's lines. The script asks for the next line when the world has reached the time of
+the last one, so the code after `yield from injector.wait(...)` sees the cluster at that instant.
+
+The injector keeps every sequence within the scenario: it refuses kinds that are not permitted, cuts no power where a
+disk lies, and ends each fault after `longest` and when the time for faults is over.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from typing import NamedTuple
+
+from algorithms.units import MS
+from playground.runs.chaos.clients import ClientActivity
+from playground.runs.chaos.swarm import Names, Swarm
+from playground.runs.script import Line
+from playground.session.language.steps import At, StepAction
+from playground.session.language.values import Argument, Command, Named, OnLinks, OnNodes
+
+Lines = Iterator[Line]
+
+LOOK = 2 * MS
+"""The time between two looks while it waits for a moment. It is about that of one packet's way."""
+PATIENT_LOOK = 50 * MS
+"""The same where the exact moment does not matter."""
+
+ENDED_BY = {
+    "kill": "restart", "power-loss": "restart", "pause": "resume", "isolate": "heal", "disk slow": "disk ok",
+}  # fmt: skip
+PERMITTED_BY = {
+    "kill": ("kill",), "power-loss": ("power-loss",), "restart": ("bounce", "kill"), "pause": ("pause",),
+    "isolate": ("isolate", "halves"), "disk slow": ("slow-disk",), "cut": ("cut",),
+}  # fmt: skip
+"""For each command: the kinds of faults of which a scenario must permit one."""
+
+
+class Lasting(NamedTuple):
+    """A fault under way: the node that it concerns, when it must end (us), and the command that ends it."""
+
+    node: str
+    deadline: int
+    end: Command
+
+
+class Injector:
+    """`swarm` makes the random choices. `permitted` are the scenario's kinds of faults. Times are microseconds."""
+
+    def __init__(self, swarm: Swarm, activity: ClientActivity, permitted: Names, longest: int) -> None:
+        self.swarm, self.activity = swarm, activity
+        self._permitted, self.longest = permitted, longest
+        self.now, self.until = swarm.chaos.start, swarm.end
+        self._lasting: list[Lasting] = []
+
+    def permits(self, *verbs: str) -> Names:
+        """Those of these commands that may be used."""
+        return tuple(verb for verb in verbs if any(kind in self._permitted for kind in PERMITTED_BY[verb]))
+
+    # ------------------------------------------------------------ faults
+
+    def do(self, *commands: Command) -> Lines:
+        """Carry out commands that need no end, unless the time for faults is over."""
+        if self.now < self.until:
+            yield from map(self._line, commands)
+
+    def begin(self, verb: str, nodes: Iterable[str], *arguments: Argument) -> Lines:
+        """Begin a fault on each of these nodes. A node whose disk may lie is killed instead of losing power."""
+        for node in nodes if self.permits(verb) else ():
+            own, group = "kill" if verb == "power-loss" and node in self.swarm.liars else verb, (Named(node),)
+            if self.permits(own):
+                end = OnNodes(ENDED_BY[own], group) if own in ENDED_BY else None
+                yield from self._begin(node, OnNodes(own, group, arguments), end)
+
+    def cut(self, node: str, sources: Names, targets: Names, both: bool = False, message: str = "") -> Lines:
+        """Cut these links, or drop one type of `message` on them. `end` knows the fault by `node`."""
+        if sources and targets and self.permits("cut"):
+            links = tuple(map(Named, sources)), tuple(map(Named, targets)), both, (), message
+            yield from self._begin(node, OnLinks("cut", *links), OnLinks("heal", *links))
+
+    def _begin(self, node: str, begin: Command, end: Command | None) -> Lines:
+        if end is not None and self.now < self.until:
+            self._lasting.append(Lasting(node, self.now + self.longest, end))
+        yield from self.do(begin)
+
+    def end(self, nodes: Iterable[str] | None = None) -> Lines:
+        """End the faults of these nodes, or all."""
+        wanted = None if nodes is None else tuple(nodes)
+        for each in [each for each in self._lasting if wanted is None or each.node in wanted]:
+            self._lasting.remove(each)
+            yield self._line(each.end)
+
+    def _line(self, command: Command) -> Line:
+        return Line(0, At(self.now, (StepAction(command),)))
+
+    # ------------------------------------------------------------ time
+
+    def wait(self, duration: int) -> Lines:
+        """Let this much time pass, or what is left for faults."""
+        goal = min(self.now + duration, self.until)
+        while self._lasting and self._lasting[0].deadline <= goal:
+            self.now = self._lasting[0].deadline
+            yield self._line(self._lasting.pop(0).end)
+        self.now = goal
+        yield Line(0, At(goal, ()))
+
+    def pause(self, least: int, most: int) -> Lines:
+        """Wait for a random time, of which each order of magnitude is as likely as the next."""
+        return self.wait(self.swarm.scaled(least, most))
+
+    def wait_for(self, counter: Callable[[], int], within: int, look: int = LOOK) -> Lines:
+        """Wait until the counter has grown."""
+        before, limit = counter(), min(self.now + within, self.until)
+        while counter() == before and self.now < limit:
+            yield from self.wait(min(look, limit - self.now))
+
+    def wait_for_a_write(self, within: int, look: int = LOOK) -> Lines:
+        """Wait until a client has been told that a write is done."""
+        return self.wait_for(lambda: self.activity.acknowledged, within, look)
+
+    def burst(self, duration: int) -> Lines:
+        """Let the swarm inject its own faults for this long. They have all ended afterwards."""
+        goal = min(self.now + duration, self.until)
+        yield from self.swarm.during(self.now, goal)
+        self.now = goal

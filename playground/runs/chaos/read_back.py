@@ -1,0 +1,55 @@
+"""Reads the latest acknowledged writes through every server.
+
+A workload would soon overwrite a lost value, and its clients stay with one server. Then nobody sees the damage.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from algorithms import kv
+from algorithms.units import MS
+from playground.runs.chaos.clients import Write
+from playground.runs.chaos.injector import Injector, Lines
+from playground.runs.chaos.swarm import Names
+from playground.session.language.values import Ask
+from playground.session.session import Session
+
+CONFINED = 250 * MS
+"""How long a client can reach only one server. It needs a few tries to find that one."""
+
+
+def read_back(injector: Injector, servers: Names) -> Lines:
+    """Let the clients read through each of these servers, as many servers at a time as there are clients.
+
+    If the system has no request that names a server, the client's other links are cut in half of the cases. In the
+    others the client finds its own way, which reaches a new leader sooner.
+    """
+    swarm, writes = injector.swarm, tuple(injector.activity.writes)
+    clients, session = swarm.shuffled(swarm.ordinary_clients), swarm.session
+    confines = bool(injector.permits("cut")) and swarm.sometimes(0.5)
+    for first in range(0, len(servers), len(clients)) if clients else ():
+        confined = []
+        for client, server in zip(clients, servers[first:], strict=False):
+            aimed = [ask for each in writes for ask in _aimed_reads(session, each, server)]
+            plain = [] if aimed else [ask for each in writes for ask in _plain_reads(session, each)]
+            if plain and confines:
+                yield from injector.cut(client, (client,), tuple(each for each in swarm.present() if each != server))
+                confined.append(client)
+            yield from injector.do(*(replace(each, client=client) for each in aimed or plain))
+        yield from injector.wait(CONFINED if confined else CONFINED // 5)
+        yield from injector.end(confined)
+
+
+def _aimed_reads(session: Session, write: Write, server: str) -> list[Ask]:
+    requests = session.system(write.service).fault_model.read_through(server, write.f, write.key)
+    return [Ask(each, service=write.service) for each in requests]
+
+
+def _plain_reads(session: Session, write: Write) -> list[Ask]:
+    """The command `get` with the workload's options, if the workload reads with that command."""
+    system, work = session.system(write.service), session.spec.work(write.service)
+    if work is None or "get" not in work.MIX or "get" not in system.requests.verbs or not isinstance(write.key, str):
+        return []
+    ask = system.requests.as_request(system.workloads.operations(work).operation("get", "k1", ""))
+    return [replace(ask, wish=kv.Get(write.key), service=write.service)] if isinstance(ask.wish, kv.Get) else []

@@ -1,0 +1,116 @@
+"""Chooses a profile for each seed of a sweep, and favours those that reach new behaviour for little work.
+
+No profile is best at everything, and which one suits a system shows only in its runs. Work is counted in turns and not
+in seconds, and results count in the order of their seeds. So a sweep makes the same choices on any number of workers.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import dataclass
+
+from playground.runs.chaos.profiles import OUTAGES, RECOVERY, RETRIES, kept_for_fairness, usual_duration
+from playground.runs.chaos.schedule import UNIFORM
+from playground.runs.scenario import Scenario
+from playground.search.sweeps.behaviour import Reach
+from playground.session.language.steps import Expect, ExpectFor
+from playground.session.own_code import programs_of
+from playground.session.plugin.registry import system_of
+
+FIRST_AHEAD, MOST_AHEAD = 12, 4_096
+"""For how many seeds a profile is chosen before the earlier ones have ended. Each result adds one to that number."""
+EVENLY = 0.5
+"""The part of the work that is shared evenly. A bug can hide behind behaviour that is not new."""
+MEMORY = 0.75
+"""The weight that a profile's earlier runs keep when another of its runs ends."""
+
+
+def profiles_to_mix(scenario: Scenario) -> tuple[str, ...]:
+    """The profiles that stay within what the scenario claims, as `--profile` takes them. Its own is first, and empty.
+
+    There is no other if the scenario names a narrow profile, or if its verdict is tied to its own faults. That
+    includes programs: a client that is restarted would do its work twice.
+    """
+    chaos, services = scenario.chaos, scenario.spec.services
+    models = [system_of(each.kind).fault_model for each in services]
+    steps = (each.step for each in scenario.lines)
+    has_expectations = scenario.expect.fails or any(isinstance(each, Expect | ExpectFor) for each in steps)
+    has_targets = any(model.has_targets(each.settings) for model, each in zip(models, services, strict=True))
+    is_tied = has_expectations or has_targets or programs_of(scenario.spec)
+    if chaos is None or chaos.profile not in (UNIFORM, "swarm") or is_tied:
+        return ("",)
+    swarm = "swarm" + "".join(f",fixed={each}" for each in kept_for_fairness(chaos, scenario.spec))
+    # A swarm cuts off any client and reorders copies of messages, whichever faults of links it is given.
+    is_fair = {"cut", "reorder"} <= {*chaos.kinds} and not any(each.spared for each in models)
+    has_swarm = chaos.profile == UNIFORM and is_fair
+    has_retries = "aim" not in chaos.fixed and {"kill", "pause", "cut"} & {*chaos.kinds}
+    return ("", RECOVERY, *[swarm] * has_swarm, *[RETRIES] * bool(has_retries), OUTAGES)
+
+
+@dataclass
+class _Share:
+    """What is known of one profile."""
+
+    duration: int
+    """Of its faults (us). Until it has a result, its cost is estimated from this."""
+    runs: float = 0.0
+    turns: float = 0.0
+    news: float = 0.0
+    """These three are sums in which older runs count less."""
+    used: float = 0.0
+    """The work that it was given, in average runs, divided by its share."""
+
+
+class Mix:
+    """The profiles of one scenario's seeds, from the seed `first` on."""
+
+    def __init__(self, scenario: Scenario, profiles: tuple[str, ...], first: int) -> None:
+        self._shares = {each: _Share(_duration(scenario.with_profile(each or None))) for each in profiles}
+        self._reached: dict[int, int] = {}
+        """By behaviour: the number of runs that have shown it."""
+        self._next_result = first
+        self._early: dict[int, tuple[str, Reach]] = {}
+        """The results that have come in before that of a lower seed."""
+        self._ahead = FIRST_AHEAD
+        self.chosen = deque(self._choose() for _ in range(FIRST_AHEAD))
+        """The profiles of the next seeds, which the caller takes. If there are none, results have to come in first."""
+
+    def learn(self, seed: int, profile: str, reach: Reach) -> None:
+        """Take the result of a seed. Every seed must have one."""
+        self._early[seed] = profile, reach
+        while self._next_result in self._early:
+            self._count(*self._early.pop(self._next_result))
+            self._next_result += 1
+            self.chosen.append(self._choose())
+            if self._ahead < MOST_AHEAD:
+                self._ahead += 1
+                self.chosen.append(self._choose())
+
+    def _count(self, profile: str, reach: Reach) -> None:
+        """Behaviour that one earlier run has shown counts a quarter, and so on: what is rare is still worth a visit."""
+        news = 0.0
+        for each in reach.behaviours:
+            self._reached[each] = times = self._reached.get(each, 0) + 1
+            news += 1 / (times * times)
+        share = self._shares[profile]
+        # Everything is new to the first runs, whatever their profile.
+        news *= share.runs > 0
+        share.runs, share.news = share.runs * MEMORY + 1, share.news * MEMORY + news
+        share.turns = share.turns * MEMORY + max(1, reach.turns)
+
+    def _choose(self) -> str:
+        """The profile that is furthest behind its share of the work (stride scheduling)."""
+        shares = self._shares.values()
+        profile, share = min(self._shares.items(), key=lambda each: each[1].used)
+        is_measured = all(each.runs for each in shares)
+        costs = [each.turns / each.runs if is_measured else each.duration for each in shares]
+        cost = (share.turns / share.runs if is_measured else share.duration) * len(costs) / sum(costs)
+        total = sum(each.news / each.turns for each in shares) if is_measured else 0.0
+        merit = share.news / share.turns / total if total else 1 / len(shares)
+        share.used += cost / (EVENLY / len(shares) + (1 - EVENLY) * merit)
+        return profile
+
+
+def _duration(scenario: Scenario) -> int:
+    assert scenario.chaos is not None, "Only scenarios with random faults are mixed."
+    return max(1, usual_duration(scenario.chaos, scenario.spec))
