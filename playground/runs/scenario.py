@@ -252,14 +252,13 @@ def _storm_of(root: Table, spec: Spec) -> Chaos:
         spare=table.all_of("spare", (*spec.nodes, *spec.clients), ()),
         fixed=table.all_of("fixed", CHOICES, ()),
         unfair=table.flag("unfair", False),
-        stated=stated,
     )
     table.finish()
     if profile == PROGRAMS and not {*chaos.kinds} & {*KINDS}:
         sentence = f'the profile "{PROGRAMS}" has none of these kinds of fault; it has {", ".join(KINDS)}'
         raise table.wrong("only" if table.has("only") else "without", sentence)
     if table.has("profile"):
-        return chaos
+        return replace(chaos, stated=stated)
     return replace(chaos, fixed=(*chaos.fixed, *stated, *(("kinds",) if table.has("only") else ())))
 
 
