@@ -232,7 +232,7 @@ def _harass_a_client(injector: Injector) -> Lines:
 def _hit_a_client(injector: Injector, client: str) -> Lines:
     """A client crashes only if the seed has drawn that, because a test may be running on it."""
     swarm = injector.swarm
-    crashes = ("kill", "power-loss") if "client-crash" in swarm.drawn.kinds else ()
+    crashes = ("kill", "kill") if "client-crash" in swarm.drawn.kinds else ()
     if not (verbs := injector.permits(*crashes, "pause", "cut")):
         return
     if (verb := swarm.any(verbs)) == "cut":

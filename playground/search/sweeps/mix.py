@@ -12,8 +12,9 @@ from dataclasses import dataclass
 from playground.runs.chaos.profiles import OUTAGES, RECOVERY, RETRIES, kept_for_fairness, usual_duration
 from playground.runs.chaos.schedule import UNIFORM
 from playground.runs.scenario import Scenario
+from playground.runs.script import Line
 from playground.search.sweeps.behaviour import Reach
-from playground.session.language.steps import Expect, ExpectFor
+from playground.session.language.steps import After, At, Expect, ExpectFor, Wait, WaitUntil
 from playground.session.own_code import programs_of
 from playground.session.plugin.registry import system_of
 
@@ -33,11 +34,10 @@ def profiles_to_mix(scenario: Scenario) -> tuple[str, ...]:
     """
     chaos, services = scenario.chaos, scenario.spec.services
     models = [system_of(each.kind).fault_model for each in services]
-    steps = (each.step for each in scenario.lines)
-    has_expectations = scenario.expect.fails or any(isinstance(each, Expect | ExpectFor) for each in steps)
     has_targets = any(model.has_targets(each.settings) for model, each in zip(models, services, strict=True))
-    is_tied = has_expectations or has_targets or programs_of(scenario.spec)
-    if chaos is None or chaos.profile not in (UNIFORM, "swarm") or is_tied:
+    if chaos is None or chaos.profile not in (UNIFORM, "swarm"):
+        return ("",)
+    if has_targets or scenario.expect.fails or _has_claims(scenario.lines, chaos.start) or programs_of(scenario.spec):
         return ("",)
     swarm = "swarm" + "".join(f",fixed={each}" for each in kept_for_fairness(chaos, scenario.spec))
     # A swarm cuts off any client and reorders copies of messages, whichever faults of links it is given.
@@ -45,6 +45,22 @@ def profiles_to_mix(scenario: Scenario) -> tuple[str, ...]:
     has_swarm = chaos.profile == UNIFORM and is_fair
     has_retries = "aim" not in chaos.fixed and {"kill", "pause", "cut"} & {*chaos.kinds}
     return ("", RECOVERY, *[swarm] * has_swarm, *[RETRIES] * bool(has_retries), OUTAGES)
+
+
+def _has_claims(lines: tuple[Line, ...], start: int) -> bool:
+    """Whether a step expects something. A `wait until` that comes before the faults `start` only sets the scene."""
+    earliest = 0
+    for line in lines:
+        match line.step:
+            case Expect() | ExpectFor():
+                return True
+            case WaitUntil() if earliest >= start:
+                return True
+            case Wait(time) | After(time, _):
+                earliest += time
+            case At(time, _):
+                earliest = max(earliest, time)
+    return False
 
 
 @dataclass

@@ -80,6 +80,7 @@ def test_measuring_a_run_does_not_change_it():
         f'{SMALL}profile = "calm"',
         f'{SMALL}[expect]\nfails = ["linearizable"]\nbecause = "b"',
         SMALL.replace("[cluster]", 'steps = "expect up(n1)"\n[cluster]'),
+        SMALL.replace("[cluster]", 'steps = "wait 1s\\nwait until up(n1) within 1s"\n[cluster]'),
         SMALL.replace("nodes = 1", 'services = ["maelstrom"]\nmaelstrom.availability = 100'),
     ],
 )
