@@ -9,7 +9,6 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from rich.console import Console
-from rich.padding import Padding
 from rich.text import Text
 
 from playground.checks.verdict import CheckResult
@@ -34,6 +33,8 @@ __all__ = ["MARKS", "WIDE", "print_report", "summary_lines"]
 
 WIDE = 1_000
 """Columns in which every table fits."""
+HANG = 4
+"""Columns by which the rest of a wrapped line is indented."""
 MARKS = {"pass": ("✓", "green"), "fail": ("✗", "bold red"), "unknown": ("?", "yellow")}
 
 
@@ -65,11 +66,12 @@ def print_report(
 
 
 def _print_line(line: str | Text, console: Console, indent: int = 2) -> None:
-    """Indent the line, also where a terminal wraps it. Elsewhere it stays one line, so that grep finds it."""
-    if console.is_terminal:
-        console.print(Padding(Text.assemble(line), (0, 0, 0, indent), expand=False))
-    else:
-        console.print(Text.assemble(" " * indent, line), soft_wrap=True)
+    """On a terminal a long line is wrapped with a hanging indent. Elsewhere it stays whole, so that grep finds it."""
+    text = Text.assemble(line)
+    is_long = console.is_terminal and indent + text.cell_len > console.width
+    for number, part in enumerate(text.wrap(console, console.width - indent - HANG) if is_long else (text,)):
+        part.rstrip()
+        console.print(Text.assemble(" " * (indent + HANG * bool(number)), part), soft_wrap=True)
 
 
 def _print_checks(result: RunResult, verbose: bool, console: Console) -> None:

@@ -86,7 +86,7 @@ class Sheet(Modal[None]):
         plain = look.on_panel(look.palette.text)
         page, x = Paper(size.width, size.height, plain), 1
         if size.width < SMALLEST.width or size.height < SMALLEST.height:
-            page.text(0, 0, "too small; esc leaves", plain)
+            page.text(0, 0, "Too small. Esc: close.", plain)
             return page
         self.draw(page, Size(size.width, size.height - 1), look)
         for key, label in self.keys().items():

@@ -49,7 +49,7 @@ def read_draw(line: str, services: Sequence[str]) -> Draw:
         raise BadInput(no_such("service", service, services, services))
     if verb not in FORMS:
         hint = nearest(verb, FORMS) or f"; there are {', '.join(FORMS)}"
-        raise BadInput(f'there is no draw "{brief(verb)}"{hint}')
+        raise BadInput(f'there is no kind of random choice "{brief(verb)}"{hint}')
     if (found := re.fullmatch(_PATTERNS[verb], rest)) is None:
         form = FORMS[verb].format(**{name: name.upper() for name in _PARTS})
         raise BadInput(f'"{brief(text)}" must have the form {verb} {form}')

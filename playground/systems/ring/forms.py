@@ -121,7 +121,7 @@ FORMS = Forms(
             1,
             1,
             "hint-age(SERVICE | NODE)",
-            "the age of the oldest hint by its keeper's monotonic clock; 0 without hints",
+            "the age of the oldest hint by its holder's monotonic clock; 0 without hints",
             "hint-age(ring) < 2s",
         ),
         Question("hints", 1, 1, "hints(SERVICE | NODE)", "the number of hints for other nodes", "hints(ring) == 0"),
