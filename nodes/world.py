@@ -154,14 +154,9 @@ class World(Traffic):
         """The packets under way, in the order in which they arrive, each with its time of arrival."""
         return self.agenda.arrivals()
 
-    def awaits(self, when: When) -> bool:
-        """Whether the faults of `when` still wait for their point."""
-        return when in self._awaited
-
-    @property
-    def awaits_points(self) -> bool:
-        """Whether any faults wait for their point."""
-        return bool(self._awaited)
+    def awaits(self, when: When | None = None) -> bool:
+        """Whether the faults of `when` still wait for their point; without `when`, whether any do."""
+        return bool(self._awaited) if when is None else when in self._awaited
 
     @property
     def taken(self) -> int:

@@ -62,7 +62,7 @@ class Served:
                 ports.wait(self.server.leisure)
             ports.hang_up()
         if self._remote.is_finishing:
-            self._judged()
+            self._checked()
 
     def _call(self, function: Callable[[], T]) -> T:
         try:
@@ -126,12 +126,12 @@ class Served:
                 self._control.close()
 
     def finish(self) -> RunResult:
-        """Stop, heal everything, and judge the run by all checks."""
+        """Stop, heal everything, and run all checks."""
         self.stop()
-        self.result = self._judged()
+        self.result = self._checked()
         return self.result
 
-    def _judged(self) -> RunResult:
+    def _checked(self) -> RunResult:
         if self._verdict is None:
             self._verdict = with_checks(self.server.judge(self.run), *script_check(self._remote.mistakes))
             self._remote.report.set_result(self._remote.as_json(self._verdict))

@@ -103,7 +103,7 @@ class Server:
         While a `when` waits, the ports follow every event. Otherwise the reply at which a server is killed would reach
         its client or not, depending on how long the host's steps are.
         """
-        while self.world.awaits_points and (at := self.world.next_at()) is not None and at < until:
+        while self.world.awaits() and (at := self.world.next_at()) is not None and at < until:
             self.run_to(goal := max(at, self.world.now + 1))
             if self.world.now < goal:
                 return  # A breakpoint has stopped the run.
@@ -136,7 +136,7 @@ class Server:
         return min(filter(None, (each.timeout for each in self.ports.peers.values())), default=0)
 
     def judge(self, run: Run, interrupted: Callable[[], bool] = never) -> RunResult:
-        """End the run that has been served: heal everything, let it settle, and ask its judges."""
+        """End the run that has been served: heal everything, let it settle, and ask its checkers."""
         in_vain = tuple(self._in_vain(run))
         was_calm = all(is_socket_line(each.text) for each in run.session.interventions)
         run.finish()
