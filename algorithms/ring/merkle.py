@@ -76,6 +76,10 @@ class Tree:
         held = self._counts if path == ROOT else self._leaves
         return _hash(",".join([str(self.digest(child)) if child in held else "0" for child in children(path)]))
 
+    def cached(self) -> dict[int, int]:
+        """For checks: the digests that have been computed, by path."""
+        return self._digests
+
     def count(self, path: int) -> int:
         """The number of keys below this node."""
         return self._counts.get(path, 0) if path < LEAVES else len(self._leaves.get(path, ()))

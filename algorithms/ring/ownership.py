@@ -75,6 +75,11 @@ class Ownership:
                 tree.drop(self._storage.position(key), key)
         return tree
 
+    def cached(self) -> tuple[dict[str, None] | None, dict[str, tuple[Tree, dict[str, None]]]]:
+        """For checks, without building anything: the strays, and by peer its tree and the keys changed since."""
+        trees = {peer: (tree, self._stale.get(peer, {})) for peer, tree in self._trees.items()}
+        return self._strays if self._built else None, trees
+
     # ------------------------------------------------------------ changes
 
     def changed(self, key: str) -> None:

@@ -84,6 +84,10 @@ class Storage:
             found = self._digests[key] = digest_of(key, self.keys[key])
         return found
 
+    def cached(self) -> tuple[dict[str, int], list[tuple[int, str]] | None]:
+        """For checks: the digests and the sorted positions, as far as they have been computed."""
+        return self._digests, self._order
+
 
 _encoder = msgspec.msgpack.Encoder()
 

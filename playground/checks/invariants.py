@@ -4,22 +4,30 @@ The other checks wait for harm, and a broken rule does harm only after several c
 more candidates in the same term. An invariant fails in the turn in which the rule is broken. In return it knows the
 machine's state, so it cannot check other implementations.
 
-Each system states its own invariants. Four are common to all that name a `cell`: a promise is saved in the turn that
-makes it, a message that reports it waits for the disk, a killed server comes back with what it had, and a server can
-boot after a crash between any two writes.
+Three invariants are general, and a system only declares what they mean for it:
+
+- An acknowledgement claims only what its sender holds (`claims`).
+- A server recovers from its disk what it has written there (`persistent`), and can boot after a crash between any two
+  writes.
+- A cache or other derived value equals a rebuild from its source (`derived`).
+
+A system that names a `cell` gets a fourth: a promise is saved in the turn that makes it. It adds the steps of its own
+proof through `receiving` and `turn`.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
-from typing import Any, Generic, TypeVar
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any, ClassVar, Generic, NamedTuple, TypeVar
 
-from algorithms.machine import Append, Erase, Received, Record, Save, Send, Started, Trim
-from nodes.faults import FullDisk, PowerLoss, WipeDisk
-from nodes.observation import Crashed, Injected, Observation, Turn
+from algorithms.machine import Append, Erase, Received, Record, Save, Saved, Send, Started, Trim
+from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
+from playground.checks.general.audits import Audits
+from playground.checks.general.disks import BelievedDisk
+from playground.checks.general.disks import Held as Held
 from playground.checks.verdict import CheckResult
 from playground.io.wording import difference
 
@@ -34,6 +42,15 @@ S = TypeVar("S")
 M = TypeVar("M")
 
 
+class Derived(NamedTuple):
+    """A value that a server keeps although it follows from others."""
+
+    name: str
+    """Its name in a sentence: `size of the log`."""
+    kept: object
+    rebuilt: object
+
+
 class ProtocolInvariants(Generic[S]):
     """A checker of the servers of one service, which are instances of `machine` and have a `state` of type `S`."""
 
@@ -41,6 +58,14 @@ class ProtocolInvariants(Generic[S]):
     machine: type[Any]
     cell = ""
     """Where a server saves what `promised` returns."""
+    claims: ClassVar[Mapping[Any, Any]] = {}
+    """By type of acknowledgement: a function of the turn, the sender's state after it, its disk and the message.
+
+    The disk is a `Held` with only what is certain to be synced when the message leaves. The function returns None or,
+    if the message claims more, words that follow "n1 tells n2": `that it has entry 7, but has not synced that entry`.
+    """
+    acknowledges_unsynced = False
+    """Whether a claim may rest on writes that are not synced, as in a system that relies on replicas instead."""
 
     def __init__(self, world: World, service: str) -> None:
         self.world, self.service = world, service
@@ -49,17 +74,27 @@ class ProtocolInvariants(Generic[S]):
         self.receiving: dict[type, Callable[[Turn, S, Any], None]] = {}
         """By type of message: what checks a turn that has received one."""
         self._promises: dict[str, Any] = {}
-        self._may_forget: set[str] = set()
+        self._disks: dict[str, BelievedDisk] = {}
+        self._has_binding = type(self).is_binding is not ProtocolInvariants.is_binding
         self._tried = Counter[tuple[type, ...]]()
         self._findings = Findings(world)
         for name in world.names:
-            self._begin(name)
+            self._begin(name, None)
+        self._audits = Audits(max((each.size for each in self._disks.values()), default=0))
 
     # ------------------------------------------------------------ what a system adds
 
     def state_of(self, machine: Any) -> Any:
         """The object that holds a server's state for all of its life."""
         return machine.state
+
+    def persistent(self, state: S) -> Mapping[str, object]:
+        """What must survive a kill, by its name in a sentence."""
+        return {}
+
+    def derived(self, state: S) -> Iterable[Derived]:
+        """The server's caches, indexes and sums, each with a rebuild. This must change nothing, not even a cache."""
+        return ()
 
     def promised(self, state: S) -> Any:
         """What the server has promised. It is compared after every turn; None is no promise."""
@@ -72,12 +107,8 @@ class ProtocolInvariants(Generic[S]):
         """Check a turn after which `promised` is no longer `before`."""
 
     def is_binding(self, message: Record, turn: Turn) -> bool:
-        """Whether this message claims that what the turn writes is on disk."""
+        """Whether this message claims that what the turn writes is on disk. `claims` can check more."""
         return False
-
-    def persistent(self, state: S) -> Mapping[str, object]:
-        """What must survive a kill, by its name in a sentence."""
-        return {}
 
     def turn(self, turn: Turn, state: S) -> None:
         """Check any turn of a server, except its boot."""
@@ -94,17 +125,21 @@ class ProtocolInvariants(Generic[S]):
     def observe(self, seen: Observation) -> None:
         """Take one observation of the service."""
         if type(seen) is not Turn:
-            self._note_data_loss(seen)
             return
         event, state = seen.event, self.states.get(seen.node)
         if type(event) is Started:
-            self._begin(seen.node)
+            self._begin(seen.node, seen)
         elif state is not None:
             if type(event) is Received and (check := self.receiving.get(type(event.message))) is not None:
                 check(seen, state, event.message)
-            if self.cell:
-                self._writes(seen, state)
+            if self.cell and (promise := self.promised(state)) != self._promises[seen.node]:
+                self._promises_anew(seen, state, promise)
+            is_unusual = self._follow(seen, state)
             self.turn(seen, state)
+            audits = self._audits
+            audits.turns += 1
+            if is_unusual or audits.turns >= audits.due:
+                self._audit(seen, state)
 
     def look(self, world: World) -> None:
         """Nothing to do: every turn is observed."""
@@ -112,66 +147,62 @@ class ProtocolInvariants(Generic[S]):
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
         return (self._findings.result(INVARIANTS, PROMISE),)
 
-    def _note_data_loss(self, seen: Observation) -> None:
-        if type(seen) is Crashed:
-            self._may_forget.add(seen.node)
-        elif type(seen) is Injected and isinstance(seen.fault, PowerLoss | FullDisk | WipeDisk):
-            self._may_forget.add(seen.fault.node)
-
-    def _begin(self, name: str) -> None:
+    def _begin(self, name: str, boot: Turn | None) -> None:
+        """`boot` is None for a server that was up before the checking began."""
         machine: Any = self.world.machine(name, self.service)
         if not isinstance(machine, self.machine):
             return
-        state = self.state_of(machine)
-        if name in self.states and name not in self._may_forget:
-            has = self.persistent(state)
-            for what, had in self.persistent(self.states[name]).items():
-                if has.get(what) != had:
-                    place, old, new = difference(had, has.get(what))
-                    where = f"{what} at {place}" if place else what
-                    self.broken(name, f"had {old} as {where}, and comes back with {new}", "stable storage")
-        if not self.world.node(name).disk.full:
-            self._may_forget.discard(name)
+        state, saved = self.state_of(machine), self.world.node(name).disk.saved(self.service)
+        # A disk that has lost or refused a write does not have what the last life wrote.
+        if name in self.states and self._disks[name].written() == saved:
+            self._must_recover(name, self.states[name], state, "had {} as {}, and comes back with {}")
         self.states[name], self._promises[name] = state, self.promised(state)
+        disk = self._disks[name] = BelievedDisk(saved, self.service)
+        for write in _writes_of(boot) if boot is not None else ():
+            disk.write(write, write.sync or self.acknowledges_unsynced)
         self.booted(name, state)
 
-    def _writes(self, turn: Turn, state: S) -> None:
-        before, now = self._promises[turn.node], self.promised(state)
-        if now != before:
-            self._promises[turn.node] = now
-            if now is not None:
-                self._must_be_saved(turn, now)
-                self.promise_changed(turn, state, before)
+    # ------------------------------------------------------------ acknowledgements
+
+    def _follow(self, turn: Turn, state: S) -> bool:
+        """Take the turn's writes and check its claims, in their order. Returns whether the turn deserves an audit."""
+        claims, writes, syncs, drops, truncates = self.claims, 0, False, False, False
+        effect: Any
         for effect in turn.effects:
-            if type(effect) in WRITES:
-                self._wrote(turn)
-                return
+            kind = type(effect)
+            if kind is Send:
+                if type(effect.message) in claims:
+                    held = self._held_now(turn, syncs) if effect.at_once else self._disks[turn.node].synced
+                    if untrue := claims[type(effect.message)](turn, state, held, effect.message):
+                        listener = "itself" if effect.target == turn.node else effect.target
+                        self.broken(turn.node, f"tells {listener} {untrue}", "acknowledgements")
+            elif kind in WRITES:
+                disk = self._disks[turn.node]
+                if kind is Append:
+                    truncates = truncates or disk.is_truncated_by(effect)
+                elif kind is not Save:
+                    drops = True
+                disk.write(effect, effect.sync or self.acknowledges_unsynced)
+                writes += 1
+                if effect.sync and not syncs:
+                    syncs = True
+                    if self._has_binding:
+                        self._must_wait(turn, effect)
+        return (drops or truncates or writes > 1) and self._wrote_unusually(turn, truncates)
 
-    def _wrote(self, turn: Turn) -> None:
-        writes: list[Any] = [each for each in turn.effects if type(each) in WRITES]
-        for each in writes:
-            if each.sync:
-                self._must_wait(turn, each)
-                break
-        if len(writes) > 1:
-            kinds = tuple(dict.fromkeys(type(getattr(each, "value", each)) for each in writes))
-            self._tried[kinds] += 1
-            if len(kinds) > 1 and self._tried[kinds] <= TRIAL_BOOTS and not self.world.node(turn.node).disk.full:
-                self._must_boot(turn, writes)
+    def _held_now(self, turn: Turn, syncs: bool) -> Held:
+        """What a message can rely on that does not wait for the disk. A lying disk is believed."""
+        node = self.world.nodes[turn.node]
+        is_syncing = syncs or bool(node.waiting[self.service])
+        if is_syncing and not self.acknowledges_unsynced and not node.disk.lied_about():
+            return Held(node.disk.durable, self.service)
+        return self._disks[turn.node].synced
 
-    def _must_boot(self, turn: Turn, writes: list[Any]) -> None:
-        """Boot a spare machine from each state that a power loss could leave (Pillai and others, OSDI 2014)."""
-        node, service = self.world.node(turn.node), self.service
-        image = node.disk.durable.copy()
-        for owner, write in node.disk.unsynced():
-            image.do(owner, write)
-        for done, write in enumerate(writes[:-1][:4], 1):
-            image.do(service, write)
-            try:
-                node.factories[service]().handle(Started(image.saved(service)), node.clock.read(turn.at))
-            except Exception as error:
-                what = f"could not boot after a crash that left {done} of these {len(writes)} writes: {error}"
-                self.broken(turn.node, what, "stable storage")
+    def _promises_anew(self, turn: Turn, state: S, promise: object) -> None:
+        before, self._promises[turn.node] = self._promises[turn.node], promise
+        if promise is not None:
+            self._must_be_saved(turn, promise)
+            self.promise_changed(turn, state, before)
 
     def _must_be_saved(self, turn: Turn, promise: object) -> None:
         saves = [each for each in turn.effects if type(each) is Save and each.cell == self.cell and each.sync]
@@ -185,6 +216,70 @@ class ProtocolInvariants(Generic[S]):
                 is_written = True
             elif type(effect) is Send and (effect.at_once or not is_written) and self.is_binding(effect.message, turn):
                 self.broken(turn.node, f"answers {effect.target} before its disk has synced", "stable storage")
+
+    # ------------------------------------------------------------ recovery and derived values
+
+    def _wrote_unusually(self, turn: Turn, truncates: bool) -> bool:
+        writes = _writes_of(turn)
+        kinds = tuple(dict.fromkeys([type(getattr(each, "value", each)) for each in writes]))
+        if self.cell and len(kinds) > 1:
+            self._tried[kinds] += 1
+            if self._tried[kinds] <= TRIAL_BOOTS and not self.world.node(turn.node).disk.full:
+                self._must_boot(turn, writes)
+        return self._audits.wants((kinds, truncates), truncates)
+
+    def _audit(self, turn: Turn, state: S) -> None:
+        """Compare a server with its rebuilt values, and with a spare machine that boots from what it has written."""
+        name, disk = turn.node, self._disks[turn.node]
+        self._audits.pay(disk.size)
+        for what, kept, rebuilt in self.derived(state):
+            if kept != rebuilt:
+                words = _differing("keeps {} as {}, but a rebuild gives {}", what, kept, rebuilt)
+                self.broken(name, words, "derived values")
+        if type(self).persistent is ProtocolInvariants.persistent:
+            return
+        try:
+            spare = self._boot_spare(turn, disk.written())
+        except Exception as error:
+            self.broken(name, f"could not boot from what it has written: {error}", "stable storage")
+        else:
+            self._must_recover(name, state, self.state_of(spare), "has {} as {}, but a restart would leave it with {}")
+
+    def _must_recover(self, name: str, before: S, after: S, sentence: str) -> None:
+        recovered = self.persistent(after)
+        for what, had in self.persistent(before).items():
+            if recovered.get(what) != had:
+                self.broken(name, _differing(sentence, what, had, recovered.get(what)), "stable storage")
+
+    def _boot_spare(self, turn: Turn, saved: Saved) -> Any:
+        node = self.world.node(turn.node)
+        spare = node.factories[self.service]()
+        spare.handle(Started(saved), node.clock.read(turn.at))
+        return spare
+
+    def _must_boot(self, turn: Turn, writes: list[Any]) -> None:
+        """Boot a spare machine from each state that a power loss could leave (Pillai and others, OSDI 2014)."""
+        node, service = self.world.node(turn.node), self.service
+        image = node.disk.durable.copy()
+        for owner, write in node.disk.unsynced():
+            image.do(owner, write)
+        for done, write in enumerate(writes[:-1][:4], 1):
+            image.do(service, write)
+            try:
+                self._boot_spare(turn, image.saved(service))
+            except Exception as error:
+                what = f"could not boot after a crash that left {done} of these {len(writes)} writes: {error}"
+                self.broken(turn.node, what, "stable storage")
+
+
+def _writes_of(turn: Turn) -> list[Any]:
+    return [each for each in turn.effects if type(each) in WRITES]
+
+
+def _differing(sentence: str, what: str, one: object, other: object) -> str:
+    """Fill the three gaps of `sentence`: the first value, where the two differ, and the second value."""
+    place, first, second = difference(one, other)
+    return sentence.format(first, f"its {what} at {place}" if place else f"its {what}", second)
 
 
 def sent(turn: Turn, kind: type[M]) -> Iterator[M]:

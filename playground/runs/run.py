@@ -115,7 +115,7 @@ class Run:
         """They observe everything after the boot."""
         world, spec = self.session.world, self.scenario.spec
         for service, each in zip(spec.services, self._services, strict=True):
-            each.checkers = each.kind.checking.checkers(world, service, spec.clients, each.history)
+            each.checkers = each.kind.checking.all_checkers(world, service, spec.clients, each.history)
             for checker in each.checkers:
                 if checker.observe is not None:
                     world.add_observer(Watch(checker.observe, service.name))

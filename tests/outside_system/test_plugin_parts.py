@@ -19,6 +19,8 @@ from playground.session import recording
 from playground.session.default_cluster import side_by_side
 from playground.session.language import Form, Question, complete, names_of, parse, parse_condition, write
 from playground.session.language.table import language
+from playground.session.planted_bugs.catalogue import planted_bug
+from playground.session.planted_bugs.mutation import planted
 from playground.session.plugin import registry
 from playground.session.session import Session
 from tui.input.completion import console_forms
@@ -57,7 +59,33 @@ def holds(condition, session):
 def test_its_checker_finds_the_forgotten_counter():
     story = STORY.read_text(encoding="utf-8").partition("[expect]")[0]
     verdicts = {each.name: each.verdict for each in run(read_scenario(story, "story", "story")).checks}
-    assert verdicts == {"never-back": "fail", "liveness": "pass", "steps": "pass"}
+    assert verdicts == {"never-back": "fail", "lemmas": "pass", "liveness": "pass", "steps": "pass"}
+
+
+def invariants_of_saving_counters():
+    steps = "wait 3s\\nrestart all\\nwait 1s"
+    cluster = "[cluster]\nservices = ['counters']\nnodes = 3\n[cluster.counters]\nsaves = true"
+    story = read_scenario(f'title = "t"\nsteps = "{steps}"\n{cluster}\n[workload]\nrate = 100\nkeys = 1', "t", "t")
+    return next(each for each in run(story).checks if each.name == "lemmas")
+
+
+def test_correct_counters_keep_the_general_invariants():
+    assert invariants_of_saving_counters().verdict == "pass"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "sentence"),
+    [
+        ("[key]))", "[key]), sync=False)", "tells c1 that k1 is 1, but has not synced that value"),
+        ("in saved.cells", "in ()", "as its counters at k1, but a restart would leave it with nothing"),
+        ("self.sum += amount", "self.sum = amount", "keeps 1 as its sum, but a rebuild gives"),
+    ],
+)
+def test_each_general_invariant_catches_a_bug_of_the_counters(old, new, sentence):
+    target = "counters_machines:SavingServer.handle"
+    with planted(replace(planted_bug("vote-not-saved").mutation, target=target, old=old, new=new)):
+        found = invariants_of_saving_counters().detail
+    assert sentence in found
 
 
 def test_its_command_question_and_selector_work():

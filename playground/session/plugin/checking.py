@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from nodes.observation import Observation, Observer
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
+from playground.checks.invariants import INVARIANTS, ProtocolInvariants
 from playground.checks.verdict import CheckResult
 
 if TYPE_CHECKING:
@@ -89,6 +90,9 @@ class Checking:
 
     names: tuple[str, ...] = ()
     """The names of the checks of all its checkers, in order."""
+    invariants: type[ProtocolInvariants[Any]] | None = None
+    """Declares what acknowledgements claim, what survives a restart and what is derived. This adds the check
+    `lemmas`."""
     models = ""
     """The module whose function `models` returns the small clusters for model checking, by name."""
     planted_bugs = ""
@@ -99,6 +103,20 @@ class Checking:
     ) -> tuple[Checker, ...]:
         """The checkers of one run, in the order of the report."""
         return ()
+
+    @property
+    def all_names(self) -> tuple[str, ...]:
+        """`names`, and the check of `invariants`."""
+        return self.names if self.invariants is None or INVARIANTS in self.names else (*self.names, INVARIANTS)
+
+    def all_checkers(
+        self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
+    ) -> tuple[Checker, ...]:
+        """`checkers`, and the checker of `invariants`."""
+        own = self.checkers(world, service, clients, history)
+        if self.invariants is None or any(INVARIANTS in each.names for each in own):
+            return own
+        return (*own, self.invariants(world, service.name))
 
     def watcher(self, world: World, service: str) -> Watcher:
         """What watches the service's invariants from now on, for the screen."""

@@ -2,17 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from typing import ClassVar
 
-from algorithms.machine import Received, Record, TimerFired
+from algorithms.machine import Received, TimerFired
 from algorithms.primary_backup.machine import STATE, PrimaryBackupMachine
-from algorithms.primary_backup.messages import StateUpdate
+from algorithms.primary_backup.messages import Acknowledgement, StateUpdate
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.checks.invariants import ProtocolInvariants, sent
+from playground.checks.invariants import Derived, Held, ProtocolInvariants, sent
 from playground.systems.primary_backup.checks import Place
 
 SOURCE = "Alsberg and Day 1976"
+
+
+def _has(turn: Turn, state: PrimaryBackupMachine, disk: Held, message: Acknowledgement | StateUpdate) -> str | None:
+    saved = disk.cell(STATE)
+    if type(saved) is not StateUpdate or (saved.epoch, saved.version) < (message.epoch, message.version):
+        return f"that it has version {message.version} of epoch {message.epoch}, but has not synced that version"
+    return None
+
+
+def _answers(turn: Turn, state: PrimaryBackupMachine, disk: Held, response: ClientResponse) -> str | None:
+    """An answer to an earlier request may leave while a later write is being synced."""
+    is_new = type(turn.event) is Received and type(turn.event.message) is ClientRequest
+    return _has(turn, state, disk, state.state) if is_new and response.status == "ok" else None
 
 
 class PrimaryBackupInvariants(ProtocolInvariants[PrimaryBackupMachine]):
@@ -20,6 +34,7 @@ class PrimaryBackupInvariants(ProtocolInvariants[PrimaryBackupMachine]):
 
     machine = PrimaryBackupMachine
     cell = STATE
+    claims: ClassVar = {Acknowledgement: _has, StateUpdate: _has, ClientResponse: _answers}
 
     def state_of(self, machine: PrimaryBackupMachine) -> PrimaryBackupMachine:
         return machine
@@ -30,11 +45,12 @@ class PrimaryBackupInvariants(ProtocolInvariants[PrimaryBackupMachine]):
     def promise_in(self, saved: StateUpdate) -> object:
         return saved.order
 
-    def is_binding(self, message: Record, turn: Turn) -> bool:
-        return True
-
     def persistent(self, state: PrimaryBackupMachine) -> Mapping[str, object]:
-        return {"epoch, primary and version": state.state.order}
+        return {"state": state.state}
+
+    def derived(self, state: PrimaryBackupMachine) -> Iterator[Derived]:
+        if state.is_primary:
+            yield Derived("state for the backups", state.state.contents, state.state_machine.contents())
 
     def promise_changed(self, turn: Turn, state: PrimaryBackupMachine, before: Place) -> None:
         now = state.state

@@ -5,9 +5,9 @@ They do not call the functions that they judge. A rule that a setting has switch
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
-from algorithms.machine import Record
+from algorithms.machine import Append
 from algorithms.raft.log import describe
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import (
@@ -15,14 +15,14 @@ from algorithms.raft.messages import (
     AppendEntriesResponse,
     Configuration,
     HardState,
-    LogSaved,
     RequestVote,
     RequestVoteResponse,
 )
 from algorithms.raft.state import State
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import sent, source_of
+from playground.checks.invariants import Derived, sent, source_of
+from playground.systems.raft import general
 from playground.systems.replicated.invariants import ReadInvariants
 
 
@@ -31,11 +31,14 @@ class RaftProtocolInvariants(ReadInvariants[State]):
 
     machine = RaftMachine
     cell = "hard_state"
+    claims = general.CLAIMS
 
     def __init__(self, world: World, service: str) -> None:
         self._votes: dict[tuple[str, str], int] = {}
         """By candidate and voter: the newest term in which a vote has arrived."""
         self._configurations: dict[str, Configuration] = {}
+        self._overwritten: set[str] = set()
+        """The servers whose applied entries a leader has replaced in this life, as after a forced recovery."""
         super().__init__(world, service)
         self.receiving[RequestVote] = self._asked_to_vote
         self.receiving[RequestVoteResponse] = self._counts
@@ -48,19 +51,16 @@ class RaftProtocolInvariants(ReadInvariants[State]):
     def promise_in(self, saved: HardState) -> object:
         return saved.current_term, saved.voted_for
 
-    def is_binding(self, message: Record, turn: Turn) -> bool:
-        return type(message) in (AppendEntriesResponse, RequestVoteResponse, LogSaved)
-
     def persistent(self, state: State) -> Mapping[str, object]:
-        return {
-            "term and vote": self.promised(state),
-            "last index and term": (state.log.last_index, state.log.last_term),
-            "configuration": describe(state.configuration),
-        }
+        return general.persistent(state)
+
+    def derived(self, state: State) -> Iterable[Derived]:
+        return general.derived(state, has_all_applied=state.name not in self._overwritten)
 
     def booted(self, name: str, state: State) -> None:
         super().booted(name, state)
         self._configurations[name] = state.configuration
+        self._overwritten.discard(name)
 
     # ------------------------------------------------------------ votes
 
@@ -99,13 +99,9 @@ class RaftProtocolInvariants(ReadInvariants[State]):
     def _follows(self, turn: Turn, state: State, request: AppendEntries) -> None:
         if request.term != state.current_term:
             self._refuses(turn, state, request)
-        log = state.log
-        if request.entries and log.configuration_index > max(request.prev_log_index, log.base_index):
-            index = log.configuration_index
-            if index > log.last_index or log.entry(index).payload != log.configuration:
-                self.broken(
-                    turn.node, f"keeps the voters of entry {index}, which was overwritten", "Ongaro's dissertation 4.1"
-                )
+        applied = self.commit_indexes[turn.node]
+        if request.prev_log_index < applied and any(type(it) is Append and it.index <= applied for it in turn.effects):
+            self._overwritten.add(turn.node)
         if state.commit_index > self.commit_indexes[turn.node]:
             known = min(request.leader_commit, request.prev_log_index + len(request.entries))
             if state.commit_index > known:

@@ -4,13 +4,18 @@ from functools import partial
 from typing import ClassVar
 
 from counters_language import FORMS, counts
-from counters_machines import Client, Increment, Peek, Server, home_of
+from counters_machines import Client, Count, Increment, Peek, SavingServer, Server, Total, home_of
 
 from algorithms.machine import Microseconds, Record
 from playground.checks.findings import Findings
+from playground.checks.invariants import Derived, ProtocolInvariants
 from playground.io.ranges import Range
 from playground.session.plugin.system import Checking, Inspection, Machines, Requests, System, Workloads
 from playground.session.workload import Operations, WorkloadSpec
+
+
+class Settings(Record, frozen=True):
+    saves: bool = False
 
 
 class ClientSettings(Record, frozen=True):
@@ -18,10 +23,11 @@ class ClientSettings(Record, frozen=True):
 
 
 class CounterMachines(Machines):
+    settings = Settings
     client_settings = ClientSettings
 
     def server(self, name, nodes, settings):
-        return partial(Server, nodes)
+        return partial(SavingServer if settings.saves else Server, nodes)
 
     def client(self, name, nodes, settings):
         return partial(Client, nodes, settings.timeout)
@@ -90,8 +96,29 @@ class NeverBack:
         return (self.findings.result("never-back", "no counter went back"),)
 
 
+def total_is_saved(turn, server, disk, total):
+    key = turn.event.message.key
+    if disk.cell(key) != Count(total.value):
+        return f"that {key} is {total.value}, but has not synced that value"
+
+
+class CounterInvariants(ProtocolInvariants):
+    machine = SavingServer
+    claims: ClassVar = {Total: total_is_saved}
+
+    def state_of(self, machine):
+        return machine
+
+    def persistent(self, server):
+        return {"counters": server.counts}
+
+    def derived(self, server):
+        yield Derived("sum", server.sum, sum(server.counts.values()))
+
+
 class CounterChecking(Checking):
     names = NeverBack.names
+    invariants = CounterInvariants
 
     def checkers(self, world, service, clients, history):
         return (NeverBack(world, service.name),)

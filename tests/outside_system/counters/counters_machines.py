@@ -1,8 +1,8 @@
-"""Counters that are spread over the servers. Each lives on one server, and only in its memory."""
+"""Counters that are spread over the servers. Each lives on one server, and by default only in its memory."""
 
 from zlib import crc32
 
-from algorithms.machine import Answer, Asked, Ok, Received, Record, Send, SetTimer, TimerFired, Unknown
+from algorithms.machine import Answer, Asked, Ok, Received, Record, Save, Send, SetTimer, Started, TimerFired, Unknown
 
 
 class Increment(Record, frozen=True):
@@ -29,6 +29,10 @@ class Total(Record, frozen=True):
     value: int
 
 
+class Count(Record, frozen=True):
+    value: int
+
+
 class View(Record, frozen=True):
     role: str
     counts: tuple[tuple[str, int], ...] = ()
@@ -51,6 +55,23 @@ class Server:
 
     def view(self):
         return View("shard" if self.counts else "empty", tuple(self.counts.items()))
+
+
+class SavingServer(Server):
+    """Has its counters on disk too, and keeps their sum."""
+
+    sum = 0
+
+    def handle(self, event, now):
+        answers = Server.handle(self, event, now)
+        match event:
+            case Started(saved):
+                self.counts = {cell.name: cell.value.value for cell in saved.cells}
+                self.sum = sum(self.counts.values())
+            case Received(_, Add(_, key, amount)):
+                self.sum += amount
+                return [Save(key, Count(self.counts[key])), *answers]
+        return answers
 
 
 class Client:

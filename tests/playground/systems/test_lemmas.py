@@ -25,10 +25,10 @@ def lemmas(bug: Mutation, scenario: str) -> str:
         ("log-cut-before-the-snapshot", "raft-snapshot-laggard", "could not boot after a crash"),
         ("read-without-asking", "raft-deposed-leader-read-index", "was committed when it arrived"),
         ("old-round-confirmed", "raft-deposed-leader-read-index", "confirms heartbeat round"),
-        ("leader-counted-early", "paxos-leader-crash", "before its disk has synced"),
+        ("leader-counted-early", "paxos-leader-crash", "has not synced that proposal"),
         ("alpha-skipped", "paxos-reconfiguration", "count from slot"),
         ("vote-on-the-ring-not-saved", "ring-join", "without syncing"),
-        ("new-leader-acknowledged-early", "keeper-leader-crash", "before its disk has synced"),
+        ("new-leader-acknowledged-early", "keeper-leader-crash", "but has synced only epoch"),
         ("old-generation-commits", "broker-zombie-commit", "which has ended"),
         ("epoch-not-raised", "primary-backup-synchronous-crash", "without leaving epoch"),
         ("backups-not-awaited", "primary-backup-synchronous-crash", "without waiting for"),
@@ -40,25 +40,25 @@ def test_a_lemma_names_the_rule_that_a_planted_bug_breaks(bug: str, scenario: st
 
 def test_a_server_must_come_back_with_its_vote() -> None:
     change = {"target": "algorithms.raft.recovery:boot", "old": "hard_state.voted_for", "new": "None"}
-    assert "as term and vote" in lemmas(replace(planted_bug("vote-not-saved").mutation, **change), "raft-leader-crash")
+    assert "as its vote" in lemmas(replace(planted_bug("vote-not-saved").mutation, **change), "raft-leader-crash")
 
 
 def test_a_primary_must_record_its_takeover() -> None:
     bug = replace(planted_bug("epoch-not-raised").mutation, old="self._save(", new="(")
-    assert "not its own" in lemmas(bug, "primary-backup-synchronous-crash")
+    assert "has not synced that version" in lemmas(bug, "primary-backup-synchronous-crash")
 
 
 def test_a_broker_must_come_back_with_the_start_of_its_log() -> None:
     target = "algorithms.broker.log.partition_log:PartitionLog.restore"
     bug = replace(planted_bug("old-generation-commits").mutation, target=target, old="min(start,", new="max(start,")
-    assert "as start of" in lemmas(bug, "broker-leader-crash")
+    assert "as its start of" in lemmas(bug, "broker-leader-crash")
 
 
 def test_a_ring_node_must_come_back_with_its_keys() -> None:
-    change = {"target": "algorithms.ring.state:State.join", "old": "self.save(PREFIX + key, after)", "new": "pass"}
+    change = {"target": "algorithms.ring.machine:_load", "old": "state.storage.load(saved)", "new": "pass"}
     steps = 'title = "t"\nsteps = """put a 1\nwait 1s\nrestart all"""\n[cluster]\nservices = ["ring"]'
     with planted(replace(planted_bug("stray-erased-early").mutation, **change)):
-        assert "as number of keys" in finding("lemmas", read_scenario(steps, "t", "t"))
+        assert "as its keys at a" in finding("lemmas", read_scenario(steps, "t", "t"))
 
 
 @pytest.mark.parametrize(
@@ -99,7 +99,7 @@ CHANGES = {
         4008,
         "acts on an answer of term",
     ),
-    "raft.log:Log.truncate": ("[0] >= index", "[0] > index", 4036, "which was overwritten"),
+    "raft.log:Log.truncate": ("[0] >= index", "[0] > index", 4036, "as its index of the configuration"),
     "raft.commitment:advance_commit_index": (
         "agreed(state.log.configuration,",
         "agreed(type(state.log.configuration)(state.log.configuration.voters),",
@@ -107,7 +107,7 @@ CHANGES = {
         "without a majority of",
     ),
     "paxos.proposer:is_prepared": ("state.commit_index < preparation.known", "False", 4016, "leads without knowing"),
-    "broker.storage:truncate": ("replica.producers.rebuild(", "(", 4002, "remembers a batch"),
+    "broker.storage:truncate": ("replica.producers.rebuild(", "(", 4002, "but a rebuild gives"),
     "broker.transactions.markers:markers_answered": (
         "(Error.NONE,",
         "(Error.NONE, Error.NOT_LEADER_OR_FOLLOWER,",
@@ -132,7 +132,7 @@ CHANGES = {
         4002,
         "can never expire",
     ),
-    "ring.machine:_load": ("state.hints.load(saved)", "pass", 4014, "as hints"),
+    "ring.machine:_load": ("state.hints.load(saved)", "pass", 4014, "as its hints"),
     "ring.operation:Operation.has_quorum": (
         " and (not self.next_owners or self._are_enough(self.next_owners))",
         "",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.errors import Error
@@ -10,7 +10,6 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import (
     AlterPartitionRequest,
     FetchRequest,
-    FetchResponse,
     OffsetCommitRequest,
     WriteTxnMarkersRequest,
     WriteTxnMarkersResponse,
@@ -23,13 +22,16 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import ProtocolInvariants, sent
+from playground.checks.invariants import Derived, ProtocolInvariants, sent
+from playground.systems.broker.checks import general
 
 
 class BrokerInvariants(ProtocolInvariants[State]):
     """Of the in-sync replicas, of generations and of markers."""
 
     machine = BrokerMachine
+    claims = general.CLAIMS
+    acknowledges_unsynced = True
 
     def __init__(self, world: World, service: str) -> None:
         self._proposals: dict[str, list[PartitionAlteration]] = {}
@@ -39,7 +41,6 @@ class BrokerInvariants(ProtocolInvariants[State]):
         self.receiving[OffsetCommitRequest] = self._commits
         self.receiving[WriteTxnMarkersRequest] = self._marks
         self.receiving[WriteTxnMarkersResponse] = self._marked
-        self.receiving[FetchResponse] = self._copies
 
     def booted(self, name: str, state: State) -> None:
         self._proposals.pop(name, None)
@@ -58,7 +59,10 @@ class BrokerInvariants(ProtocolInvariants[State]):
                 self._proposals.setdefault(turn.node, []).append(asked)
 
     def persistent(self, state: State) -> Mapping[str, object]:
-        return {f"start of {partition}": each.log.start_offset for partition, each in state.replicas.items()}
+        return general.persistent(state)
+
+    def derived(self, state: State) -> Iterable[Derived]:
+        return general.derived(state)
 
     def _fetched(self, turn: Turn, state: State, request: FetchRequest) -> None:
         known = state.image.brokers.get(request.replica)
@@ -85,13 +89,6 @@ class BrokerInvariants(ProtocolInvariants[State]):
         coordinated = state.transactions.coordinated.get(replica.partition)
         if coordinated is not None and coordinated.epoch == replica.leader_epoch and not coordinated.is_loading:
             self.broken(name, f"coordinates by records of {replica.partition} that are not committed", "KIP-98")
-
-    def _copies(self, turn: Turn, state: State, response: FetchResponse) -> None:
-        for effect in turn.effects:
-            if type(effect) is Append and not effect.records:
-                for partition, replica in state.replicas.items():
-                    if replica.producers.newest_offset >= replica.log.end_offset:
-                        self.broken(turn.node, f"remembers a batch that it has cut from {partition}", "KIP-98")
 
     def _marked(self, turn: Turn, state: State, response: WriteTxnMarkersResponse) -> None:
         """A marker that was refused stays due, unless an earlier request has written it."""

@@ -9,13 +9,14 @@ from algorithms.channels.segment import Segment
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.messages import ConnectRequest
 from algorithms.keeper.state import State
-from algorithms.keeper.zab.messages import Ack, AckEpoch, AckNewLeader, Durable, Epochs, PeerSegment, Transaction
+from algorithms.keeper.zab.messages import Epochs, Transaction
 from algorithms.keeper.zab.state import EPOCHS, Leading
 from algorithms.keeper.zxid import ZERO, Zxid
-from algorithms.machine import Append, Effect, Record, Save, Trim
+from algorithms.machine import Append, Effect, Save, Trim
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import ProtocolInvariants, source_of
+from playground.checks.invariants import Derived, ProtocolInvariants, source_of
+from playground.systems.keeper.checks import general
 
 
 class KeeperInvariants(ProtocolInvariants[State]):
@@ -23,6 +24,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
 
     machine = KeeperMachine
     cell = EPOCHS
+    claims = general.CLAIMS
 
     def __init__(self, world: World, service: str) -> None:
         self._logged: dict[str, int] = {}
@@ -41,18 +43,11 @@ class KeeperInvariants(ProtocolInvariants[State]):
     def promise_in(self, saved: Epochs) -> object:
         return saved.accepted, saved.current
 
-    def is_binding(self, message: Record, turn: Turn) -> bool:
-        """A channel may repeat an old acknowledgement in any turn, so its contents decide."""
-        carried = message.segment.carried if type(message) is PeerSegment else message
-        if type(carried) is Ack:
-            return _logs_up_to(turn.effects, carried.zxid)
-        saved = [each.value.current for each in turn.effects if type(each) is Save and type(each.value) is Epochs]
-        if type(carried) is AckEpoch:
-            return carried.current_epoch in saved
-        return (type(carried) is AckNewLeader and carried.epoch in saved) or type(carried) is Durable
-
     def persistent(self, state: State) -> Mapping[str, object]:
-        return {"accepted and current epoch": self.promised(state), "last zxid": state.zab.state.last_logged}
+        return general.persistent(state)
+
+    def derived(self, state: State) -> Iterable[Derived]:
+        return general.derived(state)
 
     def promise_changed(self, turn: Turn, state: State, before: tuple[int, int]) -> None:
         zab, (accepted, current) = state.zab.state, before

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from algorithms.ballots import Ballot
-from algorithms.machine import Record
 from algorithms.paxos.machine import PaxosMachine
-from algorithms.paxos.messages import Accepted, AcceptorState, Configuration, Heartbeat, HeartbeatReply, Promise
+from algorithms.paxos.messages import AcceptorState, Configuration, Heartbeat, HeartbeatReply, Promise
 from algorithms.paxos.state import State
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import sent, source_of
+from playground.checks.invariants import Derived, sent, source_of
+from playground.systems.paxos.checks import general
 from playground.systems.replicated.invariants import ReadInvariants
 
 PAPER = "Paxos Made Simple"
@@ -22,6 +22,7 @@ class PaxosInvariants(ReadInvariants[State]):
 
     machine = PaxosMachine
     cell = "acceptor"
+    claims = general.CLAIMS
 
     def __init__(self, world: World, service: str) -> None:
         super().__init__(world, service)
@@ -37,11 +38,11 @@ class PaxosInvariants(ReadInvariants[State]):
     def promise_in(self, saved: AcceptorState) -> object:
         return saved.promised
 
-    def is_binding(self, message: Record, turn: Turn) -> bool:
-        return type(message) in (Promise, Accepted)
-
     def persistent(self, state: State) -> Mapping[str, object]:
-        return {"promise": state.promised}
+        return general.persistent(state)
+
+    def derived(self, state: State) -> Iterable[Derived]:
+        return general.derived(state)
 
     def promise_changed(self, turn: Turn, state: State, before: Ballot) -> None:
         if state.promised < before:

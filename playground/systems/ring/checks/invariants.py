@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from algorithms.machine import Erase, Record, Save, TimerFired
 from algorithms.ring.machine import RingMachine
@@ -12,7 +12,8 @@ from algorithms.ring.state import State
 from algorithms.ring.table import Ring
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import ProtocolInvariants, sent, source_of
+from playground.checks.invariants import Derived, ProtocolInvariants, sent, source_of
+from playground.systems.ring.checks import general
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.holdings import HINT, KEY, key_of, versions_in
 
@@ -24,6 +25,7 @@ class RingInvariants(ProtocolInvariants[State]):
 
     machine = RingMachine
     cell = "acceptor"
+    claims = general.CLAIMS
 
     def __init__(self, world: World, service: str) -> None:
         self._tables: dict[str, Ring] = {}
@@ -41,10 +43,13 @@ class RingInvariants(ProtocolInvariants[State]):
         return None if state.acceptor.promised == NO_BALLOT else state.acceptor
 
     def is_binding(self, message: Record, turn: Turn) -> bool:
-        return type(message) in (Stored, Promise, Accepted)
+        return type(message) in (Promise, Accepted)
 
     def persistent(self, state: State) -> Mapping[str, object]:
-        return {"epoch": state.ring.epoch, "number of keys": len(state.storage.keys), "hints": state.hints.counts()}
+        return general.persistent(state)
+
+    def derived(self, state: State) -> Iterable[Derived]:
+        return general.derived(state)
 
     def promise_changed(self, turn: Turn, state: State, before: Acceptor | None) -> None:
         now = state.acceptor

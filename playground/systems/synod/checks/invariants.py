@@ -3,15 +3,38 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import ClassVar
 
-from algorithms.machine import Record
+from algorithms.synod.agents import PROPOSER_CELL
 from algorithms.synod.machine import CELL, SynodMachine
-from algorithms.synod.messages import Accept, Accepted, AcceptorState, Prepare, Promise
+from algorithms.synod.messages import Accept, Accepted, AcceptorState, LastRound, Prepare, Promise
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import ProtocolInvariants, sent
+from playground.checks.invariants import Held, ProtocolInvariants, sent
 
 PAPER = "Paxos Made Simple"
+
+
+def _prepares(turn: Turn, state: SynodMachine, disk: Held, prepare: Prepare) -> str | None:
+    saved = disk.cell(PROPOSER_CELL)
+    if type(saved) is not LastRound or saved.round < prepare.ballot.round:
+        return f"that it has begun {prepare.ballot}, but has not synced that round"
+    return None
+
+
+def _promises(turn: Turn, state: SynodMachine, disk: Held, promise: Promise) -> str | None:
+    if disk.cell(CELL) != AcceptorState(promise.ballot, promise.accepted, promise.value):
+        return (
+            f"that it has promised {promise.ballot}, but has not synced that promise with the proposal that it reports"
+        )
+    return None
+
+
+def _accepts(turn: Turn, state: SynodMachine, disk: Held, accepted: Accepted) -> str | None:
+    saved = disk.cell(CELL)
+    if type(saved) is not AcceptorState or (saved.accepted, saved.value) != (accepted.ballot, accepted.value):
+        return f"that it has accepted {accepted.value} in {accepted.ballot}, but has not synced that proposal"
+    return None
 
 
 class SynodInvariants(ProtocolInvariants[SynodMachine]):
@@ -19,6 +42,7 @@ class SynodInvariants(ProtocolInvariants[SynodMachine]):
 
     machine = SynodMachine
     cell = CELL
+    claims: ClassVar = {Prepare: _prepares, Promise: _promises, Accepted: _accepts}
 
     def __init__(self, world: World, service: str) -> None:
         super().__init__(world, service)
@@ -29,9 +53,6 @@ class SynodInvariants(ProtocolInvariants[SynodMachine]):
 
     def promised(self, state: SynodMachine) -> AcceptorState:
         return state.acceptor.state
-
-    def is_binding(self, message: Record, turn: Turn) -> bool:
-        return type(message) in (Prepare, Promise, Accepted)
 
     def persistent(self, state: SynodMachine) -> Mapping[str, object]:
         return {"promise and proposal": state.acceptor.state, "last round": state.proposer.ballot.round}

@@ -1,0 +1,4 @@
+"""The parts of the invariants that any system can declare: see `playground.checks.invariants`.
+
+`disks` follows what a server has written and synced, and `audits` decides when the costly comparisons are made.
+"""

@@ -1,0 +1,110 @@
+"""What the general invariants mean for the keeper: what Zab's answers claim, what is on disk, what is derived."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from algorithms.keeper.state import State
+from algorithms.keeper.tree.data_tree import Contents, DataTree
+from algorithms.keeper.txns import Txn
+from algorithms.keeper.zab.messages import (
+    Ack,
+    AckEpoch,
+    AckNewLeader,
+    Durable,
+    Epochs,
+    PeerSegment,
+    Snapshot,
+    Transaction,
+)
+from algorithms.keeper.zab.state import EPOCHS, LOG, SNAPSHOT
+from algorithms.keeper.zxid import ZERO, Zxid
+from nodes.observation import Turn
+from playground.checks.invariants import Derived, Held
+
+# ---------------------------------------------------------------- acknowledgements
+
+
+def _acknowledges(turn: Turn, state: State, disk: Held, message: PeerSegment) -> str | None:
+    carried, zab = message.segment.carried, state.zab.state
+    kind = type(carried)
+    if kind is not Ack and kind is not AckEpoch and kind is not AckNewLeader:
+        return None
+    # A connection that is being closed may repeat what was true of an earlier history.
+    if zab.following is None or abs(zab.following.connection) != message.segment.connection:
+        return None
+    if type(carried) is Ack:
+        return _lacks(disk, carried.zxid)
+    if type(carried) is AckNewLeader:
+        return _lacks_epoch("joined", carried.epoch, _epochs(disk).current)
+    return _lacks_epoch("accepted", zab.accepted_epoch, _epochs(disk).accepted)
+
+
+def _is_durable(turn: Turn, state: State, disk: Held, message: Durable) -> str | None:
+    zab = state.zab.state
+    if message.what == "accepted epoch":
+        return _lacks_epoch("accepted", zab.accepted_epoch, _epochs(disk).accepted)
+    if message.what == "current epoch":
+        return _lacks_epoch("joined", zab.current_epoch, _epochs(disk).current)
+    return _lacks(disk, message.zxid)
+
+
+def _lacks(disk: Held, zxid: Zxid) -> str | None:
+    last = disk.last(LOG)
+    logged = last.zxid if type(last) is Transaction else ZERO
+    if logged >= zxid:
+        return None
+    snapshot = disk.cell(SNAPSHOT)
+    held = max(logged, snapshot.zxid) if type(snapshot) is Snapshot else logged
+    return f"that it has everything up to {zxid}, but has synced only up to {held}" if held < zxid else None
+
+
+def _epochs(disk: Held) -> Epochs:
+    saved = disk.cell(EPOCHS)
+    return saved if type(saved) is Epochs else Epochs()
+
+
+def _lacks_epoch(verb: str, claimed: int, saved: int) -> str | None:
+    return f"that it has {verb} epoch {claimed}, but has synced only epoch {saved}" if saved < claimed else None
+
+
+CLAIMS = {PeerSegment: _acknowledges, Durable: _is_durable}
+
+# ---------------------------------------------------------------- recovery and derived values
+
+
+def persistent(state: State) -> Mapping[str, object]:
+    """The epochs, the history and the resources."""
+    zab = state.zab.state
+    return {
+        "accepted epoch": zab.accepted_epoch,
+        "current epoch": zab.current_epoch,
+        "snapshot": zab.snapshot,
+        "log": {each.zxid: each.txn for each in zab.log.transactions if each.zxid > zab.snapshot_zxid},
+        "resources": state.resources.held,
+    }
+
+
+def derived(state: State) -> Iterator[Derived]:
+    """The tree follows from the history, and its indexes follow from its znodes."""
+    zab, tree, spare = state.zab.state, state.tree, DataTree(state.settings.system_znodes)
+    if zab.snapshot is not None and isinstance(zab.snapshot.contents, Contents):
+        spare.restore(zab.snapshot.contents)
+    for each in zab.log.transactions:
+        if zab.snapshot_zxid < each.zxid <= zab.last_committed and isinstance(each.txn, Txn):
+            spare.apply(each.txn, each.zxid)
+    contents = tree.contents()
+    yield Derived("tree", _znodes(contents), _znodes(spare.contents()))
+    yield Derived("sessions", tree.sessions, spare.sessions)
+    spare.restore(contents)
+    yield Derived("ephemerals by session", tree.ephemerals, spare.ephemerals)
+    yield Derived("lists of children", _children(tree), _children(spare))
+    yield Derived("unused containers and TTL znodes", tree.unused(state.clock), spare.unused(state.clock))
+
+
+def _znodes(contents: Contents) -> Mapping[str, object]:
+    return {each.path: each for each in contents.znodes}
+
+
+def _children(tree: DataTree) -> Mapping[str, object]:
+    return {each.path: tree.children_of(each) for each in tree.walk()}

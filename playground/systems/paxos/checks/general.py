@@ -1,0 +1,44 @@
+"""What the general invariants mean for Multi-Paxos: what an acceptor claims, what it must remember, what is derived."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from algorithms.paxos.messages import Accepted, AcceptorState, Promise, Proposal
+from algorithms.paxos.state import State
+from nodes.observation import Turn
+from playground.checks.invariants import Derived, Held
+from playground.systems.replicated.replay import replayed
+
+
+def _promises(turn: Turn, state: State, disk: Held, promise: Promise) -> str | None:
+    saved = disk.cell("acceptor")
+    if type(saved) is not AcceptorState or saved.promised < promise.ballot:
+        return f"that it has promised {promise.ballot}, but has not synced that promise"
+    return None
+
+
+def _accepts(turn: Turn, state: State, disk: Held, accepted: Accepted) -> str | None:
+    """Slots that the acceptor knows to be chosen need no writing."""
+    for slot in range(max(accepted.first_slot, state.commit_index + 1), accepted.last_slot + 1):
+        saved = disk.record("log", state.acceptor.places.get(slot, 0))
+        if type(saved) is not Proposal or saved.slot != slot or saved.ballot != accepted.ballot:
+            return f"that it has accepted slot {slot} in {accepted.ballot}, but has not synced that proposal"
+    return None
+
+
+CLAIMS = {Promise: _promises, Accepted: _accepts}
+
+
+def persistent(state: State) -> Mapping[str, object]:
+    """The promise, the snapshot, and the proposals that it does not cover."""
+    proposals = {slot: each for slot, each in state.accepted.items() if slot > state.snapshot_index}
+    return {"promise": state.promised, "snapshot": state.snapshot, "log": proposals}
+
+
+def derived(state: State) -> Iterator[Derived]:
+    """The last slot, and the state machine."""
+    acceptor = state.acceptor
+    yield Derived("last slot", acceptor.last_slot, max([acceptor.base_slot, *acceptor.accepted]))
+    applied = [(each.slot, each.value) for each in acceptor.proposals(state.snapshot_index + 1, state.last_applied)]
+    yield from replayed(state, state.snapshot.contents if state.snapshot else None, applied)
