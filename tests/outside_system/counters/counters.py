@@ -100,6 +100,7 @@ def total_is_saved(turn, server, disk, total):
     key = turn.event.message.key
     if disk.cell(key) != Count(total.value):
         return f"that {key} is {total.value}, but has not synced that value"
+    return None
 
 
 class CounterInvariants(ProtocolInvariants):

@@ -104,6 +104,6 @@ def test_a_derived_value_equals_its_rebuild(function):
 @pytest.mark.parametrize("system", STEPS)
 def test_a_server_is_not_blamed_for_its_disk(system):
     faults = "disk n1 lie\ndisk n2 full"
-    after = "power-loss n1\nkill n2\nkill n3\ndisk n3 wipe\nstart all\nwait 1s"
+    after = "power-loss n1\nkill n2\nkill n3\ndisk n3 wipe\nrestart all\nwait 1s"
     steps = STEPS[system].replace("wait 20s", "wait 1s").replace("wait 8s", "wait 1s")
     assert finding("lemmas", scenario(system, f"{faults}\n{steps}\n{after}")) == ""
