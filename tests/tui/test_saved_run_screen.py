@@ -10,7 +10,6 @@ from helpers.screen.piloting import answer, opened, press, shown
 
 import tui.app
 from nodes import is_compiled
-from playground.cli import main
 from playground.debug.travel.sharing import read_line
 from playground.session.recording import read
 from tui.screens.saved_run import SavedRun
@@ -35,7 +34,9 @@ async def test_the_key_s_and_share_keep_digests_and_what_was_typed(tmp_path):
     assert recording.interventions[0].typed == "kill leader(raft)"
     assert b"leader" in origin.events.content("")
     assert read_line(line).origin.digest == origin.digest
-    assert playground("replay", file).out.endswith(f"its verdict: pass\ndigest {origin.digest}\n")
+    first, *_, last = playground("replay", file).out.splitlines()
+    assert first.endswith("its verdict: pass")
+    assert last == f"digest {origin.digest}"
 
 
 @patches_the_simulator
@@ -50,7 +51,7 @@ async def test_a_loaded_run_that_diverges_shows_the_saved_one_first():
             assert "linearizable (an expected failure)" in shown(app)
             await press(pilot, "end")
             assert "This is not the saved run" in shown(app)
-            assert "command: raft: put settled" in shown(app)
+            assert "The operator runs `raft: put settled" in shown(app)
             await press(pilot, "enter")
             assert app.screen is app.main
             assert "not the saved run" in shown(app)
@@ -68,7 +69,7 @@ def test_open_passes_the_saved_run_and_its_bug_to_the_screen(monkeypatch):
             seen.append((type(app.screen), app.main.run.session.plant))
         return 0
 
-    monkeypatch.setattr(main, "_needs_terminal", lambda instead: None)
+    monkeypatch.setattr("playground.cli.handlers.screen._needs_terminal", lambda instead: None)
     monkeypatch.setattr(tui.app, "_show", show)
     with other_random_numbers():
         assert playground("open", "run.json").code == 0
