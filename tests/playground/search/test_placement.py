@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 from rich.console import Console
 
+from algorithms.placement import maglev
 from algorithms.placement.hashing import HASHES
 from playground.cli.main import _main
 from playground.cli.placement import placement
@@ -32,6 +33,15 @@ from playground.search.placement.report import (
 
 ROOT = Path(__file__).parents[3]
 SMALL = Question(keys=11_000)
+
+
+@pytest.fixture(autouse=True, scope="module")
+def _each_maglev_table_is_filled_once() -> Iterator[None]:
+    """An answer makes its table again to measure it, and filling one takes a second under tracemalloc."""
+    populate = cache(maglev.populate)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(maglev, "populate", lambda permutations, size: populate(tuple(permutations), size))
+        yield
 
 
 def ticking(step: float = 0.5) -> Callable[[], float]:
