@@ -5,7 +5,10 @@ from __future__ import annotations
 import gc
 import os
 import signal
+import sys
 from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext, suppress
+from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -56,6 +59,44 @@ def pytest_collection() -> Iterator[None]:
         gc.freeze()
         gc.set_threshold(50_000, 5, 5)
         gc.enable()
+
+
+def _is_worker() -> bool:
+    return "PYTEST_XDIST_WORKER" in os.environ
+
+
+@contextmanager
+def _one_worker_at_a_time(path: Path) -> Iterator[None]:
+    """For work that fills a cache on the disk. All workers collect in step, so each would find the cache empty."""
+    if not _is_worker() or sys.platform == "win32":
+        yield
+        return
+    import fcntl
+
+    with path.open("rb") as file:
+        with suppress(OSError):  # Some network file systems have no locks.
+            fcntl.flock(file, fcntl.LOCK_EX)
+        yield
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(collector: pytest.Collector) -> Iterator[None]:
+    """The first worker that imports a file rewrites its asserts and compiles it, with all that it imports."""
+    with _one_worker_at_a_time(collector.path) if isinstance(collector, pytest.Module) else nullcontext():
+        return (yield)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> Iterator[None]:
+    """Tests of the screen wait for half of their time, so one worker begins with them while the others compute.
+
+    At the end of the list, all workers would share them, and wait together.
+    """
+    with _one_worker_at_a_time(Path(__file__)):  # Here Hypothesis searches all imported modules for constants.
+        yield
+    if _is_worker():
+        screen = f"{Path(__file__).parent / 'tui'}{os.sep}"
+        items.sort(key=lambda item: not str(item.path).startswith(screen))
 
 
 @pytest.fixture(autouse=True, scope="module")
