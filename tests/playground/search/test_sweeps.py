@@ -29,6 +29,7 @@ Capture = pytest.CaptureFixture[str]
 GOOD = 'title = "Good"\nsteps = "wait 1ms"\n[cluster]\nnodes = 3\n'
 BAD = 'title = "Bad"\nsteps = """\nwait 1ms\nexpect value(x) == "<5%>"\n"""\n[cluster]\nnodes = 1\n'
 OWN = 'title = "Own"\n[cluster]\nnodes = 1\nservices = ["trio_program"]\ntrio_program.program = "own.py"\n'
+IN_THE_WORKER = OWN + 'trio_program.runtime = "shared"\n'
 DIES_ONCE = "import os\ntry: os.mkdir('died')\nexcept OSError: pass\nelse: os._exit(9)"
 
 
@@ -36,7 +37,7 @@ DIES_ONCE = "import os\ntry: os.mkdir('died')\nexcept OSError: pass\nelse: os._e
 def _folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    for name, text in {"good.toml": GOOD, "bad.toml": BAD, "own.toml": OWN}.items():
+    for name, text in {"good.toml": GOOD, "bad.toml": BAD, "own.toml": OWN, "worker.toml": IN_THE_WORKER}.items():
         Path(name).write_text(text, encoding="utf-8")
 
 
@@ -64,7 +65,7 @@ def test_every_seed_has_the_digest_of_a_single_run(jobs: int) -> None:
 
 def test_a_sweep_over_dask_equals_the_local_one_although_a_worker_dies() -> None:
     Path("own.py").write_text(DIES_ONCE, encoding="utf-8")
-    command = [sys.executable, "-m", "playground", "sweep", "good.toml", "own.toml", "--seeds", "12"]
+    command = [sys.executable, "-m", "playground", "sweep", "good.toml", "worker.toml", "--seeds", "12"]
     ran = subprocess.run([*command, "--dask", "local", "--jobs", "2", "--json", "-"], capture_output=True, timeout=600)
     assert ran.returncode == 0, ran.stderr
     report = json.loads(ran.stdout)
@@ -91,13 +92,13 @@ def test_a_worker_draws_the_same_cluster_for_programs_and_refuses_other_ones(mon
 
 def test_the_seeds_of_a_dead_process_are_run_again(capsys: Capture) -> None:
     Path("own.py").write_text(DIES_ONCE, encoding="utf-8")
-    assert [each["seed"] for each in swept("own.toml --seeds 6 --jobs 2")["runs"]] == [1, 2, 3, 4, 5, 6]
+    assert [each["seed"] for each in swept("worker.toml --seeds 6 --jobs 2")["runs"]] == [1, 2, 3, 4, 5, 6]
     assert "a process of the sweep has died" in capsys.readouterr().err
 
 
 def test_a_seed_that_kills_every_worker_is_an_error_and_spoils_no_other() -> None:
     Path("own.py").write_text("import os; os._exit(9)", encoding="utf-8")
-    runs = swept("good.toml own.toml --seeds 2 --jobs 2", BUG)["runs"]
+    runs = swept("good.toml worker.toml --seeds 2 --jobs 2", BUG)["runs"]
     assert [each["verdict"] for each in runs] == ["pass", "pass", "error", "error"]
 
 
@@ -204,7 +205,7 @@ def test_a_run_that_depends_on_the_world_outside_is_flaky_and_an_edited_one_is_n
         Path("own.py").write_text(f"import os, time; time.sleep({script})", encoding="utf-8")
         for _ in range(2):
             os.mkdir(str(len(os.listdir())))
-            assert playground("sweep own.toml --seeds 1 --store s.db") == 0
+            assert playground("sweep worker.toml --seeds 1 --store s.db") == 0
         assert playground("history --store s.db flaky") == code
     assert "✗ 1 of 3 repeated runs had different digests" in capsys.readouterr().out
 
