@@ -196,7 +196,7 @@ def words_for(default: object) -> set[str]:
     ("table", "record", "elsewhere"),
     [
         ("[workload]", WorkloadSpec, ("n", "r", "w")),
-        ("[chaos]", Chaos, ("kinds", "like", "nemesis")),
+        ("[chaos]", Chaos, ("kinds", "like", "nemesis", "stated")),
         ("[expect]", Expectations, ()),
     ],
 )
