@@ -13,6 +13,7 @@ import asyncio
 import inspect
 import sys
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -46,7 +47,11 @@ def main(file: str, module: str, name: str, arguments: str) -> None:
     paths = {key: Path(each[1]) for key, each in given.items() if type(each) is tuple and each[:1] == (PATH,)}
     if "tmp_path" in paths:
         paths["tmp_path"].mkdir(parents=True, exist_ok=True)
-    if inspect.iscoroutine(result := test(**given | paths)):
+    if any(each.name == "trio" for each in getattr(test, "pytestmark", ())):
+        import trio
+
+        trio.run(partial(test, **given | paths))
+    elif inspect.iscoroutine(result := test(**given | paths)):
         asyncio.run(result)
 
 

@@ -114,6 +114,7 @@ def plan_of(setup: Setup) -> Plan:
         said += _input_promise(first, promises, setup)
     if not first.has_crashed:
         _refuse_silent_patterns(first, setup)
+        said += _unchecked_records(first, promises)
     has_promises = first.has_called() or any(value for key, value in promises.items() if key not in NO_PROMISES)
     setup = replace(setup, promises=promises)
     setup = _until_the_end(setup, first, said) if first.ended else _until_stopped(setup, has_promises, said)
@@ -157,6 +158,21 @@ def _input_promise(run: Rehearsal, promises: dict[str, object], setup: Setup) ->
         promises["processed"] = found[0]
         yield f"A record counts as processed at a line like: {brief(found[1], 100)}"
     promises["input"] = setup.input
+
+
+def _unchecked_records(run: Rehearsal, promises: dict[str, object]) -> Iterator[str]:
+    """Half a promise about records checks nothing, and must not look like a pass. Raises BadInput."""
+    sees_work = promises.get("processed") or run.has_called("processed")
+    sees_input = promises.get("acknowledged") or promises.get("input") or run.has_called("acknowledged")
+    for key in ("exactly_once", "in_order"):
+        if promises.get(key) and not sees_work:
+            raise BadInput(
+                f"nothing says when a record is processed, which --{key.replace('_', '-')} needs; add --processed"
+            )
+    if promises.get("in_order") and not sees_input:
+        raise BadInput("nothing says in which order records are sent, which --in-order needs; add --acknowledged")
+    if sees_work and not sees_input and not promises.get("exactly_once"):
+        yield "No record is acknowledged, so a loss goes unnoticed; add --acknowledged."
 
 
 def processed_pattern(lines: list[Printed], record: str) -> tuple[str, str] | None:

@@ -95,6 +95,7 @@ def test_a_program_that_recovers_after_a_long_timeout_of_its_own_is_not_blamed(c
         (("outbox.py", "--service", "kafak"), 'did you mean "kafka"?'),
         (("outbox.py", "--processed", "("), "is not a regular expression"),
         (("outbox.py", "--processed", "shiped"), 'no line matches the pattern of processed, "shiped"'),
+        (("ticks.py", "--exactly-once"), "nothing says when a record is processed"),
         (("outbox.py", "--record", "order"), "a record needs {id}"),
         (("outbox.py", "--input", "orders"), "--service kafka"),
         (("outbox.py", "--allow", "no-crush"), 'did you mean "no-crash"?'),
@@ -102,7 +103,8 @@ def test_a_program_that_recovers_after_a_long_timeout_of_its_own_is_not_blamed(c
         (("outbox.py", "--to", "outbox.py"), "--force"),
     ],
 )
-def test_a_mistake_gets_one_sentence(command, arguments, sentence):
+def test_a_mistake_gets_one_sentence(command, folder, arguments, sentence):
+    (folder / "ticks.py").write_text(FOREVER)
     code, report = command(*arguments)
     assert code == 2
     assert sentence in report.splitlines()[-1]
@@ -228,6 +230,15 @@ def test_the_examples_for_served_clusters_run_unchanged(command, example, script
     source = EXAMPLES / "clients" / example
     code, report = command(source / script, "--scenario", source / "faults.toml", "--seeds", 2)
     assert code == expected, report
+
+
+@pytest.mark.long
+def test_a_consumer_may_name_a_record_of_the_input_by_its_whole_value(command, folder):
+    source = (folder / "consumer_fixed.py").read_text()
+    source = source.replace("await ship(json.loads(record.value))", "promises.processed(record.value)")
+    (folder / "whole.py").write_text(source.replace("import json", "from cluster_playground import promises"))
+    code, report = command("whole.py", "--seeds", 1, "--record", f"{'x' * 100} {{id}}")
+    assert code == 0, report
 
 
 @pytest.mark.long

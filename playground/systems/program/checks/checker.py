@@ -11,7 +11,8 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 from weakref import WeakValueDictionary
 
-from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown, counted
+from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Unknown, counted
+from cluster_playground.promises import shortened
 from nodes.faults import Kill, PowerLoss, StopService
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
@@ -71,7 +72,10 @@ class PromiseChecker:
         self._stalled: set[str] = set()
         self._caught_up_at = 0
         """When a record of the backlog was last processed."""
-        self._requests: dict[tuple[str, str, int], Record] = {}
+        self._requests: dict[tuple[str, str, int], tuple[str, str | None]] = {}
+        """The name and the key of each record of the input that is under way."""
+        self._names: dict[str, str] = {}
+        """The name of each record of the input, by the ways in which a program may print its whole value."""
         self._clients = clients
 
     def attach(self) -> PromiseChecker:
@@ -136,6 +140,7 @@ class PromiseChecker:
             case "acknowledged":
                 self.records.acknowledge(subject, detail, Report(node, at), (node, self._world.node(node).life))
             case "processed":
+                subject = self._names.get(subject, subject)
                 if next(iter(self.records.waiting), None) == subject or self._is_backlog(subject, at):
                     self._caught_up_at = at
                 self.records.process(subject, Report(node, at))
@@ -156,13 +161,14 @@ class PromiseChecker:
         self._timeouts.observe(seen)
         for each in (seen.event, *seen.effects) if self._settings.input else ():
             if isinstance(each, Asked | Invoke) and getattr(each.command, "topic", None) in self._settings.input:
-                self._requests[seen.node, seen.service, each.request_id] = each.command
-            elif type(each) is Answer:
-                command = self._requests.pop((seen.node, seen.service, each.request_id), None)
-                value, key = getattr(command, "value", None), getattr(command, "key", None)
-                if value is not None and not isinstance(each.result, Failed | Unknown):
+                if isinstance(value := getattr(each.command, "value", None), str):
                     name = found[0] if (found := INPUT_NAME.search(value)) else value
-                    self.records.acknowledge(name, key, Report(seen.node, seen.at), seen.node)
+                    self._names |= dict.fromkeys((value, str(value.encode()), shortened(value)), name)
+                    self._requests[seen.node, seen.service, each.request_id] = name, getattr(each.command, "key", None)
+            elif type(each) is Answer:
+                request = self._requests.pop((seen.node, seen.service, each.request_id), None)
+                if request is not None and not isinstance(each.result, Failed | Unknown):
+                    self.records.acknowledge(*request, Report(seen.node, seen.at), seen.node)
 
     def look(self, world: World) -> None:
         """A lack of progress counts at once, because the program may recover when a dead server returns."""
