@@ -76,11 +76,8 @@ def _setup(options: dict[str, Any]) -> Setup:
 
 
 def _command_line(argument: str) -> str:
-    """A path may have spaces or backslashes, and people put `python` before a script."""
-    if os.path.isfile(argument):
-        return shlex.quote(argument)
-    first, _, rest = argument.partition(" ")
-    return rest if rest and first in ("python", "python3") else argument
+    """A path may have spaces or backslashes."""
+    return shlex.quote(argument) if os.path.isfile(argument) else argument
 
 
 def _time(option: str, text: str) -> int:

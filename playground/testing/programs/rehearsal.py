@@ -164,11 +164,9 @@ def _unchecked_records(run: Rehearsal, promises: dict[str, object]) -> Iterator[
     """Half a promise about records checks nothing, and must not look like a pass. Raises BadInput."""
     sees_work = promises.get("processed") or run.has_called("processed")
     sees_input = promises.get("acknowledged") or promises.get("input") or run.has_called("acknowledged")
-    for key in ("exactly_once", "in_order"):
+    for key, option in (("exactly_once", "--exactly-once"), ("in_order", "--in-order")):
         if promises.get(key) and not sees_work:
-            raise BadInput(
-                f"nothing says when a record is processed, which --{key.replace('_', '-')} needs; add --processed"
-            )
+            raise BadInput(f"nothing says when a record is processed, which {option} needs; add --processed")
     if promises.get("in_order") and not sees_input:
         raise BadInput("nothing says in which order records are sent, which --in-order needs; add --acknowledged")
     if sees_work and not sees_input and not promises.get("exactly_once"):

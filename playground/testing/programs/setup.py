@@ -162,7 +162,7 @@ def _usual_tables(setup: Setup) -> dict[str, Any]:
     return {
         "title": "Random faults",
         "steps": "\n".join((*steps, f"wait {write_duration(window.stop - last)}")),
-        "cluster": cluster | {"clients": [OPERATOR] if systems else []},
+        "cluster": cluster | {"clients": [OPERATOR] if systems or not setup.programs else []},
         "chaos": {"start": write_duration(window.start), "duration": write_duration(len(window))},
     }
 
@@ -215,6 +215,7 @@ def _words(line: str) -> list[str]:
         words = shlex.split(line)
     except ValueError as error:
         raise BadInput(f'"{brief(line)}" is no command line: {str(error).lower()}') from None
+    words = words[len(words) > 1 and re.fullmatch(r"python[\d.]*", words[0]) is not None :]
     if not words or words == ["-m"]:
         raise BadInput('name a Python script, perhaps with its arguments, as in "consumer.py --group g"')
     return words

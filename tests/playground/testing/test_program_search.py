@@ -111,7 +111,7 @@ def test_a_mistake_gets_one_sentence(command, folder, arguments, sentence):
 
 
 def test_programs_get_nodes_with_names_that_commands_can_use():
-    lines = ("jobs/my-worker.py -v", "a.py", "a.py", "it.py", "admin.py", "n1.py", "-m shop.api")
+    lines = ("jobs/my-worker.py -v", "a.py", "a.py", "it.py", "admin.py", "n1.py", "python3 -m shop.api")
     assert [*Setup(programs=lines).program_nodes()] == ["my_worker", "a1", "a2", "it1", "admin1", "app_n1", "api"]
 
 
