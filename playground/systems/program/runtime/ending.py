@@ -12,6 +12,14 @@ from playground.systems.program.runtime import output
 from playground.systems.program.runtime.scheduler import SCHEDULER
 
 
+class NotSimulated(ModuleNotFoundError):
+    """Raised by the import of a library that does its own I/O. A program that can do without it catches this."""
+
+    def __init__(self, module: str, library: str) -> None:
+        super().__init__(f"No module named {module!r} in a simulation", name=module)
+        self.action = f"imports {module}, in which {library} does its own I/O"
+
+
 def end(failure: str = "") -> NoReturn:
     """End all threads. Files that Python has not flushed lose their last bytes, as after `os._exit`."""
     output.finish()
@@ -39,9 +47,17 @@ def described(error: BaseException) -> str:
     return f"{sentence(first)}{place(frames_of(first))}"
 
 
-def end_if_assertion(error: BaseException | None) -> None:
+def refuse_if_needed(error: BaseException) -> None:
+    """End the run if nobody has caught the import of a library that cannot be simulated."""
+    first = first_of(error)
+    for each in (first, first.__cause__):
+        if isinstance(each, NotSimulated):
+            refuse(each.action, place(frames_of(first)))
+
+
+def note_uncaught(error: BaseException) -> None:
     """Python only logs what ends a thread or a task. An `assert` of the program's own is a check, so it must fail."""
-    if error is not None and isinstance(first := first_of(error), AssertionError):
-        frames = frames_of(first)
-        if frames and is_own(frames[-1][0]):
-            end(described(first))
+    refuse_if_needed(error)
+    frames = frames_of(first := first_of(error))
+    if isinstance(first, AssertionError) and frames and is_own(frames[-1][0]):
+        end(described(first))

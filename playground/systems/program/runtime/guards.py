@@ -19,7 +19,7 @@ from contextlib import suppress
 from multiprocessing.process import BaseProcess
 from typing import Any
 
-from playground.systems.program.runtime.ending import refuse
+from playground.systems.program.runtime.ending import NotSimulated, refuse
 from playground.systems.program.runtime.stand_ins import replace
 
 if sys.platform == "linux":
@@ -33,6 +33,7 @@ WITH_OWN_IO = {
     "psycopg2": "libpq", "psycopg": "libpq", "MySQLdb": "MySQL's client", "pyodbc": "ODBC", "pylibmc": "libmemcached",
     "pulsar": "Pulsar's client", "granian": "Granian", "lmdb": "LMDB", "plyvel": "LevelDB", "rocksdb": "RocksDB",
     "rocksdict": "RocksDB", "duckdb": "DuckDB", "apsw": "SQLite", "_gdbm": "gdbm", "_dbm": "ndbm",
+    "dbm.sqlite3": "SQLite",
 }  # fmt: skip
 """By module: the library in it whose sockets, event loop or files are beyond Python's reach."""
 
@@ -54,22 +55,13 @@ HARMLESS_DATABASE = re.compile(r"^(file:)?:memory:|^$|^file:.*[?&]mode=(memory|r
 CHANGING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 
 
-class NotSimulated(ModuleNotFoundError):
-    """Raised by the import of a module in `WITH_OWN_IO`. A program that can do without it catches this."""
-
-    @property
-    def action(self) -> str:
-        """What the program has done, if it does not."""
-        return f"imports {self.name}, in which {WITH_OWN_IO[self.name or '']} does its own I/O"
-
-
 class Gate:
     """The first finder of modules."""
 
     @staticmethod
     def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> None:
         if name in WITH_OWN_IO:
-            raise NotSimulated(f"No module named {name!r} in a simulation", name=name)
+            raise NotSimulated(name, WITH_OWN_IO[name])
 
 
 def _audit(event: str, arguments: tuple[Any, ...]) -> None:
@@ -83,7 +75,7 @@ def _audit_with_files(event: str, arguments: tuple[Any, ...]) -> None:
     elif event in FILE_EVENTS or (event == "open" and arguments[2] & CHANGING and not isinstance(arguments[0], int)):
         refuse("changes a real file")
     elif event == "sqlite3.connect" and not HARMLESS_DATABASE.search(os.fsdecode(arguments[0])):
-        refuse("opens a file with SQLite, which does its own I/O")
+        refuse("lets SQLite write a real file")
 
 
 def _find_library(name: str) -> str | None:

@@ -14,7 +14,7 @@ from typing import Any
 
 from playground.systems.program.calls import Launch
 from playground.systems.program.runtime.clocks import UPTIME
-from playground.systems.program.runtime.ending import end_if_assertion
+from playground.systems.program.runtime.ending import note_uncaught
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.stand_ins import replace
 
@@ -48,7 +48,8 @@ def _run_forever(loop: asyncio.BaseEventLoop) -> None:
 
 def _call_exception_handler(loop: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
     _real_handler(loop, context)
-    end_if_assertion(context.get("exception"))
+    if isinstance(error := context.get("exception"), BaseException):
+        note_uncaught(error)
 
 
 async def _getaddrinfo(loop: asyncio.BaseEventLoop, host: Any, port: Any, **options: int) -> Any:

@@ -14,7 +14,7 @@ from typing import Any
 
 from playground.systems.program.calls import Launch, Offer, Reply, Request, Value
 from playground.systems.program.failures import first_of, is_own
-from playground.systems.program.runtime.ending import described
+from playground.systems.program.runtime.ending import described, refuse_if_needed
 from playground.systems.program.runtime.loops import RUNNING
 from playground.systems.program.runtime.scheduler import SCHEDULER, never
 
@@ -92,11 +92,8 @@ class Requests:
                 with sys.modules["trio"].move_on_after(seconds):
                     self._succeed(request, await function(*request.arguments))
             else:
-                cancellation = asyncio.get_running_loop().call_later(seconds, asyncio.current_task().cancel)  # type: ignore[union-attr]
-                try:
+                async with asyncio.timeout(seconds):
                     self._succeed(request, await function(*request.arguments))
-                finally:
-                    cancellation.cancel()
         except Exception as error:
             self._fail(request, error)
 
@@ -116,6 +113,7 @@ class Requests:
 
         The message may have an address in memory, so it goes into the output, which is no part of the digest.
         """
+        refuse_if_needed(error)
         print(f"{request.function} has raised {described(error)}")
         self._reply(request, "Unknown", type(first_of(error)).__name__)
 

@@ -18,7 +18,7 @@ from types import ModuleType
 from cluster_playground.clashes import namesakes_in
 from playground.io.fresh.line import Line
 from playground.systems.program.calls import Files, Launch, script_of
-from playground.systems.program.failures import first_of, place
+from playground.systems.program.failures import first_of
 from playground.systems.program.runtime import (
     clocks,
     descriptors,
@@ -36,7 +36,7 @@ from playground.systems.program.runtime import (
     stand_ins,
     threads,
 )
-from playground.systems.program.runtime.ending import described, end, frames_of, refuse
+from playground.systems.program.runtime.ending import described, end, refuse_if_needed
 from playground.systems.program.runtime.requests import Requests
 from playground.systems.program.runtime.scheduler import SCHEDULER
 from playground.systems.program.runtime.tree import DATA, TREE
@@ -126,9 +126,8 @@ def _guarded(function: Callable[[], object]) -> str:
     try:
         function()
     except BaseException as error:
+        refuse_if_needed(error)
         first = first_of(error)
-        if isinstance(first, guards.NotSimulated):
-            refuse(first.action, place(frames_of(first)))
         if not isinstance(first, SystemExit):
             _print_traceback(error)
         elif not isinstance(first.code, int | None):

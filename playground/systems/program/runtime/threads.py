@@ -12,7 +12,7 @@ import traceback
 from collections.abc import Callable
 from typing import Any
 
-from playground.systems.program.runtime.ending import end_if_assertion
+from playground.systems.program.runtime.ending import note_uncaught
 from playground.systems.program.runtime.scheduler import SCHEDULER, Strand
 from playground.systems.program.runtime.stand_ins import OURS, replace
 
@@ -150,7 +150,7 @@ def _run(thread: Any) -> None:
             context.run(thread.run)
     except BaseException as error:
         thread._invoke_excepthook(thread)
-        end_if_assertion(error)
+        note_uncaught(error)
     finally:
         del _threading._active[get_ident()]
 

@@ -84,7 +84,7 @@ def test_real_files_can_be_read_and_never_change():
         ("os.rename('a', 'b'); os.chdir('b'); print(open('c/d.txt').read(), os.path.getsize('c/d.txt'))", "text 4"),
         ("f = tempfile.NamedTemporaryFile(); f.write(b'xy'); f.seek(1); print(f.read()); f.close()", "b'y'"),
         ("f = open('a/c/d.txt', 'r+b'); m = mmap.mmap(f.fileno(), 0); m[:1] = b'n'; print(f.read())", "b'next'"),
-        ("s = shelve.Shelf(dbm.dumb.open('db')); s['k'] = 1; s.sync(); print(dict(s))", "{'k': 1}"),
+        ("s = shelve.open('db'); s['k'] = 1; s.sync(); print(dict(s))", "{'k': 1}"),
         ("z = zipfile.ZipFile('z', 'w'); z.write('a/c/d.txt'); z.close(); print(zipfile.is_zipfile('z'))", "True"),
         ("logging.basicConfig(filename='log'); logging.error('x'); print(open('log').read())", "ERROR:root:x"),
         ("with contextlib.suppress(FileExistsError): open('a/c/d.txt', 'x'); print('no')\nprint('end')", "end"),
@@ -93,6 +93,6 @@ def test_real_files_can_be_read_and_never_change():
     ],
 )
 def test_the_standard_library_works_on_them(code, expected):
-    imports = "import contextlib, dbm.dumb, logging, mmap, os, shelve, shutil, sqlite3, tempfile, zipfile"
+    imports = "import contextlib, logging, mmap, os, shelve, shutil, sqlite3, tempfile, zipfile"
     start = f"{imports}\nfrom pathlib import Path\nos.makedirs('a/c'); Path('a/c/d.txt').write_text('text')"
     assert printed(f"{start}\n{code}") == [expected.replace("/", os.sep)]

@@ -58,7 +58,7 @@ def test_a_socket_in_c_ends_the_run(port):
         ("subprocess.run([sys.executable, '-c', 'open(\"mark\", \"w\")'])", "starts another process"),
         ("os.system('echo > mark')", "starts another process"),
         ("multiprocessing.Process(target=open, args=('mark', 'w')).start()", "starts another process"),
-        ("sqlite3.connect('mark').execute('create table t(x)')", "opens a file with SQLite, which does its own I/O"),
+        ("sqlite3.connect('mark').execute('create table t(x)')", "lets SQLite write a real file"),
         ("_io.FileIO('mark', 'w')", "changes a real file"),
         ("ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).wrap_socket(socket.socket())", "gives a socket to OpenSSL for TLS"),
     ],
@@ -77,6 +77,12 @@ def test_a_library_with_its_own_io_is_missing_and_ends_a_program_that_needs_it(n
     assert printed(f"try: import {name}\nexcept ImportError: print('without')") == ["without"]
     action = f"imports {name}, in which {library} does its own I/O"
     assert refusal(f"\nimport {name}") == f"server.py on n1 {action} (server.py, line 2){ADVICE}"
+
+
+def test_such_an_import_is_not_lost_in_a_thread():
+    Path("uvloop.py").touch()
+    found = refusal("import threading\ndef work(): import uvloop\nthreading.Thread(target=work).start()")
+    assert found.startswith("server.py on n1 imports uvloop, in which uvloop does its own I/O (server.py, line 2)")
 
 
 def test_a_program_that_never_waits_is_reported_with_its_stack():

@@ -6,13 +6,15 @@ import os
 import re
 import subprocess
 import sys
+import tomllib
 from collections import Counter
 from pathlib import Path
 
 import pytest
-from helpers.programs import played
+import tomli_w
+from helpers.programs import failures, played
 
-from playground.runs.scenario import load
+from playground.runs.scenario import load, read_scenario
 
 SCENARIOS = sorted((Path(__file__).parent / "libraries").glob("*.toml"))
 
@@ -29,3 +31,15 @@ def test_a_library_works_under_random_faults_with_one_digest_in_three_processes(
         variables = os.environ | {"PYTHONHASHSEED": hash_seed}
         ran = subprocess.run(command, cwd=path.parent, env=variables, capture_output=True, text=True)
         assert re.findall(r"digest (\w+)", ran.stdout) == [result.digest], ran.stdout + ran.stderr
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("example", ["early_commit", "fencing", "idempotence"])
+@pytest.mark.parametrize("script", ["broken.py", "fixed.py"])
+def test_an_example_for_real_clients_runs_unchanged_in_virtual_time(example, script):
+    path = Path(__file__).parents[4] / "examples" / "clients" / example / "faults.toml"
+    tables = tomllib.loads(path.read_text(encoding="utf-8"))
+    tables["steps"] += "wait 20s\n"
+    tables["cluster"]["services"].append("program")
+    tables["cluster"] |= {"clients": ["c1", "app"], "program": {"client": {"app": {"program": script}}}}
+    assert bool(failures(read_scenario(tomli_w.dumps(tables), example, str(path)))) == (script == "broken.py")

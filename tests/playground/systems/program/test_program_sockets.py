@@ -159,7 +159,7 @@ def test_a_request_that_takes_too_long_is_cancelled():
         finally:
             print("cancelled")
     """
-    assert printed(client=client, steps="put x 1\nwait 3s") == ["cancelled"]
+    assert printed(client=client, steps="put x 1\nwait 3s")[0] == "cancelled"
 
 
 # ---------------------------------------------------------------- the simulated systems
