@@ -69,7 +69,7 @@ class Chaos(Record, frozen=True):
     spare: tuple[str, ...] = ()
     """Nodes that the profile `programs` never kills."""
     stated: tuple[str, ...] = ()
-    """Those of `profiles.CHOICES` for which a file that names a profile has values. Other files have them in `fixed`."""
+    """Those of `profiles.CHOICES` that a file states, if it names a profile. Other files have them in `fixed`."""
 
 
 def kinds_for(spec: Spec) -> tuple[str, ...]:
