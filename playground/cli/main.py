@@ -110,7 +110,7 @@ def app(context: click.Context) -> int:
 
     \b
     Start with one of these:
-      playground             watch five systems run, and break them
+      playground             watch three systems side by side, and break them
       playground learn       take a lesson
       playground run kafka   crash a partition's leader, and check the result
     """

@@ -64,6 +64,8 @@ class RunResult(Record, frozen=True):
     faults: tuple[Intervention, ...] = ()
     """The commands that injected or ended faults, before the settle phase."""
     has_random_faults: bool = False
+    requests: tuple[Intervention, ...] = ()
+    """The other commands before the settle phase, such as a change of members or a single write."""
 
     @property
     def held(self) -> bool | None:

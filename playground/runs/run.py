@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
+from itertools import filterfalse
 
 from msgspec.structs import replace
 
@@ -316,13 +317,13 @@ class Run:
             warnings=self.session.remarks(warnings=True),
             drawn=tuple(self.scenario.climate.lines()) if self.scenario.climate else (),
             sometimes=self._sometimes(),
-            faults=self._faults(),
+            faults=tuple(filter(_is_fault, self._before_settling())),
+            requests=tuple(filterfalse(_is_fault, self._before_settling())),
             has_random_faults=self.scenario.chaos is not None,
         )
 
-    def _faults(self) -> tuple[Intervention, ...]:
-        before_settling = self.session.interventions[: self._last_step[0] if self._liveness else None]
-        return tuple(each for each in before_settling if not each.is_request or is_wire_line(each.text))
+    def _before_settling(self) -> list[Intervention]:
+        return list(self.session.interventions[: self._last_step[0] if self._liveness else None])
 
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         used = self._script.storm.used_its_budget
@@ -365,6 +366,10 @@ class Run:
             detail, findings = failed_steps(wrong, self.scenario.where)
             return CheckResult(STEPS, "fail", detail, findings, rule=STEPS)
         return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
+
+
+def _is_fault(command: Intervention) -> bool:
+    return not command.is_request or is_wire_line(command.text)
 
 
 def _exhaust(instants: Iterator[int]) -> None:

@@ -95,6 +95,8 @@ def next_command(result: RunResult) -> str:
 def brief_lines(result: RunResult) -> list[str]:
     """The faults, what clients saw, and whatever else a reader must not miss. A comparison speaks for its services."""
     lines = [_faults(result)]
+    if not result.faults and (asked := _one_by_one(result.requests)):  # Then these are what was done.
+        lines.append(f"commands: {asked}")
     if not any(each.columns == COLUMNS for each in result.shown):
         lines += _leaders(result, FEW)
         for section in result.sections:

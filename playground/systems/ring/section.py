@@ -66,7 +66,8 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
         _hottest(views),
         nodes,
     )
-    return Section(service, _lines(facts), facts, ())
+    moved = f"{_count(facts.members, 'member')}; {write_bytes(facts.bytes_taken)} of values moved to new owners"
+    return Section(service, _lines(facts), facts, (moved,) if facts.bytes_taken else ())
 
 
 def _facts(view: RingView, weights: dict[str, float]) -> NodeFacts:

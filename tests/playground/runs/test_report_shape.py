@@ -34,6 +34,12 @@ def test_a_passing_run_takes_ten_lines_at_most_and_names_its_faults(story, syste
     assert [line.split()[0] for line in report[-2:]] == ["digest", "repeat:"]
 
 
+def test_a_run_without_faults_says_what_was_done_instead(story) -> None:
+    commands, moved = brief_lines(story("ring-join"))[1:3]
+    assert commands.startswith("commands: ring: add node n5")
+    assert moved == "ring: 5 members; 199 B of values moved to new owners"
+
+
 def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     result = story("one-cut-five-reactions")
     assert len(lines(result)) <= 15
