@@ -5,11 +5,12 @@ import pytest
 from algorithms.kv import Put
 from algorithms.machine import Note, Send, TimerFired
 from nodes.observation import Turn
-from playground.cli.main import _main
-from playground.debug.determinism import first_difference
+from playground.debug.determinism import FirstRun, first_difference
+from playground.runs.run import played
+from playground.runs.scenario import load
 
 PROGRAM = """
-import os, trio
+import trio
 
 async def main():
     with trio.socket.socket(type=trio.socket.SOCK_DGRAM) as sender:
@@ -17,10 +18,9 @@ async def main():
         await sender.sendto(open("counter").read().encode(), ("n1", 9))
 
 trio.run(main)
-open("counter", "w").write("second")
 """
 SCENARIO = """
-title = "A program that remembers its last run"
+title = "A program that reads a real file"
 steps = "wait 1s"
 [cluster]
 nodes = 1
@@ -56,12 +56,14 @@ def test_a_run_that_ends_early_differs():
 
 
 @pytest.mark.long
-def test_a_program_that_depends_on_a_real_file_is_found_out(tmp_path, monkeypatch, capsys):
+def test_a_program_that_depends_on_a_real_file_is_found_out(tmp_path, monkeypatch):
     for name, text in (("main.py", PROGRAM), ("s.toml", SCENARIO), ("counter", "first")):
         (tmp_path / name).write_text(text)
     monkeypatch.chdir(tmp_path)
-    assert _main(["run", "s.toml", "--verify-determinism"]) == 1
-    told = capsys.readouterr().err
-    assert "first run:  0.25" in told
-    assert "b'first'" in told
-    assert "b'second'" in told
+    first, scenario = FirstRun(), load("s.toml")
+    digest = played(scenario, (first.observe,)).digest
+    assert first.repeat(scenario, None) == (digest, ())
+    (tmp_path / "counter").write_text("second")
+    _, one, other = first.repeat(scenario, None).difference
+    assert one.endswith("sends Datagram to n1 with data b'first'")
+    assert other.endswith("sends Datagram to n1 with data b'second'")
