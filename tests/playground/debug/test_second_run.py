@@ -23,7 +23,7 @@ SCENARIO = """
 title = "A program that reads a real file"
 steps = "wait 1s"
 [cluster]
-nodes = 1
+nodes = 2
 services = ["app"]
 [cluster.app]
 kind = "trio_program"
