@@ -65,5 +65,5 @@ def test_a_program_that_depends_on_a_real_file_is_found_out(tmp_path, monkeypatc
     assert first.repeat(scenario, None) == (digest, ())
     (tmp_path / "counter").write_text("second")
     _, one, other = first.repeat(scenario, None).difference
-    assert one.endswith("sends Datagram to n1 with data b'first'")
-    assert other.endswith("sends Datagram to n1 with data b'second'")
+    assert one.endswith('sends Datagram to n1 with data "first"')
+    assert other.endswith('sends Datagram to n1 with data "second"')
