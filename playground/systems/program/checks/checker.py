@@ -72,8 +72,8 @@ class PromiseChecker:
         self._stalled: set[str] = set()
         self._caught_up_at = 0
         """When a record of the backlog was last processed."""
-        self._requests: dict[tuple[str, str, int], tuple[str, str | None]] = {}
-        """The name and the key of each record of the input that is under way."""
+        self._requests: dict[tuple[str, str, int], str] = {}
+        """The name of each record of the input that is under way."""
         self._names: dict[str, str] = {}
         """The name of each record of the input, by the ways in which a program may print its whole value."""
         self._clients = clients
@@ -138,7 +138,8 @@ class PromiseChecker:
                 self._signs.setdefault(subject, {})[node] = at
                 self._stalled.discard(subject)
             case "acknowledged":
-                self.records.acknowledge(subject, detail, Report(node, at), (node, self._world.node(node).life))
+                self.records.send(subject, detail, (node, self._world.node(node).life))
+                self.records.acknowledge(subject, Report(node, at))
             case "processed":
                 subject = self._names.get(subject, subject)
                 if next(iter(self.records.waiting), None) == subject or self._is_backlog(subject, at):
@@ -164,11 +165,12 @@ class PromiseChecker:
                 if isinstance(value := getattr(each.command, "value", None), str):
                     name = found[0] if (found := INPUT_NAME.search(value)) else value
                     self._names |= dict.fromkeys((value, str(value.encode()), shortened(value)), name)
-                    self._requests[seen.node, seen.service, each.request_id] = name, getattr(each.command, "key", None)
+                    self._requests[seen.node, seen.service, each.request_id] = name
+                    self.records.send(name, getattr(each.command, "key", None), seen.node)
             elif type(each) is Answer:
                 request = self._requests.pop((seen.node, seen.service, each.request_id), None)
                 if request is not None and not isinstance(each.result, Failed | Unknown):
-                    self.records.acknowledge(*request, Report(seen.node, seen.at), seen.node)
+                    self.records.acknowledge(request, Report(seen.node, seen.at))
 
     def look(self, world: World) -> None:
         """A lack of progress counts at once, because the program may recover when a dead server returns."""

@@ -29,21 +29,26 @@ class Records:
         self.repeats = 0
         self._turn: dict[str, int] = {}
         """By record: how many others were processed before it."""
-        self._follower: dict[str, str] = {}
-        """By record: the next one of its key that the same sender has acknowledged."""
+        self._before: dict[str, str] = {}
+        self._after: dict[str, str] = {}
+        """By record: its neighbours among the records of the same key and sender; empty before the first."""
         self._latest: dict[tuple[object, str | None], str] = {}
 
-    def acknowledge(self, record: str, key: str | None, report: Report, sender: object) -> None:
-        """Only the records of one `sender` have an order: two senders may learn of theirs in either."""
+    def send(self, record: str, key: str | None, sender: object) -> None:
+        """Put the record behind the others of its key. Only the records of one `sender` have an order."""
+        if record not in self._before:
+            earlier = self._before[record] = self._latest.get((sender, key), "")
+            self._after[earlier] = self._latest[sender, key] = record
+
+    def acknowledge(self, record: str, report: Report) -> None:
+        """Take a record that was sent. After a lost answer, its successor may have been acknowledged first."""
         if record in self.acknowledged:
             return
         self.acknowledged[record] = report
         if record not in self.processed:  # A consumer can be quicker than the answer to the producer.
             self.waiting[record] = report
-        if (earlier := self._latest.get((sender, key))) is not None:
-            self._follower[earlier] = record
-            self._compare(earlier)
-        self._latest[sender, key] = record
+        self._compare(self._before[record])
+        self._compare(record)
 
     def process(self, record: str, report: Report) -> None:
         if (first := self.processed.get(record)) is not None:
@@ -57,8 +62,9 @@ class Records:
         self._compare(record)
 
     def _compare(self, earlier: str) -> None:
-        later = self._follower.get(earlier, "")
-        if self._in_order and earlier in self._turn and self._turn.get(later, len(self._turn)) < self._turn[earlier]:
-            sentence = f'"{brief(earlier)}" was processed after "{brief(later)}", but was acknowledged before it'
-            nodes = dict.fromkeys(self.processed[each].node for each in (earlier, later))
-            self._findings.add(IN_ORDER, sentence, tuple(nodes))
+        pair = earlier, self._after.get(earlier, "")
+        if not self._in_order or not all(each in self._turn and each in self.acknowledged for each in pair):
+            return
+        if self._turn[pair[1]] < self._turn[earlier]:
+            sentence = f'"{brief(earlier)}" was processed after "{brief(pair[1])}", but was sent before it'
+            self._findings.add(IN_ORDER, sentence, tuple(dict.fromkeys(self.processed[each].node for each in pair)))

@@ -5,7 +5,7 @@ import sys
 
 import pytest
 
-from algorithms.machine import Note, Received, Record, Send
+from algorithms.machine import Answer, Asked, Note, Ok, Received, Record, Send
 from cluster_playground import promises
 from nodes import faults
 from nodes.observation import Turn, Watch
@@ -110,6 +110,20 @@ def test_a_second_processing_fails_only_exactly_once():
 )
 def test_order_counts_for_the_first_processing_within_one_key_and_one_sender(steps, fails):
     assert [*Stage(**RECORDS, in_order=True).play(*steps)] == ["in-order"] * fails
+
+
+@pytest.mark.parametrize(("work", "fails"), [("xy", False), ("yx", True)])
+def test_the_input_has_the_order_of_its_requests_and_not_of_their_answers(work, fails):
+    class Produce(Record, frozen=True):
+        topic: str
+        key: str
+        value: str
+
+    stage = Stage(processed=RECORDS["processed"], input=("orders",), in_order=True)
+    for number, value in enumerate("xy"):
+        stage.checker.observe_client(Turn(0, "a", "log", Asked(number, Produce("orders", "k", value)), ()))
+    stage.checker.observe_client(Turn(0, "a", "log", Received("n1", Line("")), (Answer(1, Ok()), Answer(0, Ok()))))
+    assert [*stage.play(*(f"b: done {each}" for each in work), 9)] == ["in-order"] * fails
 
 
 @pytest.mark.parametrize(
