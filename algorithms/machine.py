@@ -242,19 +242,19 @@ Effect = Send | SetTimer | CancelTimer | Save | Append | Trim | Erase | Invoke |
 
 
 class Ok(Record, frozen=True):
-    """It was done exactly once; `value` is its result."""
+    """The request was carried out exactly once; `value` is its result."""
 
     value: str | int | float | bool | None = None
 
 
 class Failed(Record, frozen=True):
-    """It was not done, and will not be."""
+    """The request was not carried out, and never will be."""
 
     reason: str
 
 
 class Unknown(Record, frozen=True):
-    """It may have been done, may still be done later, or never."""
+    """The request may have been carried out, or may be later, or never."""
 
     reason: str
 

@@ -84,7 +84,7 @@ class Unsimulable(Exception):
 
 
 class World(Traffic):
-    """Everything below the host. `now` is the last instant whose items were all done."""
+    """The simulator. `now` is the latest time up to which all events have been handled."""
 
     def __init__(self, seed: int | str, latency: Latency = USUAL_LATENCY, shuffle_ties: bool = False) -> None:
         super().__init__(seed, latency, shuffle_ties)

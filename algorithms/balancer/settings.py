@@ -13,7 +13,7 @@ class BalancerSettings(Record, frozen=True):
     """With the defaults, a worker serves 50 requests a second."""
 
     balancers: int = 1
-    """The number of members, from the first on, that are balancers. All other nodes are workers."""
+    """How many of the first members are balancers. All other nodes are workers."""
     policy: Policy = "round_robin"
     """How a balancer chooses a worker: in turn, at random, by the fewest unanswered jobs among all workers or among two
     random ones (Mitzenmacher 2001), or by the key's place on a hash ring, without or with a bound on the load."""

@@ -53,8 +53,8 @@ class BrokerClientSettings(Record, frozen=True):
     isolation_level: Literal["read_uncommitted", "read_committed"] = "read_uncommitted"
     """`read_committed` returns only records of committed transactions and records outside of any."""
     auto_offset_reset: Literal["earliest", "latest", "none"] = "earliest"
-    """Where a consumer starts without a committed offset; `none` is an error. (Kafka's default is `latest`; here one
-    wants to see what was produced.)"""
+    """Where a consumer starts without a committed offset; `none` is an error. (Kafka's default is `latest`, which would
+    hide the records produced earlier.)"""
     enable_auto_commit: bool = True
     """Commit the consumer's positions periodically."""
     auto_commit_interval: Microseconds = 500_000

@@ -60,8 +60,8 @@ class BrokerSettings(Record, frozen=True):
     the leader's first answer alone (KIP-101), or at its own high watermark, as before Kafka 0.11. The last two lose
     data."""
     eligible_leader_replicas_enable: bool = False
-    """Replicas that leave the in-sync replicas below min.insync.replicas stay eligible as leaders, and nothing is
-    committed there meanwhile (KIP-966)."""
+    """While the ISR is smaller than min.insync.replicas, nothing is committed, and replicas that leave the ISR stay
+    eligible as leaders (KIP-966)."""
     replica_selector: Literal["leader", "rack_aware"] = "leader"
     """The replica that a consumer fetches from: the leader, or one in the consumer's own rack (KIP-392)."""
     racks: tuple[str, ...] = ()
@@ -72,11 +72,11 @@ class BrokerSettings(Record, frozen=True):
     """How often it does so."""
     # The controller.
     controllers: int = 3
-    """The number of nodes, from the first on, that vote on the metadata by Raft (KIP-500)."""
+    """How many of the first nodes vote on the metadata by Raft (KIP-500)."""
     controller_election_timeout_shortest: Microseconds = 150_000
     """The shortest time that a voter waits for the active controller before it starts an election."""
     controller_election_timeout_longest: Microseconds = 300_000
-    """The longest such time. Each wait is drawn at random between the two."""
+    """The longest such time. Each wait is chosen at random between the two."""
     controller_heartbeat_interval: Microseconds = 50_000
     """How often the active controller sends heartbeats to the other voters."""
     metadata_snapshot_after: int = 1_000
@@ -100,7 +100,7 @@ class BrokerSettings(Record, frozen=True):
     group_max_session_timeout: Microseconds = 180_000_000
     """The longest one."""
     fence_old_generations: bool = True
-    """Refuse commits from members of another generation. Off, committed offsets can go back. For lessons."""
+    """Refuse commits from members of another generation. If off, committed offsets can go back. For lessons."""
     # Producers and transactions.
     transaction_topic_num_partitions: int = 5
     """Partitions of `__transaction_state`; the leader of each coordinates some of the transactional ids."""

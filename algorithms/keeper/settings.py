@@ -44,12 +44,13 @@ class KeeperSettings(Record, frozen=True):
     fencing: bool = True
     """Resources outside of the keeper reject a write whose token is older than one they have seen."""
     sync_is_quorum: bool = False
-    """`sync` passes through the log. Off, as in ZooKeeper, a deposed leader that does not know it yet may answer it."""
+    """`sync` passes through the log. If off, as in ZooKeeper, a leader may answer `sync` before it learns that it was
+    deposed."""
     initial_zxid: int = 0
     """The counter that the first epoch starts with. Near 4294967294, a leader soon runs out of zxids and resigns
     (zookeeper.testingonly.initialZxid)."""
     truncate_on_sync: bool = True
-    """A returning server drops the transactions that the leader has never seen (TRUNC). Off, servers deliver different
-    transactions."""
+    """A returning server drops the transactions that the leader has never seen (TRUNC). If off, servers deliver
+    different transactions."""
     system_znodes: bool = False
     """The tree begins with `/zookeeper` and its children `config` and `quota`, as ZooKeeper's does."""

@@ -11,7 +11,7 @@ from algorithms.maelstrom.protocol import DISK, OPERATOR, TIMER, Body, ErrorCode
 
 
 class Node:
-    """One life of one server. Write `on_message`, and `on_start` and `on_timer` if you need them.
+    """A server, from its start until it stops. Write `on_message`, and `on_start` and `on_timer` if you need them.
 
     A message is a dict: the fields of its body, such as `"type"`, and its sender under `"src"`. Whatever you send or
     save is copied as JSON, so tuples and sets come back as lists, and the keys of a dict as strings.
@@ -35,7 +35,7 @@ class Node:
     """The node's monotonic clock, seconds."""
 
     def on_start(self) -> None:
-        """The node has booted. Nothing is left of earlier lives except what `load` finds."""
+        """The node has booted. Only what `load` returns survives a restart."""
 
     def on_message(self, message: Body) -> None:
         """A message has arrived. By default one of type `echo` goes to the method `on_echo`, and so on."""
@@ -87,7 +87,7 @@ class Node:
         self.send(DISK, "save", name=name, value=msgspec.Raw(self.__saved[name]))
 
     def load(self, name: str, default: Any = None) -> Any:
-        """The value that was saved last under this name, in this life or an earlier one."""
+        """The value that was saved last under this name, even before a restart."""
         return msgspec.json.decode(self.__saved[name]) if name in self.__saved else default
 
     # ------------------------------------------------------------ for the playground

@@ -13,12 +13,12 @@ class PaxosSettings(Record, frozen=True):
     election_timeout_shortest: Microseconds = 150_000
     """The shortest time that a server waits for its leader before it tries to lead."""
     election_timeout_longest: Microseconds = 300_000
-    """The longest such time. Each wait is drawn at random between the two."""
+    """The longest such time. Each wait is chosen at random between the two."""
     heartbeat_interval: Microseconds = 50_000
     """How often a leader sends heartbeats."""
     pre_prepare: bool = True
-    """Ask whether the others miss a leader before starting a new ballot, so that a returning server does not depose
-    the leader. The idea is Raft's PreVote (Ongaro's dissertation 9.6)."""
+    """Ask whether the others have also lost the leader before starting a new ballot, so that a returning server does
+    not depose the leader. The idea is Raft's PreVote (Ongaro's dissertation 9.6)."""
     check_quorum: bool = True
     """A leader that hears from no phase 2 quorum for an election timeout stops leading (dissertation 6.2)."""
     leader_stickiness: bool = True
@@ -42,7 +42,7 @@ class PaxosSettings(Record, frozen=True):
     lease_clock: Literal["monotonic", "wall"] = "monotonic"
     """The clock that measures a lease. A wall clock that is set back revives a lease that has ended. For lessons."""
     heartbeat_channel: bool = False
-    """Send signs of life over a channel of their own, so that an entry that fills a link for longer than an election
+    """Send heartbeats over a separate channel, so that an entry that fills a link for longer than an election
     timeout does not unseat the leader."""
     max_batch: int = 64
     """Slots in one message."""

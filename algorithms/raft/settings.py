@@ -13,7 +13,7 @@ class RaftSettings(Record, frozen=True):
     election_timeout_shortest: Microseconds = 150_000
     """The shortest time that a follower waits for its leader before it starts an election (paper 5.2)."""
     election_timeout_longest: Microseconds = 300_000
-    """The longest such time. Each wait is drawn at random between the two."""
+    """The longest such time. Each wait is chosen at random between the two."""
     heartbeat_interval: Microseconds = 50_000
     """How often a leader sends heartbeats."""
     pre_vote: bool = True
@@ -24,12 +24,12 @@ class RaftSettings(Record, frozen=True):
     leader_stickiness: bool = True
     """Ignore vote requests for the shortest election timeout after hearing from a leader (dissertation 4.2.3)."""
     commit_only_current_term: bool = True
-    """Commit by counting replicas only entries of the current term (paper 5.4.2). Off, Figure 8 loses data."""
+    """A leader counts replicas only to commit entries of its own term (paper 5.4.2). If off, Figure 8 loses data."""
     no_op_on_election: bool = True
     """A new leader appends a no-op, which commits the entries of earlier terms and lets reads start (dissertation
     6.4)."""
     fast_backup: bool = True
-    """A rejected AppendEntries names the conflicting term, so that next_index skips all of it (paper 5.3). Off,
+    """A rejected AppendEntries names the conflicting term, so that next_index skips all of it (paper 5.3). If off,
     next_index goes back one entry at a time."""
     reads: Literal["read_index", "lease", "log", "local"] = "read_index"
     """How a Get is answered: after a round of heartbeats (`read_index`), by the leader's lease, as a command in the
@@ -39,7 +39,7 @@ class RaftSettings(Record, frozen=True):
     lease_clock: Literal["monotonic", "wall"] = "monotonic"
     """The clock that measures a lease. A wall clock that is set back revives a lease that has ended. For lessons."""
     heartbeat_channel: bool = False
-    """Send signs of life over a channel of their own, so that an entry that fills a link for longer than an election
+    """Send heartbeats over a separate channel, so that an entry that fills a link for longer than an election
     timeout does not unseat the leader."""
     max_batch: int = 64
     """Entries in one AppendEntries."""
@@ -65,5 +65,5 @@ class RaftSettings(Record, frozen=True):
     single_server_changes: bool = False
     """Add or remove one voter without a joint phase: any two majorities overlap then (dissertation 4.1)."""
     commit_before_change: bool = True
-    """A leader changes the voters only after it has committed an entry of its own term. Off, two single-server changes
-    of different leaders can lose committed entries (Ongaro on raft-dev, July 2015)."""
+    """A leader changes the voters only after it has committed an entry of its own term. If off, two single-server
+    changes of different leaders can lose committed entries (Ongaro on raft-dev, July 2015)."""

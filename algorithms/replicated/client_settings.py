@@ -22,10 +22,10 @@ class LogClientSettings(Record, frozen=True):
     backoff_longest: Microseconds = 30_000
     """The longest such pause. The range keeps clients from retrying all at once."""
     sessions: bool = True
-    """Retry a command under its first sequence number, so that it is applied once (dissertation 6.3). Off, servers
+    """Retry a command under its first sequence number, so that it is applied once (dissertation 6.3). If off, servers
     cannot tell a retry from a new command, and may apply it again."""
     refusals_are_final: bool = False
-    """Treat a try that was answered "not the leader" or "refused" as surely not done. This is safe only where links
-    never duplicate packets; fewer writes end with an unknown outcome then."""
+    """Assume that an attempt had no effect if the answer was "not the leader" or "refused". This is safe only where
+    links never duplicate packets; fewer writes end with an unknown outcome then."""
     stick_to: str | None = None
     """Ask only this server, even if it names another leader. For lessons."""

@@ -13,8 +13,8 @@ class RingSettings(Record, frozen=True):
     n: int = 3
     """Replicas of each key: the length of its preference list (Dynamo 4.3)."""
     r: int = 2
-    """Replicas that must answer a read (Dynamo 4.5). With R below W, a node that was cut off for two epochs of the ring
-    can still answer something old by itself."""
+    """Replicas that must answer a read (Dynamo 4.5). With R below W, a node that has missed two membership changes can
+    still serve a stale read."""
     w: int = 2
     """Replicas that must have a write on disk before it is acknowledged (Dynamo 4.5)."""
     virtual_nodes: int = 64
@@ -69,7 +69,7 @@ class RingSettings(Record, frozen=True):
     indirect_probes: int = 3
     """The number of those other nodes (SWIM's k)."""
     suspicion_time: Microseconds = 800_000
-    """How long a suspected node has to contradict before it counts as dead (SWIM 4.2)."""
+    """How long a suspected node has to show that it is alive before it counts as dead (SWIM 4.2)."""
     preloaded_keys: int = 0
     """The number of keys (k1, k2, ...) that are on their replicas' disks before the first boot."""
     placement: Literal["ring", "modulo"] = "ring"

@@ -17,7 +17,7 @@ class SynodSettings(Record, frozen=True):
     allow_broken_quorums: bool = False
     """Accept quorum sizes whose sum is too small. Two values can then be chosen. For lessons."""
     backoff: bool = True
-    """A proposer whose ballot was overtaken waits for a random time. Off, it retries at once, and two proposers can
+    """A proposer whose ballot was overtaken waits for a random time. If off, it retries at once, and two proposers can
     duel for ever (Paxos Made Simple 2.4)."""
     backoff_shortest: Microseconds = 20_000
     """The shortest such wait."""

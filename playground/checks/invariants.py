@@ -32,7 +32,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.wording import difference
 
 INVARIANTS = "lemmas"
-PROMISE = "every turn of a server kept the rules on which the proof of the algorithm rests"
+PROMISE = "no server ever violates a protocol invariant that the algorithm's proof relies on"
 
 WRITES = frozenset((Append, Save, Trim, Erase))
 TRIAL_BOOTS = 2

@@ -134,11 +134,11 @@ class Cluster:
         await self.host.until(condition, round(within * SECOND), what)
 
     async def spawn(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
-        """Start a task in the current life of `node`: a crash cancels it."""
+        """Start a task on `node`. A crash of the node cancels it."""
         await self.host.spawn(node, self._on(node, partial(task, *args)))
 
     async def install(self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
-        """Start a task in every life of `node`, as a server is started at each boot."""
+        """Start a task on `node` at every boot, like a server."""
         self.host.spawn_at_boot(node, self._on(node, partial(task, *args)))
         await trio.lowlevel.checkpoint()
 

@@ -135,7 +135,7 @@ _SELECTORS: tuple[Form, ...] = (
     Form(
         "leader",
         "leader(SERVICE)",
-        "the leader; of several, the newest. Any role without (SERVICE) means the first service that has it",
+        "the leader, or the newest of several; without (SERVICE), in the first service that has this role",
         "leader(raft)",
     ),
     Form("follower", "follower(SERVICE)", "a random follower", "follower(raft)"),
@@ -145,7 +145,12 @@ _SELECTORS: tuple[Form, ...] = (
     Form("minority", "minority", "the servers that `majority` in the same command leaves out", "minority"),
     Form("rest", "rest", "the servers that the command does not name", "rest"),
     Form("all", "all", "all servers", "all"),
-    Form("but", "NODE but NODE", "a selector that must not select the second node", "follower(raft) but n1"),
+    Form(
+        "but",
+        "NODE but NODE",
+        "a node that the first selector picks, other than the second node",
+        "follower(raft) but n1",
+    ),
     Form("any", "any NUMBER of NODE", "this many random nodes among all that a selector could select", "any 2 of rest"),
 )
 MOST_ARGUMENTS = 16
@@ -156,7 +161,7 @@ CAUSES = ("cut", "loss", "full queue", "dead")
 
 _QUESTIONS: tuple[Question, ...] = (
     Question("role", 1, 2, "role(NODE [, SERVICE])", "the role of the node", "role(n3) == follower"),
-    Question("term", 1, 2, "term(SERVICE | NODE)", "the current term; of a service, the newest", "term(raft) > 3"),
+    Question("term", 1, 2, "term(SERVICE | NODE)", "the current term; for a service, the highest", "term(raft) > 3"),
     Question("up", 1, 1, "up(NODE)", "whether the node is up", "not up(n3)"),
     Question("paused", 1, 1, "paused(NODE)", "whether the node is paused", "paused(n3)"),
     Question(

@@ -243,7 +243,9 @@ FORMS = Forms(
         Form("observing", "observing(SERVICE)", "a random observer", "observing(keeper)"),
         Form("read_only", "read_only(SERVICE)", "a random server in read-only mode", "read_only(keeper)"),
         Form("lock-holder", "lock-holder(PATH)", "the client whose znode is first in the lock", "lock-holder(/l)"),
-        Form("znode-owner", "znode-owner(PATH)", "the client whose session owns the ephemeral", "znode-owner(/a)"),
+        Form(
+            "znode-owner", "znode-owner(PATH)", "the client whose session owns the ephemeral znode", "znode-owner(/a)"
+        ),
         Form("server-of", "server-of(CLIENT)", "the server that the client is connected to", "server-of(c1)"),
     ),
     questions=(
@@ -279,7 +281,7 @@ FORMS = Forms(
             1,
             1,
             "reign(SERVICE | NODE)",
-            "the current epoch of Zab; of a service, the newest",
+            "the current epoch of Zab; for a service, the highest",
             "reign(keeper) == 2",
         ),
         Question("sessions", 1, 1, "sessions(SERVICE | NODE)", "the number of sessions", "sessions(keeper) == 3"),

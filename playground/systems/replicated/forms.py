@@ -38,7 +38,7 @@ FORMS = Forms(
             1,
             2,
             "commit(SERVICE | NODE)",
-            "the commit index; of a service, the highest",
+            "the commit index; for a service, the highest",
             "commit(raft) >= 10",
         ),
         Question(

@@ -74,7 +74,7 @@ FORMS = Forms(
             1,
             1,
             "epoch(SERVICE | NODE)",
-            "the epoch of the ring; of a service, the newest",
+            "the epoch of the ring; for a service, the highest",
             "epoch(ring) == 3",
         ),
         Question(

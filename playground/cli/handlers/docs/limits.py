@@ -68,8 +68,10 @@ def _of_real_clients(served: Limits) -> Iterator[Limit]:
     slowed = f"slowed to {size(served.ration)} a second"
     yield Limit("connections of real clients", f"{served.connections}", "A new one is closed.")
     unread = f"{size(served.unsent)}, or {served.patience:g} s"
-    yield Limit("replies that a real client does not read", unread, "The client is cut off.")
-    yield Limit("the buffers of all connections", size(served.memory), "The largest is cut off.")
+    yield Limit("replies that a real client does not read", unread, "The client is disconnected.")
+    yield Limit(
+        "the buffers of all connections", size(served.memory), "The connection with the largest buffer is closed."
+    )
     yield Limit("all that one connection has sent", size(served.allowance), f"That connection is {slowed}.")
     closed = f"Every connection is {slowed}. At {size(served.run)} the ports close."
     yield Limit("the stores, history and recording of a served run", size(served.run // 2), closed)

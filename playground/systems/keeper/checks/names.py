@@ -28,7 +28,7 @@ READ_ONLY = "read-only-clients"
 
 PROMISES = {
     TOTAL_ORDER: "all servers delivered the same transactions in the same order, without gaps",
-    PRIMARY_ORDER: "every transaction fitted the tree to which it was applied",
+    PRIMARY_ORDER: "every transaction was valid for the tree to which it was applied",
     ZXIDS: "no zxid was used twice, and no server restarted with an older epoch than it had acknowledged",
     LEADERS: "no epoch had two established leaders",
     DURABLE: "every committed transaction was on the disks of a quorum",

@@ -38,13 +38,13 @@ PROMISES = {
     ACKNOWLEDGED_WRITES: "with R + W > N, an acknowledged write is there in the end, or a write that replaced it is",
     FRESH_READS: "with R + W > N, a read that begins after an acknowledgement returns that write or a later one",
     MONOTONIC_READS: "with strict quorums and `blocking_read_repair`, no client reads an older value after a newer one",
-    DISTINCT_REPLICAS: "R or W different replicas confirm each ok, or stand-ins that each keep a hint for one",
+    DISTINCT_REPLICAS: "each success is confirmed by R or W different replicas, or by nodes with hints for them",
     NO_RESURRECTION: "a value that an acknowledged write or delete has replaced never comes back",
     REPLICAS_PLACED: "in the end each key is on its N nodes and no other, in different zones if there are enough",
     REPLICAS_CONVERGE: "within 10 s after everything has healed, the replicas of each key are equal",
-    ONE_OWNER: "each epoch of the ring has one table, so each range has one owner",
+    ONE_OWNER: "each epoch of the ring has one member list, so each range has one owner",
     DURABLE_COPIES: "an acknowledged write always has a durable copy on some disk",
-    LEAST_MOVED: "a change of members moves at most a tenth and one chunk more than necessary",
+    LEAST_MOVED: "a membership change moves at most the necessary data, plus 10% and one chunk",
 }
 NAMES = tuple(PROMISES)
 """The checks, in the order of a report."""
