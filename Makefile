@@ -9,7 +9,10 @@ INSTALL := $(BIN)/python -m pip install --quiet --constraint constraints.txt --e
 
 # A process that runs out of tests takes some from another. Neighbours mostly stay together, and share what they cache.
 PYTEST := -m pytest --numprocesses auto --dist worksteal
-UNIT_TESTS := tests/algorithms tests/nodes tests/playground/io tests/playground/session
+# These files play whole clusters under many random schedules, so `make quick` leaves them to `make test`.
+SEARCHES := *_safety *_liveness *_planted_bugs *_worlds *_in_the_world */test_showcase
+UNIT_TESTS := tests/algorithms tests/nodes tests/playground/io tests/playground/session \
+  $(foreach name,$(SEARCHES),--ignore-glob='$(name).py')
 
 # pytest with these arguments. mypy uses only one core, so it runs meanwhile and has the last word.
 types_and_tests = mkdir -p build; $(BIN)/mypy > build/mypy.txt 2>&1 & mypy=$$!; \
