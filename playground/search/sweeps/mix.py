@@ -115,9 +115,12 @@ class Mix:
         share.turns = share.turns * MEMORY + max(1, reach.turns)
 
     def _choose(self) -> str:
-        """The profile that is furthest behind its share of the work (stride scheduling)."""
+        """The profile that is furthest behind its share of the work (stride scheduling).
+
+        At first the shortest runs win the tie, because most bugs show in whichever run comes first.
+        """
         shares = self._shares.values()
-        profile, share = min(self._shares.items(), key=lambda each: each[1].used)
+        profile, share = min(self._shares.items(), key=lambda each: (each[1].used, each[1].duration))
         is_measured = all(each.runs for each in shares)
         costs = [each.turns / each.runs if is_measured else each.duration for each in shares]
         cost = (share.turns / share.runs if is_measured else share.duration) * len(costs) / sum(costs)
