@@ -187,7 +187,7 @@ def test_a_mistake_is_reported_with_its_line_and_what_may_have_been_meant(old: s
 
 
 def test_a_storm_of_nothing_is_a_mistake() -> None:
-    assert "nothing is left" in told(
+    assert "leaves no kind of fault" in told(
         'title = "calm"\n[chaos]\nonly = ["kill"]\nwithout = ["kill"]\n',
     )
 
