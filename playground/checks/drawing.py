@@ -181,9 +181,9 @@ def _bar(operation: Operation, ticks: dict[int, int], width: int) -> str:
 
 def _reasons(witness: Witness) -> list[str]:
     last, key = witness.last, "the register" if witness.key == NO_KEY else value_text(witness.key)
-    possible = f"can only have been {either(witness.possible)}" if witness.possible else "can have had no value"
+    possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
     alone = "this operation" if len(witness.operations) == 1 else "these operations"
-    lines = [f"According to {alone} alone, {key} {possible} while the {words(last)} of line {last.began} ran."]
+    lines = [f"According to {alone} alone, {key} {possible} during the {brief(last.f)} of line {last.began}."]
     if witness.since:
         lines.append(f"The put of line {witness.since} overwrote all that had ended before it.")
     shortest = (

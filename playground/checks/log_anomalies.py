@@ -208,14 +208,16 @@ class _Search:
         if last is None or poll.fresh:
             return
         if poll.offset <= last:
-            sentence = f"the consumer went back from {last} to {_at(poll.partition, poll.offset)}"
+            sentence = f"the consumer went back from offset {last} to {_at(poll.partition, poll.offset)}"
             self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at)
             return
         if poll.partition in self.known.compacted or not self._is_comparable(poll.partition, poll.offset, poll.value):
             return
         expected = self.next.get(poll.partition, {}).get(last, poll.offset)
         if expected < poll.offset:
-            sentence = f"the consumer went from {last} to {_at(poll.partition, poll.offset)} and skipped {expected}"
+            sentence = (
+                f"the consumer went from offset {last} to {_at(poll.partition, poll.offset)} and skipped {expected}"
+            )
             self.findings.add(NONMONOTONIC_POLL, sentence, (poll.process,), at=poll.at)
 
     def _is_comparable(self, partition: Partition, offset: int, value: str) -> bool:
@@ -292,4 +294,4 @@ class _Search:
 
 
 def _at(partition: Partition, offset: int) -> str:
-    return f"{partition}@{offset}" if offset >= 0 else partition
+    return f"offset {offset} of {partition}" if offset >= 0 else partition

@@ -16,6 +16,7 @@ from playground.checks.model import value_text
 from playground.checks.search import never
 from playground.checks.witness import Witness
 from playground.io.escaping import visible, visible_sentence
+from playground.io.wording import listed
 
 LINEARIZABLE = "linearizable"
 MOST = 3
@@ -58,6 +59,16 @@ class Finding(Record, frozen=True):
         when = f"{self.at / 1e6:.3f} s" if self.at is not None else ""
         where = ", ".join(filter(None, (when, *self.nodes)))
         return f"{where}{': ' if where else ''}{self.sentence}{'; cause: ' if self.cause else ''}{self.cause}"
+
+    @property
+    def in_words(self) -> str:
+        """The finding in one line for people; programs get `str`. It lists the nodes only if the sentence has none."""
+        named = any(node in self.sentence for node in self.nodes)
+        when = f"at {self.at / 1e6:.3f} s" if self.at is not None else ""
+        where = f"on {listed(self.nodes)}" if self.nodes and not named else ""
+        opening = " ".join(filter(None, (when, where)))
+        cause = f"; cause: {self.cause}" if self.cause else ""
+        return f"{opening}{', ' if opening else ''}{self.sentence}{cause}"
 
 
 class CheckResult(Record, frozen=True):
@@ -118,12 +129,16 @@ def _misplaced(witness: Witness) -> Finding:
     """The operation that cannot be placed, with the clients whose operations prove it and the server that answered."""
     last = witness.last
     clients = dict.fromkeys(str(each.process).partition("/")[0] for each in witness.operations)
-    possible = f"could only have been {either(witness.possible)}" if witness.possible else "had no possible value"
+    possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
     server = dict(last.details).get("node")
-    client, key, through = str(last.process).partition("/")[0], short(witness.key), f" through {server}" * bool(server)
+    client, key, through = (
+        str(last.process).partition("/")[0],
+        short(witness.key),
+        f" (answered by {server})" * bool(server),
+    )
     if last.f == "get":
-        sentence = f"{client} read {short(last.result)} from key {key}{through}, but the value {possible}"
+        sentence = f"{client} read {short(last.result)} from key {key}{through}, but at that time the key {possible}"
     else:
-        sentence = f"{client}'s operation on key {key}{through} ({words(last)}) is impossible: the value {possible}"
+        sentence = f"{client}'s `{words(last)}` on key {key}{through} is impossible: at that time the key {possible}"
     nodes = (*clients, str(server)) if server else tuple(clients)
     return Finding(sentence, last.ended_at, nodes, evidence=tuple(witness.operations))

@@ -44,7 +44,10 @@ class Suite(NamedTuple):
 def complaint_of(check: CheckResult) -> str:
     """What a check has found, in one line: its first finding in place of a drawing."""
     first, _, drawing = check.detail.partition("\n")
-    return f"{check.name}: {check.findings[0] if drawing and check.findings else first}"
+    if check.findings:
+        finding = check.findings[0]
+        first = finding.in_words if drawing else first.replace(str(finding), finding.in_words, 1)
+    return f"{check.name}: {first}"
 
 
 def suite_of(result: RunResult, seconds: float) -> Suite:

@@ -21,7 +21,7 @@ FAULTS = Sentences(
         ("as quick as usual", "@ run[s] at normal speed again."),
         (
             "when it {sends} {AppendEntries}: {n1 killed}",
-            "A trigger is set on @. When [it|one of them] {sends} {AppendEntries}, {n1 killed}.",
+            "A trigger is set: when [|one of ]@ {sends} {AppendEntries}, {n1 killed}.",
         ),
         (
             "calm: links, disks, clocks and nodes are well",
@@ -36,10 +36,13 @@ FAULTS = Sentences(
         ("clock drifts by +{200} ppm", "The clock[|s] of @ run[s] fast by {200} parts per million."),
         ("clock drifts by -{200} ppm", "The clock[|s] of @ run[s] slow by {200} parts per million."),
         ("clock drifts by +0 ppm", "The clock[|s] of @ stop[s] drifting."),
-        ("{raft}: timer {election} runs out early", "The {election} timer of {raft} on @ is fired early."),
+        (
+            "{raft}: timer {election} runs out early",
+            "The {election} timer on @ is made to fire early (service {raft}).",
+        ),
         (
             "{raft}: timer {election} runs out {50 ms} later",
-            "The {election} timer of {raft} on @ is postponed by {50 ms}.",
+            "The {election} timer on @ is postponed by {50 ms} (service {raft}).",
         ),
         # Disks
         ("disk slow: {80 ms} a sync", "The disk[|s] of @ slow[s] down to {80 ms} for each sync."),
@@ -59,9 +62,16 @@ FAULTS = Sentences(
         ("disk is well again", "The disk[|s] of @ work[s] normally again."),
         ("disk wiped", "The disk[|s] of @ [is|are] wiped."),
         # The network
-        ("partitioned: {n1 n2}", "The network is partitioned: one side has {n1 n2}."),
+        ("partitioned: {n1 n2}", "The partition has only one group ({n1 n2}), so it separates no nodes."),
         ("partitioned: {n1 n2} | {n3 n4}", "The network is partitioned: one side has {n1 n2}, the other {n3 n4}."),
-        ("partitioned: {left} | {middle} | {right}", "The network is partitioned into {left} | {middle} | {right}."),
+        (
+            "partitioned: {n1 n2} | {n3 n4} | {n6 n7}",
+            "The network is partitioned into three groups: ({n1 n2}), ({n3 n4}) and ({n6 n7}).",
+        ),
+        (
+            "partitioned: {n1,n2} | {n3,n4} | {n6,n7} | {n8,n9}",
+            "The network is partitioned into these groups: {n1,n2} | {n3,n4} | {n6,n7} | {n8,n9}.",
+        ),
         ("every link is healed", "All links are healed."),
         ("mute: it hears, and nothing that it sends arrives", "@ can receive messages but no longer send any."),
         ("deaf: it sends, and nothing arrives", "@ can send messages but no longer receive any."),
@@ -89,9 +99,9 @@ FAULTS = Sentences(
     ),
     phrases=(
         ("{n1} ⇄ {n2}", "between {n1} and {n2}"),
-        ("{n1} ⇄ {n2 n3}", "between {n1} and each of {n2 n3}"),
+        ("{n1} ⇄ {n2 n3}", "between {n1} and the nodes {n2 n3}"),
         ("{n1 n2} → {n3 n4}", "from {n1 n2} to {n3 n4}"),
-        ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2} and {n3 → n4}"),
+        ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2} as well as {n3 → n4}"),
         ("{n1} killed", "{n1} will be killed"),
         ("{n1} restarted", "{n1} will restart"),
         ("{n1} process paused", "{n1} will be paused"),
@@ -160,7 +170,7 @@ GATEWAYS = Sentences(
             "@ close[s] connection {1}: {n1 has not answered Fetch}.",
         ),
         ("delays a reply to {app} by {2s}", "@ delay[s] a reply to {app} by {2s}."),
-        ("cuts a reply to {app} short", "@ cut[s] a reply to {app} short."),
-        ("resets connection {1} of {app}", "@ reset[s] connection {1} of {app}."),
+        ("cuts a reply to {app} short", "@ send[s] only part of a reply to {app}."),
+        ("resets connection {1} of {app}", "@ reset[s] connection {1}, which belongs to the client {app}."),
     ),
 )

@@ -8,7 +8,7 @@ BALANCER = Sentences(
     events=(
         (
             "sends {k1} to {n2}, which owes it {3 answers}",
-            "@ send[s] the request for {k1} to {n2}, which has {3 answers} outstanding.",
+            "@ send[s] the request for {k1} to {n2}, from which [it is|they are] still awaiting {3 answers}.",
         ),
         ("retries {k1}: {n2 is busy}", "@ [retries|retry] the request for {k1}: {n2 is busy}."),
         (

@@ -123,7 +123,7 @@ def _lines(facts: BrokerFacts, names: tuple[str, ...], now: int) -> tuple[str, .
 def _topic_in_brief(topic: TopicFacts) -> str:
     offline = f", and {topic.offline} offline at the end" if topic.offline else ""
     return (
-        f"topic {topic.topic}: {_count(topic.acknowledged, 'record')} acknowledged, {topic.records:,} in the log; "
+        f"topic {topic.topic} acknowledged {_count(topic.acknowledged, 'record')} and holds {topic.records:,}; "
         f"{_count(topic.partitions, 'partition')} with {_count(topic.leader_changes, 'leader change')}{offline}"
     )
 

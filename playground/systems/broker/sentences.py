@@ -39,15 +39,16 @@ BROKER = Sentences(
         ),
         (
             "{orders-0}: elects {n2}, an eligible leader that has every committed record",
-            "@ elect[s] {n2} for {orders-0}: {n2} is eligible, as it has every committed record.",
+            "@ elect[s] {n2} as the leader of {orders-0}: {n2} is an eligible leader replica and has every committed "
+            "record.",
         ),
         (
             "{orders-0}: elects {n2}, its last known leader",
-            "@ elect[s] {n2} for {orders-0}, because {n2} was its last known leader.",
+            "@ elect[s] {n2} as the leader of {orders-0}, because {n2} was the last known leader.",
         ),
         (
             "{orders-0}: unclean election of {n2}, the records that it lacks are lost",
-            "@ elect[s] {n2} for {orders-0} in an unclean election. Records that {n2} lacks are lost.",
+            "@ elect[s] {n2} as the leader of {orders-0} in an unclean election. Records that {n2} lacks are lost.",
         ),
         (
             "creates {orders} with {6} partitions of {3} replicas",
@@ -70,7 +71,8 @@ BROKER = Sentences(
         ("is unfenced", "@ [is|are] unfenced."),
         (
             "begins a controlled shutdown: the controller is to move the partitions it leads",
-            "@ begin[s] a controlled shutdown and ask[s] the controller to move [its|their] leaderships.",
+            "@ begin[s] a controlled shutdown and ask[s] the controller to elect new leaders for [its|their] "
+            "partitions.",
         ),
         (
             "leads nothing any more and stops; restart the node to bring it back",
@@ -145,7 +147,7 @@ BROKER = Sentences(
         # Consumer groups
         (
             "coordinates {g1 g2}, as leader of {__consumer_offsets-3} in epoch {2}",
-            "@ become[s] the group coordinator for {g1 g2}, as the leader of {__consumer_offsets-3}.",
+            "@ now lead[s] {__consumer_offsets-3}, and so become[s] the group coordinator for {g1 g2}.",
         ),
         ("group {billing} rebalances: {c1 joins}", "@ start[s] a rebalance of group {billing}: {c1 joins}."),
         (
@@ -160,10 +162,14 @@ BROKER = Sentences(
             "group {billing} removes {c1}, which has not joined in time",
             "@ remove[s] {c1} from group {billing}: {c1} did not rejoin in time.",
         ),
-        ("group {billing} waits for its static members", "@ wait[s] for the static members of group {billing}."),
+        (
+            "group {billing} waits for its static members",
+            "@ wait[s] for the static members of group {billing} to rejoin.",
+        ),
         (
             "group {billing}: {host-a} is back as {c1-2}, its old member id is fenced",
-            "@ readmit[s] the static member {host-a} to group {billing} as {c1-2} and fence[s] its old member id.",
+            "@ readmit[s] the static member {host-a} to group {billing}. The new member id is {c1-2}, and the old "
+            "one is fenced.",
         ),
         ("group {billing} is empty", "@ mark[s] group {billing} as empty."),
         (
@@ -172,11 +178,12 @@ BROKER = Sentences(
         ),
         (
             "group {billing} commits the offsets of producer {7}, epoch {1}",
-            "@ commit[s] the offsets of group {billing} from the transaction of producer {7} (epoch {1}).",
+            "@ commit[s] the offsets that producer {7} (epoch {1}) sent for group {billing} in its transaction.",
         ),
         (
             "group {billing} drops the offsets of producer {7}, epoch {1}",
-            "@ discard[s] the offsets of group {billing} from the aborted transaction of producer {7} (epoch {1}).",
+            "@ discard[s] the offsets that producer {7} (epoch {1}) sent for group {billing}: the transaction was "
+            "aborted.",
         ),
         (
             "group {billing} forgets its offsets of {orders}, which was deleted",
@@ -191,27 +198,28 @@ BROKER = Sentences(
         # Transactions
         (
             "{c1} is {app} now: producer {7}, epoch {1}",
-            "@ give[s] {c1} the transactional id {app}, as producer {7} with epoch {1}.",
+            '@ assign[s] producer id {7} and epoch {1} to {c1} (transactional id "{app}").',
         ),
         (
             "commits the transaction of {app} on {orders-0 orders-1}",
-            "@ commit[s] the transaction of {app} on {orders-0 orders-1}.",
+            '@ commit[s] a transaction on {orders-0 orders-1} (transactional id "{app}").',
         ),
         (
             "aborts the transaction of {app} on {orders-0 orders-1}",
-            "@ abort[s] the transaction of {app} on {orders-0 orders-1}.",
+            '@ abort[s] a transaction on {orders-0 orders-1} (transactional id "{app}").',
         ),
         (
             "aborts the transaction of {app}, which has exceeded its timeout",
-            "@ abort[s] the transaction of {app}, which has timed out.",
+            '@ abort[s] a transaction that has timed out (transactional id "{app}").',
         ),
         (
             "aborts the open transaction of {app}, which {c2} takes over",
-            "@ abort[s] the open transaction of {app}, because {c2} takes over that transactional id.",
+            '@ abort[s] an open transaction, because {c2} takes over the transactional id "{app}".',
         ),
         (
             "refuses {c1}, producer {7} epoch {1} of {app}: {the transaction must be aborted}",
-            "@ reject[s] a request of {c1} for {app} (producer {7}, epoch {1}): {the transaction must be aborted}.",
+            '@ reject[s] a request from {c1} (transactional id "{app}", producer {7}, epoch {1}): '
+            "{the transaction must be aborted}.",
         ),
         # Clients
         (
@@ -232,7 +240,7 @@ BROKER = Sentences(
         ),
         (
             "aborted transaction of {2} records failed: {the transaction must be aborted}",
-            "@ fail[s] to run a transaction of {2} record(s) that was meant to abort: "
+            "@ planned to abort a transaction of {2} record(s), but the transaction fails with an error: "
             "{the transaction must be aborted}.",
         ),
         (
@@ -245,7 +253,8 @@ BROKER = Sentences(
         ),
         (
             "{app} is fenced: {a newer producer with the same transactional.id has taken over}",
-            "@ [is|are] fenced as {app}: {a newer producer with the same transactional.id has taken over}.",
+            '@ [is|are] fenced (transactional id "{app}"): '
+            "{a newer producer with the same transactional.id has taken over}.",
         ),
         (
             "begins a new epoch: the old one has a gap in its sequences",

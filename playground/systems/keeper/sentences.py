@@ -11,17 +11,17 @@ KEEPER = Sentences(
         # Election and discovery
         (
             "votes for {n3} in round {2}: its history ends at {0x1_0000000c}, epoch {1}",
-            "@ vote[s] for {n3} in round {2}: {n3}'s history ends at zxid {0x1_0000000c} in epoch {1}.",
+            "@ vote[s] for {n3} in round {2}. {n3}'s last zxid is {0x1_0000000c}, and its epoch is {1}.",
         ),
         (
             "is elected in round {2}: asks a quorum for its epochs",
-            "@ [is|are] elected in round {2} and wait[s] for a quorum to report its epochs.",
+            "@ [is|are] elected in round {2} and wait[s] for a quorum of servers to report their accepted epochs.",
         ),
         ("follows {n3}, elected in round {2}", "@ follow[s] {n3}, which was elected in round {2}."),
         ("proposes epoch {2}", "@ propose[s] epoch {2}."),
         (
             "a quorum has promised epoch {2}: it begins with the history up to {0x1_0000000c}",
-            "@ [has|have] a quorum for epoch {2}, which starts from the history up to zxid {0x1_0000000c}.",
+            "A quorum has accepted epoch {2} from @. The epoch's initial history ends at zxid {0x1_0000000c}.",
         ),
         (
             "is established: epoch {2} begins, committed up to {0x1_0000000c}",
@@ -33,11 +33,11 @@ KEEPER = Sentences(
         # Synchronisation
         (
             "sends {n2} a DIFF after {0x1_0000000c}: {3} transactions",
-            "@ send[s] {n2} {3} missing transaction(s) after zxid {0x1_0000000c} (DIFF).",
+            "@ send[s] {n2} the {3} transaction(s) after zxid {0x1_0000000c} (DIFF).",
         ),
         (
             "sends {n2} a DIFF after {0x1_0000000c}: 0 transactions",
-            "@ tell[s] {n2} that it lacks nothing after zxid {0x1_0000000c} (an empty DIFF).",
+            "@ send[s] {n2} an empty DIFF: there are no transactions after zxid {0x1_0000000c}.",
         ),
         (
             "{n2} is at {0x1_0000000f}, which is not in our history: TRUNC to {0x1_0000000c}",
@@ -60,7 +60,7 @@ KEEPER = Sentences(
         ("{n2} is synchronised: UPTODATE", "@ tell[s] {n2} that it is up to date and may serve clients."),
         (
             "is synchronised with {n3}, committed up to {0x1_0000000c}",
-            "@ [is|are] in sync with {n3}, committed up to zxid {0x1_0000000c}.",
+            "@ [is|are] in sync with {n3} and [has|have] committed everything up to zxid {0x1_0000000c}.",
         ),
         (
             "takes a snapshot at {0x1_0000000c}; its log now begins at {0x1_00000009}",
@@ -73,7 +73,8 @@ KEEPER = Sentences(
         # Sessions
         (
             "refuses {c1}: {n1} has applied {0x1_00000009}, and the client has seen {0x1_0000000c}",
-            "@ refuse[s] {c1}, which has seen zxid {0x1_0000000c}: {n1} has only reached {0x1_00000009}.",
+            "@ refuse[s] {c1}'s connection: {c1} has seen zxid {0x1_0000000c}, but the server has only applied "
+            "{0x1_00000009}.",
         ),
         (
             "the session {0x7} has moved from {n1} to {n2}",
@@ -106,17 +107,21 @@ KEEPER = Sentences(
         # Recipes
         (
             "has {/lock}: its znode {lock-0000000003} is {the lowest}, token {0x10000000c}",
-            "@ acquire[s] {/lock} with fencing token {0x10000000c}: the znode {lock-0000000003} is {the lowest}.",
+            "@ acquire[s] {/lock} with fencing token {0x10000000c}: the sequence number of [its|their] znode "
+            "{lock-0000000003} is {the lowest}.",
         ),
         ("loses the {lock} {/lock} with its session", "@ lose[s] the {lock} {/lock}, because the session has ended."),
         (
             "does not know whether it has a znode under {/lock}: creates another one",
             "@ cannot tell whether [its|their] znode under {/lock} was created, and create[s] another.",
         ),
-        ("finds its own znode {lock-0000000003} again", "@ find[s] [its|their] own znode {lock-0000000003} again."),
+        (
+            "finds its own znode {lock-0000000003} again",
+            "@ got no reply to a create request, but find[s] that [its|their] znode {lock-0000000003} was created.",
+        ),
         (
             "replaces {/group/c1} of its former session",
-            "@ replace[s] {/group/c1}, which an earlier session left behind.",
+            "@ delete[s] and recreate[s] the znode {/group/c1}, which [its|their] earlier session left behind.",
         ),
         (
             "{printer} rejects {c1}'s write: its token is older than one that it has seen",
@@ -124,10 +129,10 @@ KEEPER = Sentences(
         ),
     ),
     phrases=(
-        ("it is silent", "that server has gone silent"),
+        ("it is silent", "no messages arrive from it any more"),
         ("it does not answer", "that server does not answer"),
         ("it is read-only, and {n2} has a quorum", "that server is read-only, and {n2} has a quorum"),
-        ("it was asked to connect elsewhere", "a command asked for another server"),
+        ("it was asked to connect elsewhere", "a command told the client to reconnect"),
         ("{n1} says quorum", "{n1} has no quorum"),
         ("{n1} says quorum is back", "{n1} has a quorum again and leaves read-only mode"),
         ("{n1} says it shuts down", "{n1} is shutting down"),
@@ -142,7 +147,7 @@ KEEPER = Sentences(
         ),
         (
             "its epoch {2} is older than {3}, which is accepted",
-            "that leader's epoch {2} is older than the accepted epoch {3}",
+            "the proposed epoch {2} is older than epoch {3}, which is already accepted",
         ),
         (
             "it cannot truncate its log to {0x1_0000000c} and needs a snapshot",

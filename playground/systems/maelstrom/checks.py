@@ -85,8 +85,8 @@ class Conduct:
         if status.last_applied is not None and status.store is not None:
             other, store = self._stores.setdefault(status.last_applied, (node, status.store))
             if store != status.store:
-                stores = f"{other} had {brief(encode(store))}, and {node} has {brief(encode(status.store))}"
-                self._findings.add(SAME_STORE, f"after entry {status.last_applied}, {stores}", (other, node))
+                stores = f"{other} had {brief(encode(store))}, but {node} had {brief(encode(status.store))}"
+                self._findings.add(SAME_STORE, f"after applying entry {status.last_applied}, {stores}", (other, node))
 
     @property
     def violations(self) -> tuple[str, ...]:

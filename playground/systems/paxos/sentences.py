@@ -11,23 +11,24 @@ PAXOS = Sentences(
         # Phase 1
         (
             "its timer ran out: asks who misses a leader as well",
-            "@ time[s] out and ask[s] whether the others have lost the leader too.",
+            "@ time[s] out and ask[s] the others whether they have also stopped hearing from the leader.",
         ),
         (
             "hears no leader, and is no acceptor: asks whether that is still so",
-            "@ hear[s] from no leader and ask[s] whether [it is|they are] still outside the set of acceptors.",
+            "@ hear[s] from no leader and ask[s] whether [it has|they have] been made [an acceptor|acceptors] in the "
+            "meantime.",
         ),
         (
             "advises {n2} to make no new ballot: it hears {n1}",
-            "@ advise[s] {n2} against a new ballot: {n1} is still the leader.",
+            "@ tell[s] {n2} not to start a ballot: {n1} is still the leader.",
         ),
         (
             "advises {n2} to make no new ballot: it hears a leader",
-            "@ advise[s] {n2} against a new ballot: a leader may still be active.",
+            "@ tell[s] {n2} not to start a ballot: a leader may still be active.",
         ),
         (
             "advises {n2} to make no new ballot: it has just promised {2.n1}",
-            "@ advise[s] {n2} against a new ballot, having just promised ballot {2.n1}.",
+            "@ tell[s] {n2} not to start a ballot: [it has|they have] just promised ballot {2.n1}.",
         ),
         (
             "prepares ballot {2.n1} for all slots from {12} on",
@@ -43,11 +44,12 @@ PAXOS = Sentences(
         ),
         (
             "ignores {n1}'s ballot {2.n1}: it was wiped, and knows nothing of these slots",
-            "@ ignore[s] {n1}'s ballot {2.n1}, having lost these slots in a disk wipe.",
+            "@ ignore[s] {n1}'s ballot {2.n1}: after a disk wipe, [it does|they do] not know what [it|they] accepted "
+            "before.",
         ),
         (
             "ignores {n1}'s ballot {2.n1}: it has just heard {n2}",
-            "@ ignore[s] {n1}'s ballot {2.n1}, having just heard from the leader {n2}.",
+            "@ ignore[s] {n1}'s ballot {2.n1}, because the leader {n2} is still active.",
         ),
         (
             "leads in ballot {2.n1}: {3} have promised it, for all slots",
@@ -66,7 +68,7 @@ PAXOS = Sentences(
         # Phase 2
         (
             "proposes again what it has found in {slots 9-12}",
-            "@ propose[s] again the values that acceptors reported for {slots 9-12}.",
+            "@ re-propose[s] the values that acceptors reported for {slots 9-12}.",
         ),
         (
             "nothing was reported for {10, 11}: no-ops fill the holes",
@@ -78,15 +80,16 @@ PAXOS = Sentences(
         ),
         (
             "{n1} proposes in this server's own ballot {2.n2}: a disk was lost",
-            "@ see[s] {n1} propose in [its|their] own ballot {2.n2}, so some server has lost its disk.",
+            "@ receive[s] a proposal from {n1} in ballot {2.n2}, which is not {n1}'s ballot. Some server must have "
+            "lost its disk.",
         ),
         (
             "{no-op} is chosen in slot {12}, not {Write}!",
-            '@ [is|are] sent "{Write}" for slot {12}, where "{no-op}" is already chosen.',
+            '@ receive[s] the proposal "{Write}" for slot {12}, although "{no-op}" is already chosen.',
         ),
         (
             "slot {12} is chosen, and waits for slot {11}",
-            "@ cannot apply the chosen slot {12} until slot {11} is chosen too.",
+            "@ know[s] that slot {12} is chosen, but cannot apply it until slot {11} is chosen too.",
         ),
         (
             "commit index -> {12}: a quorum has accepted it, on disk",
@@ -114,18 +117,18 @@ PAXOS = Sentences(
         ),
         (
             "sends {n2} the snapshot up to {12}: it needs slot {3}, the log begins at {9}",
-            "@ send[s] {n2} a snapshot up to slot {12}: {n2} needs slot {3}, but the log starts at {9}.",
+            "@ send[s] {n2} a snapshot up to slot {12}: {n2} needs slot {3}, but the sender's log starts at {9}.",
         ),
         ("begins to receive {n1}'s snapshot up to slot {12}", "@ start[s] to receive {n1}'s snapshot up to slot {12}."),
         ("installs the snapshot up to slot {12}", "@ install[s] the snapshot up to slot {12}."),
         # Reconfiguration
         (
             "refuses to make {n1 n2} the acceptors: {at least one server must be an acceptor}",
-            "@ refuse[s] to make {n1 n2} the acceptors: {at least one server must be an acceptor}.",
+            "@ refuse[s] to change the acceptors to {n1 n2}: {at least one server must be an acceptor}.",
         ),
         (
             "does not make {n1 n2} the acceptors yet: {another change is under way}",
-            "@ postpone[s] making {n1 n2} the acceptors: {another change is under way}.",
+            "@ postpone[s] the reconfiguration to {n1 n2}: {another change is under way}.",
         ),
         (
             "{n3 n4} must learn what is chosen before they count",
@@ -133,7 +136,7 @@ PAXOS = Sentences(
         ),
         (
             "gives up making {n1 n2} the acceptors: {n2 could not be reached}",
-            "@ give[s] up making {n1 n2} the acceptors: {n2 could not be reached}.",
+            "@ abandon[s] the reconfiguration to {n1 n2}: {n2 could not be reached}.",
         ),
         (
             "proposes acceptors {n1 n2} in slot {12}, to count from {20}",
@@ -141,7 +144,7 @@ PAXOS = Sentences(
         ),
         (
             "acceptors {n1 n2} is chosen in slot {12}: it counts from slot {20} on",
-            "@ learn[s] that slot {12} makes {n1 n2} the acceptors from slot {20} on.",
+            "@ learn[s] that a new configuration is chosen in slot {12}: from slot {20} on, the acceptors are {n1 n2}.",
         ),
         (
             "fills {slots 13-19} with no-ops, so that the configuration may count",
@@ -161,7 +164,7 @@ PAXOS = Sentences(
     phrases=(
         ("{n2} prepares {3.n2}", "{n2} has started the higher ballot {3.n2}"),
         ("too few have promised in time", "too few acceptors promised in time"),
-        ("makes a higher ballot", "[it starts|they start] a higher one"),
+        ("makes a higher ballot", "[it starts|they start] a higher ballot"),
         (
             "it has heard {2} for an election timeout, and a quorum of phase 2 is {3}",
             "[it|they] heard from {2} acceptor(s) within an election timeout, and a quorum is {3}",

@@ -114,7 +114,7 @@ class PrimaryBackupChecker:
         elif not machine.is_primary:
             self._reigns.pop(turn.node, None)
             if not self._is_made_from(now, before):
-                whose = f"replaced its state with that of {now[1]}" if now[1] else "restarted with an empty disk"
+                whose = f"replaced its own state with {now[1]}'s" if now[1] else "restarted with an empty disk"
                 self._find_lost(f"{turn.node} {whose}")
         elif isinstance(turn.event, Received) and isinstance(turn.event.message, ClientRequest):
             self._applied(turn.event.message, now)
@@ -175,7 +175,7 @@ class PrimaryBackupChecker:
             write = self._writes[identity]
             if not any(self._is_made_from(state, place) for state in states for place in write.places):
                 del self._acknowledged[identity]
-                sentence = f"{server} acknowledged {write.words} to {client}, and no server has it any more"
+                sentence = f"{server} acknowledged {client}'s `{write.words}`, but no server has that write any more"
                 self.findings.add(LOST_WRITE, sentence, (server,), cause)
 
     def _states(self) -> Iterator[tuple[str, StateUpdate]]:

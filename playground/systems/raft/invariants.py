@@ -342,7 +342,10 @@ class RaftInvariants:
         others = [
             each.name for each in self._watched.values() if each.state.commit_index >= index and each.name != name
         ]
-        sentence = f"{name} commits entry {index} of term {term}, but one of term {committed} was committed there."
+        sentence = (
+            f"{name} commits an entry from term {term} at index {index}, "
+            f"where an entry from term {committed} was already committed."
+        )
         self._tell(Rule.STATE_MACHINE_SAFETY, [name, *others], sentence)
 
     def _check_durability(self, watched: ServerState, state: State) -> None:

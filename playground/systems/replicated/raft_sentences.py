@@ -25,15 +25,19 @@ RAFT = Sentences(
         ),
         (
             "would not vote for {n3} in term {2}: {it has voted for n1}",
-            "@ refuse[s] {n3} a pre-vote for term {2}: {it has voted for n1}.",
+            "@ reject[s] {n3}'s pre-vote request for term {2}: {it has voted for n1}.",
         ),
         (
             "ignores {n3}'s campaign for term {2}: it has just heard {n1}",
-            "@ ignore[s] {n3}'s vote request for term {2}, having just heard from {n1}.",
+            "@ ignore[s] {n3}'s vote request for term {2}, because the leader {n1} is still active.",
         ),
         (
             "ignores {n3}'s campaign for term {2}: it has just heard a leader",
-            "@ ignore[s] {n3}'s vote request for term {2}, as a leader may still be active.",
+            "@ ignore[s] {n3}'s vote request for term {2}, because a leader may still be active.",
+        ),
+        (
+            "ignores {n3}'s campaign for term {2}: it has just heard itself",
+            "@ [is|are] still the leader and ignore[s] {n3}'s vote request for term {2}.",
         ),
         ("wins term {2} with {3 of 5} votes", "@ win[s] the election for term {2} with {3 of 5} votes."),
         ("follows {n1} in term {2}", "@ follow[s] {n1} in term {2}."),
@@ -66,11 +70,12 @@ RAFT = Sentences(
         ),
         (
             "refuses {n1}'s entries after index {12} of term {2}: its own log has term {1} there",
-            "@ reject[s] {n1}'s entries after index {12}: [its|their] own entry there is from term {1}, not {2}.",
+            "@ reject[s] {n1}'s entries after index {12}: [its|their] own entry {12} has term {1}, but {n1} expects "
+            "term {2}.",
         ),
         (
             "{n2}'s log does not agree at {12}: goes back to {9}",
-            "{n2}'s log does not match at index {12}, so @ [retries|retry] from index {9}.",
+            "{n2} has no matching entry at index {12}, so @ resend[s] the log from index {9}.",
         ),
         (
             "truncates its log from index {12} on: {n1} has other entries there",
@@ -78,7 +83,7 @@ RAFT = Sentences(
         ),
         (
             "{n1} overwrites entry {12}, which was thought committed!",
-            "@ lose[s] the committed entry {12}: {n1} overwrites it.",
+            "@ lose[s] committed data: {n1} overwrites the entry at index {12}.",
         ),
         ("boots in term {2} with a log up to {12}", "@ start[s] in term {2} with a log up to index {12}."),
         (
@@ -92,7 +97,7 @@ RAFT = Sentences(
         ),
         (
             "sends {n2} the snapshot up to {12}: it needs entry {3}, the log begins at {9}",
-            "@ send[s] {n2} a snapshot up to index {12}: {n2} needs entry {3}, but the log starts at {9}.",
+            "@ send[s] {n2} a snapshot up to index {12}: {n2} needs entry {3}, but the leader's log starts at {9}.",
         ),
         (
             "begins to receive {n1}'s snapshot up to index {12}",
@@ -117,48 +122,48 @@ RAFT = Sentences(
         ),
         (
             "appends the configuration {n1 n2} and {n2 n3} together; it is in effect from now on",
-            "@ enter[s] joint consensus between the old voters ({n1 n2}) and the new ({n2 n3}).",
+            "@ enter[s] joint consensus: the old voters are {n1 n2}, and the new voters are {n2 n3}.",
         ),
         (
             "appends the configuration {n1 n2}, with {n3 n4} learning; it is in effect from now on",
-            "@ append[s] a new configuration: the voters are {n1 n2}, with {n3 n4} catching up.",
+            "@ append[s] a new configuration: the voters are {n1 n2}. Learners: {n3 n4}.",
         ),
         (
             "appends the configuration {n1 n2} and {n2 n3} together, with {n4 n7} learning; it is in effect "
             "from now on",
-            "@ enter[s] joint consensus between the old voters ({n1 n2}) and the new ({n2 n3}), with {n4 n7} "
-            "catching up.",
+            "@ enter[s] joint consensus: the old voters are {n1 n2}, and the new voters are {n2 n3}. Learners: "
+            "{n4 n7}.",
         ),
         ("the configuration is now {n1 n2 n3}", "@ adopt[s] a new configuration: the voters are {n1 n2 n3}."),
         (
             "the configuration is now {n1 n2} and {n2 n3} together",
-            "@ adopt[s] the joint configuration of the old voters ({n1 n2}) and the new ({n2 n3}).",
+            "@ adopt[s] a joint configuration: the old voters are {n1 n2}, and the new voters are {n2 n3}.",
         ),
         (
             "the configuration is now {n1 n2}, with {n3 n4} learning",
-            "@ adopt[s] a new configuration: the voters are {n1 n2}, with {n3 n4} catching up.",
+            "@ adopt[s] a new configuration: the voters are {n1 n2}. Learners: {n3 n4}.",
         ),
         (
             "the configuration is now {n1 n2} and {n2 n3} together, with {n4 n7} learning",
-            "@ adopt[s] the joint configuration of the old voters ({n1 n2}) and the new ({n2 n3}), with "
-            "{n4 n7} catching up.",
+            "@ adopt[s] a joint configuration: the old voters are {n1 n2}, and the new voters are {n2 n3}. Learners: "
+            "{n4 n7}.",
         ),
         (
             "does not make {n1 n2 n3} the voters yet: {another change is under way}",
-            "@ postpone[s] making {n1 n2 n3} the voters: {another change is under way}.",
+            "@ postpone[s] the membership change to {n1 n2 n3}: {another change is under way}.",
         ),
         (
             "{n4} needed {400} ms for a round; round {2} begins",
-            "@ start[s] catch-up round {2} for {n4}, which needed {400} ms for the last one.",
+            "@ start[s] catch-up round {2} for {n4}. The previous round took {400} ms.",
         ),
         ("{n4} has caught up, up to index {12}", "@ see[s] that {n4} has caught up to index {12}."),
         (
             "gives up making {n1 n2 n3} the voters: {n3 could not be reached}",
-            "@ give[s] up making {n1 n2 n3} the voters: {n3 could not be reached}.",
+            "@ abandon[s] the membership change to {n1 n2 n3}: {n3 could not be reached}.",
         ),
         (
             "the leader that wanted {n3 n4} as voters is gone: they stop learning",
-            "@ cancel[s] the addition of {n3 n4}, which an earlier leader began.",
+            "@ cancel[s] an earlier leader's attempt to add {n3 n4}.",
         ),
         (
             "the change is done: the voters are {n1 n2 n3}",
@@ -172,13 +177,19 @@ RAFT = Sentences(
     ),
     phrases=(
         ("it has voted for {n1}", "[it has|they have] already voted for {n1}"),
-        ("its log ends in term {1}, ours in {2}", "the candidate's log is older (last term {1}, against {2})"),
-        ("its log ends at index {9}, ours at {12}", "the candidate's log is shorter (last index {9}, against {12})"),
+        (
+            "its log ends in term {1}, ours in {2}",
+            "the candidate's last entry has term {1}, and the voter's has term {2}",
+        ),
+        (
+            "its log ends at index {9}, ours at {12}",
+            "the candidate's log ends at index {9}, and the voter's ends at index {12}",
+        ),
         (
             "its log ends at index {9}, before the members changed",
-            "the candidate's log ends at index {9}, before the membership change",
+            "the candidate's log ends at index {9}, so it lacks a membership change",
         ),
-        ("{3} of {5} and {2} of {4}", "{3} of {5} old and {2} of {4} new"),
+        ("{3} of {5} and {2} of {4}", "{3} of {5} old-configuration and {2} of {4} new-configuration"),
         ("{n1} leads", "{n1} is still the leader"),
         ("a leader leads", "a leader may still be active"),
         ("{n1} is in term {3}, we are in {2}", "{n1} is in the newer term {3}"),

@@ -17,7 +17,7 @@ REPLICATED = Sentences(
         ),
         (
             "{get k1}: no answer from {n1} in {200 ms}, tries it again",
-            "@ get[s] no answer from {n1} in {200 ms} and [retries|retry] [its|their] {get k1} there.",
+            "@ get[s] no answer from {n1} in {200 ms} and [retries|retry] [its|their] {get k1} on the same server.",
         ),
         (
             "{get k1}: {n1} does not lead, redirected to {n2}",
@@ -34,12 +34,12 @@ REPLICATED = Sentences(
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; an earlier try may be the reason, "
             "retries later",
-            "@ will retry [its|their] {transfer n2}, which {n1} refused, perhaps because of an earlier "
-            "attempt: {another change is under way}.",
+            "@ will retry [its|their] {transfer n2}. {n1} refused it because {another change is under way}. An "
+            "earlier attempt may have caused that.",
         ),
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; that will pass, retries in {50 ms}",
-            "@ will retry [its|their] {transfer n2} in {50 ms}, as {n1} refused it for now: "
+            "@ wait[s] {50 ms} before retrying [its|their] {transfer n2}. {n1} refused it because "
             "{another change is under way}.",
         ),
         (
@@ -48,8 +48,8 @@ REPLICATED = Sentences(
         ),
         (
             "{transfer n2} may or may not be done: {n1}: {another change is under way}",
-            "@ cannot tell whether [its|their] {transfer n2} took effect: "
-            "{n1} answered that {another change is under way}.",
+            "@ cannot tell whether [its|their] {transfer n2} took effect. The last answer, from {n1}, was that "
+            "{another change is under way}.",
         ),
         # Reads
         (
@@ -84,7 +84,7 @@ REPLICATED = Sentences(
         ),
         (
             "{n2} has not taken over within an election timeout: leads on",
-            "@ go[es] on leading: {n2} did not take over within an election timeout.",
+            "@ remain[s] the leader: {n2} did not take over within an election timeout.",
         ),
         ("shuts down", "@ shut[s] down."),
         (

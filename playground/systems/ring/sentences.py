@@ -18,7 +18,7 @@ RING = Sentences(
         ("repairs {k1} on {n1 n2}", "@ start[s] a read repair of {k1} on {n1 n2}."),
         (
             "does not answer for {k1}: a former owner may have a newer write",
-            "@ decline[s] a read of {k1}: a former owner may have a newer write.",
+            "@ decline[s] a read of {k1}: a node that used to own the key may have a newer write.",
         ),
         (
             "{get k1}: no answer from {n1}, asks {n2}",
@@ -26,33 +26,37 @@ RING = Sentences(
         ),
         (
             "{get k1}: no answer from {n1}, asks it again",
-            "@ get[s] no answer from {n1} and [retries|retry] [its|their] {get k1} there.",
+            "@ get[s] no answer from {n1} and [retries|retry] [its|their] {get k1} on the same node.",
         ),
         (
             "{get k1}: {n1} says {ReadTimeoutException: 1 of 2 replicas answered}; asks again soon",
-            "@ will retry [its|their] {get k1}. {n1} answered: {ReadTimeoutException: 1 of 2 replicas answered}.",
+            "@ will retry [its|their] {get k1}, because {n1} answered "
+            '"{ReadTimeoutException: 1 of 2 replicas answered}".',
         ),
         # Hints and repair
         (
             "{n2} does not answer: {n3} keeps {k1} for it",
-            "@ pick[s] {n3} to keep the write of {k1} as a hint for {n2}, which does not answer.",
+            "{n2} does not answer, so @ ask[s] {n3} to store the write of {k1} as a hint.",
         ),
         (
             "keeps {k1} for {n2}, which does not answer",
-            "@ keep[s] the write of {k1} as a hint for {n2}, which does not answer.",
+            "{n2} does not answer, so @ store[s] the write of {k1} as a hint for {n2}.",
         ),
         ("has delivered all hints for {n2}", "@ [has|have] delivered all [its|their] hints to {n2}."),
         (
             "drops {3 hints} for {n2}, which was down for too long",
             "@ drop[s] {3 hints} for {n2}, which has been down for too long.",
         ),
-        ("has passed on {3 hints} for {n2}", "@ hand[s] {3 hints} for {n2} to other nodes before leaving."),
+        ("has passed on {3 hints} for {n2}", "Before leaving, @ give[s] other nodes {3 hints} to deliver to {n2}."),
         ("repaired what it shares with {n2}", "@ finish[es] an anti-entropy repair with {n2}."),
         (
             "drops {3 tombstones}: the grace time is over, and no older copy is left",
             "@ purge[s] {3 tombstones}: the grace period is over, and no older copy is left.",
         ),
-        ("hands on {3 keys} that it does not own", "@ send[s] {3 keys} that [it does|they do] not own to the owners."),
+        (
+            "hands on {3 keys} that it does not own",
+            "@ hold[s] {3 keys} that other nodes own, and send[s] the data to those nodes.",
+        ),
         (
             "erased {3} strays, which all homes have on disk now",
             "@ delete[s] {3} keys that [it does|they do] not own, now that all owners have them on disk.",
@@ -73,7 +77,7 @@ RING = Sentences(
         ("{n2} is alive again", "@ learn[s] that {n2} is alive again."),
         ("{n2} is alive after all", "@ no longer suspect[s] {n2}."),
         # Membership
-        ("epoch {2}: {n4 joins}; ranges move", "@ enter[s] epoch {2}, and ranges start to move: {n4 joins}."),
+        ("epoch {2}: {n4 joins}; ranges move", "@ enter[s] epoch {2}, in which {n4 joins}. Key ranges start to move."),
         ("epoch {2}: the ring is {n1 n2 n3}", "@ enter[s] epoch {2}, in which the ring is {n1 n2 n3}."),
         (
             "epoch {2}: the change was reverted, the ring stays {n1 n2 n3}",
@@ -81,21 +85,24 @@ RING = Sentences(
         ),
         (
             "proposes {n1}'s ring again, which may be chosen already",
-            "@ propose[s] {n1}'s ring change again, since it may already be chosen.",
+            "@ propose[s] {n1}'s ring change again, because a majority may already have accepted it.",
         ),
         (
             "is outbid: {n2} has promised {n1}'s round {3}",
-            "@ lose[s] a round of voting on the ring: {n2} has promised {n1}'s round {3}.",
+            "@ must retry a ring change: {n2} has promised a higher Paxos ballot (round {3}, from {n1}).",
         ),
         ("takes over {3 ranges}", "@ take[s] over {3 ranges}."),
-        ("takes over {3 ranges}, {2} of which it has already", "@ take[s] over {3 ranges}, with {2} already copied."),
+        (
+            "takes over {3 ranges}, {2} of which it has already",
+            "@ take[s] over {3 ranges} and already [has|have] the data for {2}.",
+        ),
         (
             "gives up on a range: none of its owners {n1 n2} can be reached",
             "@ give[s] up copying a range: {n1 n2} cannot be reached.",
         ),
         (
             "has the writes of every former owner of its ranges",
-            "@ now [has|have] the writes of every former owner of [its|their] ranges.",
+            "@ [has|have] now received all writes from the nodes that used to own [its|their] ranges.",
         ),
     ),
     phrases=(

@@ -13,8 +13,8 @@ SYNOD = Sentences(
         ),
         (
             "proposes {red} in {2.n1}: {n1, n2} report that it was accepted in {1.n2}",
-            "@ must propose {red} in ballot {2.n1}: the promises of {n1, n2} show that it was accepted in "
-            "ballot {1.n2}.",
+            "@ must propose {red} in ballot {2.n1}: the promises of {n1, n2} show that {red} was accepted in ballot "
+            "{1.n2}.",
         ),
         ("refuses {n1}'s {2.n1}: it has promised {3.n2}", "@ reject[s] {n1}'s ballot {2.n1}, having promised {3.n2}."),
         (

@@ -9,6 +9,7 @@ from playground.checks.verdict import CheckResult, Finding
 def test_a_finding_names_time_nodes_and_cause() -> None:
     finding = Finding("both led term 4", 4_203_000, ("n1", "n3"), "n3 forgot its vote")
     assert str(finding) == "4.203 s, n1, n3: both led term 4; cause: n3 forgot its vote"
+    assert finding.in_words == "at 4.203 s on n1 and n3, both led term 4; cause: n3 forgot its vote"
 
 
 def test_a_finding_that_knows_only_its_sentence_is_that_sentence() -> None:

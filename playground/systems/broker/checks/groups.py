@@ -162,7 +162,9 @@ class GroupRules:
             records = result.polled
         for each in records:
             if each.offset >= self._replication.committed.get((each.partition, each.topic_id), 0):
-                sentence = f"{client} read {each.value} at {each.partition}@{each.offset}, which is not committed"
+                sentence = (
+                    f"{client} read the uncommitted record {each.value} at offset {each.offset} of {each.partition}"
+                )
                 self._findings.add(COMMITTED_READS, sentence, (client,))
 
     def look(self) -> None:

@@ -50,7 +50,7 @@ class _Election(NamedTuple):
 
     def __str__(self) -> str:
         how = " by an unclean election" if self.unclean else ""
-        return f"{self.leader} became the leader in epoch {self.epoch}{how} with a log that ended at {self.end}"
+        return f"{self.leader} became the leader in epoch {self.epoch}{how} with log end offset {self.end}"
 
 
 class Replication:
@@ -189,7 +189,7 @@ class Replication:
 
     def _differs(self, node: str, log: Log, known: RecordBatch, batch: RecordBatch) -> None:
         sentence = (
-            f"{log[0]}@{batch.base_offset} is below the high watermark and holds {words(batch)}, "
+            f"offset {batch.base_offset} of {log[0]} is below the high watermark and holds {words(batch)}, "
             f"but {words(known)} was committed there"
         )
         why = self.why_lost(log, batch.base_offset, epoch=known.partition_leader_epoch)

@@ -240,7 +240,7 @@ class RetainedLogs:
         lost = [batch for batch in committed if batch.partition_leader_epoch >= pardoned]
         if lost:
             more = f", and {len(lost) - 1} more batches after it" if len(lost) > 1 else ""
-            where = f"{log[0]}@{lost[0].base_offset}"
+            where = f"offset {lost[0].base_offset} of {log[0]}"
             sentence = f"{words(lost[0])} was committed at {where}, but the log dropped it{more}"
             self._findings.add(COMMITTED_STAYS, sentence, (turn.node,), cause(turn, log[0]))
 
@@ -249,7 +249,7 @@ class RetainedLogs:
         there = dict.fromkeys(offset for each in journal.batches for offset in each.offsets())
         for key, (offset, value) in had.items():
             if offset not in there:
-                where = f"{journal.log[0]}@{offset}"
+                where = f"offset {offset} of {journal.log[0]}"
                 sentence = f"{value} at {where} was committed as the last record of {key}, but the log dropped it"
                 self._findings.add(
                     COMMITTED_STAYS, sentence, (node,), "compaction must keep the last record of each key"

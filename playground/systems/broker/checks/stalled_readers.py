@@ -82,7 +82,7 @@ class Readers:
 
     def _found(self, place: _Place, replica: Replica, waited: int) -> None:
         partition, leader = replica.partition, replica.leader
-        sentence = f"{place.consumer} has been at {partition}@{place.offset} for {waited // SECOND} s"
+        sentence = f"{place.consumer} has been at offset {place.offset} of {partition} for {waited // SECOND} s"
         cause = f"{leader} leads {partition}, is reachable and has records up to {replica.high_watermark}"
         self._findings.add(STALLED, sentence, (place.node, leader), cause)
 

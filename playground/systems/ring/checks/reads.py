@@ -52,6 +52,7 @@ class Reads:
         """The nodes that had the write."""
         cells = self.evidence.holdings.cells_of(written.key)
         holders = [f"{node}{as_hint(cell)}" for node, cell, held in cells if knows(held.clock, written.dot)]
+        holders.sort(key=lambda holder: (len(holder.split()[0]), holder))
         return f"only {names(holders)} had the write" if holders else "no node had the write"
 
     # ------------------------------------------------------------ what was gone
@@ -98,10 +99,10 @@ class Reads:
 
 def _stale(asking: Asking, source: str, versions: Versions, written: Written) -> str:
     assert written.acked_at is not None, "a read must only see what was acknowledged"
+    write = ("" if written.version.deleted else "the write ") + version(written.key, written.version)
     return (
-        f"{asking.client} read {asking.key} through {source} and found {found(versions.siblings)}, although "
-        f"{version(written.key, written.version)} was acknowledged at {moment(written.acked_at)} "
-        f"(R={asking.r}, W={written.w}, N={max(asking.n, written.n)})"
+        f"{asking.client} found {found(versions.siblings)} in {asking.key}, although {write} was acknowledged at "
+        f"{moment(written.acked_at)} (coordinator {source}, R={asking.r}, W={written.w}, N={max(asking.n, written.n)})"
     )
 
 

@@ -118,10 +118,18 @@ def test_the_log_of_the_controllers_is_routine_and_that_of_raft_is_not():
             faults.Partition((("n1", "n2"), ("n3",))),
             "The network is partitioned: one side has n1 and n2, the other n3.",
         ),
+        (
+            faults.Partition((("n1", "n2"), ("n3",), ("n4",))),
+            "The network is partitioned into three groups: (n1 and n2), (n3) and (n4).",
+        ),
+        (
+            faults.Partition((("n1", "n2"), ("n3",), ("n4",), ("n5",), ("n6",))),
+            "The network is partitioned into these groups: n1 n2 | n3 | n4 | n5 | n6.",
+        ),
         (faults.Skew("n1", -2_000_000), "The wall clock of n1 is set 2 s behind."),
         (
             faults.When("n1", "sends", "Vote", (faults.Kill("n1"), faults.Pause("n2"))),
-            "A trigger is set on n1. When it sends Vote, n1 will be killed, and n2 will be paused.",
+            "A trigger is set: when n1 sends Vote, n1 will be killed, and n2 will be paused.",
         ),
     ],
 )

@@ -137,7 +137,7 @@ def test_faults_are_shown_however_long_ago_they_were() -> None:
 
 def test_what_a_finding_names_is_shown_before_other_things() -> None:
     lines = [line(n, f"orders-{n}: n1 leads") for n in range(1, 30)]
-    assert explained(lines, 20, "lost at orders-1@7", limit=4) == [1, 18, 19, 20]
+    assert explained(lines, 20, "lost at offset 7 of orders-1", limit=4) == [1, 18, 19, 20]
 
 
 def test_routine_and_other_services_explain_nothing() -> None:

@@ -153,7 +153,9 @@ def test_a_transaction_that_failed_as_a_whole_is_not_torn() -> None:
 
 def test_a_finding_says_what_and_where() -> None:
     found = find([*SENDS, send("d", 3)], {P: LOG})
-    assert found.result(LOST_WRITE, "").detail == "c1: d was acknowledged at orders-0@3, but is not in the log"
+    assert (
+        found.result(LOST_WRITE, "").detail == "c1: d was acknowledged at offset 3 of orders-0, but is not in the log"
+    )
 
 
 @given(st.lists(st.tuples(st.integers(0, 2), st.sampled_from(("c1", "c2", "c3"))), max_size=40), st.data())
