@@ -122,8 +122,9 @@ def _lines(facts: BrokerFacts, names: tuple[str, ...], now: int) -> tuple[str, .
 
 def _topic_in_brief(topic: TopicFacts) -> str:
     offline = f", and {topic.offline} offline at the end" if topic.offline else ""
+    verb = "was" if topic.acknowledged == 1 else "were"
     return (
-        f"topic {topic.topic} acknowledged {_count(topic.acknowledged, 'record')} and holds {topic.records:,}; "
+        f"topic {topic.topic} holds {_count(topic.records, 'record')}, and {topic.acknowledged:,} {verb} acknowledged; "
         f"{_count(topic.partitions, 'partition')} with {_count(topic.leader_changes, 'leader change')}{offline}"
     )
 

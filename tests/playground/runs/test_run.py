@@ -174,7 +174,7 @@ def test_a_server_whose_store_has_gone_astray_is_found() -> None:
             machine.state.store.apply(kv.Put("astray", 1))
     result = running.result()
     assert verdict(result, "same-store") == "fail"
-    assert "nothing there, and n2 has astray = 1" in detail(result, "same-store")
+    assert "nothing there, but n2 had astray = 1" in detail(result, "same-store")
     assert {verdict(result, name) for name in check_names(CALM.spec)[:5]} == {"pass"}
 
 

@@ -35,7 +35,7 @@ def test_a_read_of_two_stand_ins_is_stale(stage) -> None:
     assert play.failed() == {
         FRESH: f'0.071 s, c2, {homes[1]}: c2 found "a" in k, although the write k = "b" '
         f"was acknowledged at 0.061 s (coordinator {homes[1]}, R=2, W=2, N=3); cause: only "
-        f"{homes[0]} and {outsider} had the write"
+        f"{min(homes[0], outsider)} and {max(homes[0], outsider)} had the write"
     }
 
 
