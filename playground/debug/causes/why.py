@@ -184,7 +184,7 @@ def of_violation(graph: Graph, check: CheckResult) -> Explanation:
     others = [each for each in graph.faults if each not in told]
     later = [Reason(each, f"later: {each}") for each in others if finding.lasting and each.at > at][:3]
     earlier = [Reason(each, f"earlier: {each}") for each in others if each.at <= at][-3:]
-    return Explanation(graph, f"{check.name}: {finding}", [*later[::-1], *reasons, *earlier[::-1]])
+    return Explanation(graph, f"{check.name}: {finding.in_words}", [*later[::-1], *reasons, *earlier[::-1]])
 
 
 def _omissions(graph: Graph, finding: Finding, service: str) -> list[Reason]:

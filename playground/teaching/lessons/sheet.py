@@ -276,7 +276,7 @@ def _check(name: str, player: LessonPlayer) -> Iterator[Passage]:
         yield Passage("plain", player.say(f"check-{result.verdict}", name))
         return
     first = result.violations[0]
-    yield from in_english(Passage("bad", str(first), player.say("check-fail", name)), player)
+    yield from in_english(Passage("bad", first.in_words, player.say("check-fail", name)), player)
     if operations := [each for each in first.evidence if isinstance(each, Operation)]:
         yield Passage("drawing", _bars(operations))
 

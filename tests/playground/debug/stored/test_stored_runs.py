@@ -157,7 +157,7 @@ def test_every_command_says_that_it_has_another_run(stale, form, command):
     assert ran.code == 3
     assert ANOTHER in ran.both
     assert "whose random choices cannot be reproduced" in ran.both
-    assert "✗ linearizable (an expected failure): 1.465 s" in ran.both
+    assert "✗ linearizable (an expected failure): at 1.465 s" in ran.both
     assert ("c2/0: get x 1 (ok)" in ran.both) == (form == "file")
 
 
