@@ -153,7 +153,7 @@ def test_why_explains_the_run_whose_repeat_line_it_is_given(tmp_path, capsys):
     assert _main(["run", str(file), "--profile", "leaders", "--plant", "vote-not-saved", "--seed", "4"]) == 1
     report = capsys.readouterr().out
     assert _main(["why", report.splitlines()[-1]]) == 0
-    name, time, finding = re.match(r"(\S+): (\S+ s), \w+: (.+)", capsys.readouterr().out).groups()
+    name, time, finding = re.match(r"(\S+): at (\S+ s), (.+)", capsys.readouterr().out).groups()
     assert f"✗ {name} fails at {time}: {finding}" in report
 
 
