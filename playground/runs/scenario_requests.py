@@ -21,7 +21,8 @@ class StepRequest(Record, frozen=True, tag="Asked"):
     refused: bool
     """Whether the step requires a refusal."""
     is_expected: bool = False
-    """Whether a later expectation has checked the outcome and been met, or a storm had killed the client."""
+    """Whether a later expectation has checked the outcome and been met, or a random fault has killed the client."""
+    client: str = ""
 
 
 def not_done(asked: StepRequest, answers: Answers) -> NotDone | None:

@@ -316,9 +316,14 @@ class Script:
                 continue
             if isinstance(deed.command, OnNodes) and deed.command.fault in ("kill", "restart"):
                 self._killed_by_a_storm |= dict.fromkeys(done.nodes, line is None and deed.command.fault == "kill")
+                if line is None:
+                    self._excuse_open_requests(done.nodes)
             if line is not None and done.request_id is not None:
-                excused = self._killed_by_a_storm.get(Named(done.client or ""), False)
-                self.asked.append(StepRequest(line.number, done.text, self.now, done.request_id, deed.refused, excused))
+                client = done.client or ""
+                excused = self._killed_by_a_storm.get(Named(client), False)
+                self.asked.append(
+                    StepRequest(line.number, done.text, self.now, done.request_id, deed.refused, excused, client)
+                )
             elif line is not None and deed.refused:
                 self._claim(line, False, "it was not refused")
             if line is not None and isinstance(deed.command, OnPoint) and not deed.command.always:
@@ -351,6 +356,13 @@ class Script:
         return min(latest, max(self.now + GRID, min(changes, default=latest)))
 
     # ------------------------------------------------------------ claims
+
+    def _excuse_open_requests(self, killed: tuple[Named, ...]) -> None:
+        """A step is not to blame if a random fault kills its client before the client has taken the request."""
+        answered_at = self.session.world.answered_at
+        for place, each in enumerate(self.asked):
+            if Named(each.client) in killed and answered_at.get(each.request_id, self.now) == self.now:
+                self.asked[place] = msgspec.structs.replace(each, is_expected=True)
 
     def miss(self) -> None:
         """Report each `when` whose point was never reached. `whenever` may wait in vain."""

@@ -14,7 +14,7 @@ from playground.runs.chaos.schedule import UNIFORM
 from playground.runs.scenario import Scenario
 from playground.runs.script import Line
 from playground.search.sweeps.behaviour import Reach
-from playground.session.language.steps import After, At, Expect, ExpectFor, Wait, WaitUntil, requests
+from playground.session.language.steps import After, At, Expect, ExpectFor, Wait, WaitUntil
 from playground.session.own_code import programs_of
 from playground.session.plugin.registry import system_of
 
@@ -43,9 +43,7 @@ def profiles_to_mix(scenario: Scenario) -> tuple[str, ...]:
     # A swarm cuts off any client and reorders copies of messages, whichever faults of links it is given.
     is_fair = {"cut", "reorder"} <= {*chaos.kinds} and not any(each.spared for each in models)
     has_swarm = chaos.profile == UNIFORM and is_fair
-    # `retries` kills clients in the middle of requests, which can fail the step that has made one.
-    has_requests = any(True for line in scenario.lines for _ in requests(line.step))
-    has_retries = not has_requests and "aim" not in chaos.fixed and {"kill", "pause", "cut"} & {*chaos.kinds}
+    has_retries = "aim" not in chaos.fixed and {"kill", "pause", "cut"} & {*chaos.kinds}
     return ("", RECOVERY, *[swarm] * has_swarm, *[RETRIES] * bool(has_retries), OUTAGES)
 
 

@@ -245,3 +245,11 @@ def test_refused_commands_are_reported_with_their_reasons() -> None:
     recorded = {each.text: each.reason for each in script.session.recording().interventions}
     assert recorded[refused.command] == refused.reason
     assert recorded["kill n1"] == ""
+
+
+def test_a_step_is_not_to_blame_if_a_random_fault_kills_the_client_that_has_not_taken_its_request() -> None:
+    steps = "pause c1", "put x 1 on c1", "wait 200ms"
+    script = played(*steps, storm=("at 100ms kill c1",))
+    assert [each.reason for each in script.not_done()] == ["c1 went down"]
+    assert all(each.held for each in script.judged())
+    assert not all(each.held for each in played(*steps, "kill c1").judged())

@@ -34,6 +34,11 @@ WITHOUT_EXEMPTION = {
         "committed-stays",
         "n7: v1",
     ),
+    "keeper-two-read-only-sessions": (
+        ("keeper.checks.sessions:SessionRules.forget", "self.of(client).session_id = 0", "pass"),
+        "session-fifo",
+        "sent request 1 after request 2",
+    ),
     "ring-only-table-lost-with-the-power": (
         ("ring.checks.replicas:replicas_placed", "evidence.tables.is_moving", "ring.coming"),
         "replicas-placed",

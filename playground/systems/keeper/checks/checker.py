@@ -96,6 +96,7 @@ class KeeperChecker:
         self.watches.begun(client)
         self.access.begun(client)
         if not session_id:
+            self.sessions.forget(client)
             self.watches.forget(client)
 
     def _heard(self, client: str, session_id: int, payload: Record) -> None:

@@ -101,6 +101,11 @@ class SessionRules:
         self.of(client).open.clear()
         self.of(client).read_only = False
 
+    def forget(self, client: str) -> None:
+        """The client asks for a new session. A read-only one may get the id of its last, since each server counts
+        those by itself."""
+        self.of(client).session_id = 0
+
     def resumed(self, client: str, request: ConnectRequest) -> None:
         """Take a real client's word for what its session has seen on earlier connections."""
         known = self.of(client)
