@@ -255,7 +255,7 @@ def test_a_violation_happens_in_a_real_cluster_too(tmp_path: Path, capsys: pytes
     way = str(tmp_path / "way.json")
     assert _main(["explore", "synod-small-quorums", "--save", way]) == 0
     assert _main(["replay", way, "--events"]) == 0
-    assert "✗ n1 n3: agreement: blue was chosen in ballot 1.n2 by n1, n2" in capsys.readouterr().out
+    assert "✗ n1 and n3: agreement: blue was chosen in ballot 1.n2 by n1, n2" in capsys.readouterr().out
 
 
 def test_an_unexpected_verdict_and_a_limit_have_exit_codes_of_their_own() -> None:
