@@ -238,7 +238,7 @@ class _Search:
             elif send.value not in self.place:
                 if not self._was_deleted(send):
                     where = _at(send.partition, send.offset)
-                    sentence = f"{send.value} was acknowledged at {where}, but is not in the log"
+                    sentence = f"the record {send.value} was acknowledged at {where}, but is not in the log"
                     self._add(LOST_WRITE, sentence, send, self.known.why_lost(send))
             elif self._is_revived(send):
                 last = self.last_of_key[send.partition, send.key]

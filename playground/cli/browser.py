@@ -30,7 +30,7 @@ def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None
 @click.option("--seed", type=a_seed, metavar="NUMBER", help="The seed; by default the scenario's own.")
 @click.option("--port", type=click.IntRange(0, 65_535), default=8000, show_default=True, help="0 picks a free port.")
 def web(scenario: str | None, seed: int | None, port: int) -> None:
-    """Show the screen in a browser on this computer.
+    """Show the terminal UI in a browser on this computer.
 
     Each tab gets a cluster of its own, as from `playground play`. Ctrl-C ends the server.
     """

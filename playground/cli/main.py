@@ -273,7 +273,7 @@ def share(run: str, at: str | None) -> int:
 @click.option("--check", default="", metavar="NAME", help="Open at the violation of this check, with its causes.")
 @plantable
 def open_run(run: str, why: bool, check: str) -> int:
-    """Open the screen at the end of a run, or at its failure."""
+    """Show a run's final state or its failure in the terminal UI."""
     from playground.cli.handlers.screen import open_recording
 
     return open_recording(run, why, check)
@@ -307,7 +307,7 @@ app.add_command(grade)
 @plantable
 @node_options
 def play(scenario: str | None, seed: int | None, speed: float | None, glyphs: str | None, from_zero: bool) -> int:
-    """Watch a cluster on the screen, and inject faults by hand.
+    """Watch a cluster in a terminal UI, and inject faults by hand.
 
     NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. Without one, five
     systems run side by side, and the screen opens when each has answered a client.

@@ -120,7 +120,7 @@ def _print_shown(shown: ReportBlock, verbose: bool, console: Console) -> None:
             _print_line(f"{visible(line)} {at}", console)
         return
     compares = shown.columns == COLUMNS
-    _print_line(f"{visible(shown.label)}:" if compares else f"{visible(shown.label)} {at}", console)
+    _print_line("how each service did under the same faults:" if compares else f"{visible(shown.label)} {at}", console)
     table = _table(shown, 2)
     width = console.measure(table, options=console.options.update(max_width=WIDE)).maximum
     if not console.is_terminal:

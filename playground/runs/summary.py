@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
@@ -70,7 +71,7 @@ def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
             *((sentence, *drawing) if verbose or not check.is_expected_failure else ()),
         ]
     if first.nodes and not any(node in first.sentence for node in first.nodes):
-        when = f"{when} ({', '.join(first.nodes)})"
+        when = f"{when} (involving {', '.join(first.nodes)})"
     others = detail.removeprefix(str(first)).replace(" in total)", " violations in total)")
     return [f"{when}: {first.sentence}{others}", *([f"cause: {first.cause}"] if first.cause else [])]
 
@@ -144,8 +145,20 @@ def _faults(result: RunResult) -> str:
 
 def _one_by_one(faults: Sequence[Intervention]) -> str:
     """Empty if that would be too long."""
-    text = ", ".join(f"{each.text} at {seconds(each.at)}" for each in faults[:LONGEST_FAULTS])
-    return text if len(text) <= LONGEST_FAULTS else ""
+    typed = ", ".join(f"{each.text} at {seconds(each.at)}" for each in faults[:LONGEST_FAULTS])
+    if len(typed) > LONGEST_FAULTS:
+        return ""
+    return ", ".join(f"{_in_words(each.text)} at {seconds(each.at)}" for each in faults)
+
+
+def _in_words(command: str) -> str:
+    """A request or a plain `cut` without the signs of the command language. Other commands stay as they are."""
+    if request := re.fullmatch(r"(\S+): (.+) on (\S+)", command):
+        return f"client {request[3]} runs `{request[2]}` against {request[1]}"
+    if cut := re.fullmatch(r"cut ((?:\w+\d )+)(--|->)((?: \w+\d)+)", command):
+        one, other = listed(cut[1].split()), listed(cut[3].split())
+        return f"cut {one} off from {other}" if cut[2] == "--" else f"cut traffic from {one} to {other}"
+    return command
 
 
 def _by_kind(faults: Sequence[Intervention]) -> str:

@@ -109,7 +109,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
             summary = store.end(state)
         files.speak(totals_text(summary))
         if store.path is not None:
-            files.speak(f"stored: {show_command(summary, store.path)}")
+            files.speak(f"see the stored results: {show_command(summary, store.path)}")
         if follower.first_failure is not None:
             files.speak(f"next: {follower.first_failure.repeat}")
         files.write(store, summary, scenarios)

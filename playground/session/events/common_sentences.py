@@ -7,6 +7,7 @@ from playground.session.events.templates import Sentences
 FAULTS = Sentences(
     events=(
         ("command: {heal}", "The operator runs `{heal}`."),
+        ("command: {raft}: {status} on {c1}", "The operator asks client {c1} to run `{status}` against {raft}."),
         # Processes
         ("killed", "@ [is|are] killed."),
         ("restarted", "@ restart[s]."),
@@ -38,11 +39,11 @@ FAULTS = Sentences(
         ("clock drifts by +0 ppm", "The clock[|s] of @ stop[s] drifting."),
         (
             "{raft}: timer {election} runs out early",
-            "The {election} timer on @ is made to fire early (service {raft}).",
+            "The {election} timer of the {raft} service on @ is made to fire early.",
         ),
         (
             "{raft}: timer {election} runs out {50 ms} later",
-            "The {election} timer on @ is postponed by {50 ms} (service {raft}).",
+            "The {election} timer of the {raft} service on @ is postponed by {50 ms}.",
         ),
         # Disks
         ("disk slow: {80 ms} a sync", "The disk[|s] of @ slow[s] down to {80 ms} for each sync."),

@@ -33,7 +33,8 @@ MOST_WORDS = 60
 _SLOT = re.compile(r"\{([^{}]+)\}")
 _SIGN = re.compile(r"\{([^{}]+)\}|\[([^][|]*)\|?([^][]*)\]|@|\(s\)")
 _LONG_VALUE = re.compile(r"(\S{40})\S+")
-_WORD = re.compile(r"[nc]?\d+")
+_WORD = re.compile(r"[nc]?\d+|raft")
+"""The examples of a number, a node and a service, whose values have no spaces."""
 _NAMES = re.compile(r"\S+\d(,? \S+\d)+")
 
 

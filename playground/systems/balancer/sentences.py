@@ -7,8 +7,8 @@ from playground.session.events.templates import Sentences
 BALANCER = Sentences(
     events=(
         (
-            "sends {k1} to {n2}, which owes it {3 answers}",
-            "@ send[s] the request for {k1} to {n2}, from which [it is|they are] still awaiting {3 answers}.",
+            "sends {k1} to {n2}, which owes it {3} {answers}",
+            "@ send[s] the request for {k1} to {n2}, which has {3} other request(s) outstanding.",
         ),
         ("retries {k1}: {n2 is busy}", "@ [retries|retry] the request for {k1}: {n2 is busy}."),
         (
@@ -19,7 +19,10 @@ BALANCER = Sentences(
             "gives up {k1}: {n2 is busy}, and the retry budget is spent",
             "@ give[s] up the request for {k1}: {n2 is busy}, and the retry budget is spent.",
         ),
-        ("sheds {k1}: it has {8 jobs} already", "@ shed[s] the request for {k1}, with {8 jobs} already queued."),
+        (
+            "sheds {k1}: it has {8 jobs} already",
+            "@ shed[s] the request for {k1}: [it already has|they already have] {8 jobs}.",
+        ),
         ("now sends jobs to {n2, n3}", "@ now send[s] requests to {n2, n3}."),
         (
             "keeps its pool: {c1} has sent a newer one than {n2, n3}",

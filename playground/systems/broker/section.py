@@ -121,11 +121,12 @@ def _lines(facts: BrokerFacts, names: tuple[str, ...], now: int) -> tuple[str, .
 
 
 def _topic_in_brief(topic: TopicFacts) -> str:
-    offline = f", and {topic.offline} offline at the end" if topic.offline else ""
+    offline = f", and {_count(topic.offline, 'partition')} ended up offline" if topic.offline else ""
     verb = "was" if topic.acknowledged == 1 else "were"
     return (
-        f"topic {topic.topic} holds {_count(topic.records, 'record')}, and {topic.acknowledged:,} {verb} acknowledged; "
-        f"{_count(topic.partitions, 'partition')} with {_count(topic.leader_changes, 'leader change')}{offline}"
+        f"{_count(topic.acknowledged, 'record')} {verb} acknowledged, and topic {topic.topic} now holds "
+        f"{topic.records:,}; its {_count(topic.partitions, 'partition')} had "
+        f"{_count(topic.leader_changes, 'leader change')}{offline}"
     )
 
 

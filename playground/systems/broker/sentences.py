@@ -62,7 +62,8 @@ BROKER = Sentences(
         ("boots with {4} replicas on disk", "@ start[s] with {4} replica(s) on disk."),
         (
             "is registered with broker epoch {7}, fenced until it has caught up",
-            "@ [is|are] registered with broker epoch {7} and stay[s] fenced until caught up with the metadata.",
+            "@ register[s] and get[s] broker epoch {7}. [It stays|They stay] fenced until [it has|they have] caught "
+            "up with the metadata log.",
         ),
         (
             "is fenced: its heartbeats did not reach the controller",
@@ -97,7 +98,7 @@ BROKER = Sentences(
         ),
         (
             "{n2 n3} lags behind {orders-0}: no longer in sync",
-            "@ ask[s] to remove {n2 n3} from the in-sync replicas of {orders-0} for lagging.",
+            "@ ask[s] the controller to remove {n2 n3} from the in-sync replicas of {orders-0} because of replica lag.",
         ),
         (
             "the controller refuses the ISR of {orders-0}: {the partition has changed since the request was made}",
@@ -106,12 +107,12 @@ BROKER = Sentences(
         ),
         (
             "truncates {orders-0} from {45} to {40}: {it trusts only its high watermark}",
-            "@ truncate[s] {orders-0} from offset {45} to {40}: {it trusts only its high watermark}.",
+            "@ truncate[s] {orders-0} to offset {40} (the log ended at {45}): {it trusts only its high watermark}.",
         ),
         (
             "truncates {orders-0} from {45} to {40}, below its high watermark!: {the leader's epoch 2 ends at 40}",
-            "@ truncate[s] {orders-0} from offset {45} to {40}, below the high watermark: "
-            "{the leader's epoch 2 ends at 40}.",
+            "@ truncate[s] {orders-0} to offset {40}, which is below the high watermark (the log ended at {45}). "
+            "The reason is that {the leader's epoch 2 ends at 40}.",
         ),
         (
             "restarts {orders-0} at offset {40}: {the leader's log begins at 40}",
@@ -240,7 +241,7 @@ BROKER = Sentences(
         ),
         (
             "aborted transaction of {2} records failed: {the transaction must be aborted}",
-            "@ planned to abort a transaction of {2} record(s), but the transaction fails with an error: "
+            "@ get[s] an error in a transaction of {2} record(s) that [it|they] planned to abort anyway: "
             "{the transaction must be aborted}.",
         ),
         (
@@ -260,7 +261,7 @@ BROKER = Sentences(
             "begins a new epoch: the old one has a gap in its sequences",
             "@ bump[s] [its|their] producer epoch after a gap in the sequence numbers.",
         ),
-        ("gives up {orders-0 orders-1}", "@ give[s] up {orders-0 orders-1} for the rebalance."),
+        ("gives up {orders-0 orders-1}", "@ release[s] {orders-0 orders-1} because the group is rebalancing."),
         (
             "is no longer a member of {billing}: {the group has no such member}",
             "@ [is|are] no longer in group {billing}: {the group has no such member}.",

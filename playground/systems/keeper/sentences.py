@@ -57,7 +57,7 @@ KEEPER = Sentences(
             "installs the leader's snapshot at {0x1_0000000c}",
             "@ install[s] the leader's snapshot at zxid {0x1_0000000c}.",
         ),
-        ("{n2} is synchronised: UPTODATE", "@ tell[s] {n2} that it is up to date and may serve clients."),
+        ("{n2} is synchronised: UPTODATE", "@ allow[s] {n2} to serve clients, now that {n2} is up to date (UPTODATE)."),
         (
             "is synchronised with {n3}, committed up to {0x1_0000000c}",
             "@ [is|are] in sync with {n3} and [has|have] committed everything up to zxid {0x1_0000000c}.",
@@ -81,7 +81,10 @@ KEEPER = Sentences(
             "@ record[s] that session {0x7} has moved from {n1} to {n2}.",
         ),
         ("the session {0x7} of {c1} has expired", "@ expire[s] session {0x7} of {c1}."),
-        ("removes {/locks}, which is no longer used", "@ remove[s] {/locks}, which is no longer used."),
+        (
+            "removes {/locks}, which is no longer used",
+            "@ delete[s] {/locks}, which is an empty container znode or an expired TTL znode.",
+        ),
         (
             "shuts down: closes its connections, so that nobody has to wait for it",
             "@ close[s] [its|their] connections and shut[s] down.",
@@ -130,8 +133,11 @@ KEEPER = Sentences(
     ),
     phrases=(
         ("it is silent", "no messages arrive from it any more"),
-        ("it does not answer", "that server does not answer"),
-        ("it is read-only, and {n2} has a quorum", "that server is read-only, and {n2} has a quorum"),
+        ("it does not answer", "the server does not answer"),
+        (
+            "it is read-only, and {n2} has a quorum",
+            "the client is leaving a read-only server for {n2}, which has a quorum",
+        ),
         ("it was asked to connect elsewhere", "a command told the client to reconnect"),
         ("{n1} says quorum", "{n1} has no quorum"),
         ("{n1} says quorum is back", "{n1} has a quorum again and leaves read-only mode"),

@@ -9,5 +9,5 @@ OWN_NODES = Sentences(
 )
 
 OWN_CLIENTS = Sentences(
-    events=(("{read} at {n1}: {ok}", 'The request[|s] "{read}" from @ to {n1} end[s] with the result: {ok}.'),),
+    events=(("{read} at {n1}: {ok}", 'The request[|s] "{read}" from @ to {n1} end[s] with the result "{ok}".'),),
 )

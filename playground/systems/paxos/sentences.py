@@ -15,8 +15,8 @@ PAXOS = Sentences(
         ),
         (
             "hears no leader, and is no acceptor: asks whether that is still so",
-            "@ hear[s] from no leader and ask[s] whether [it has|they have] been made [an acceptor|acceptors] in the "
-            "meantime.",
+            "@ [is not an acceptor|are not acceptors] and hear[s] from no leader, so [it asks|they ask] the others "
+            "whether the configuration has changed.",
         ),
         (
             "advises {n2} to make no new ballot: it hears {n1}",
@@ -28,7 +28,7 @@ PAXOS = Sentences(
         ),
         (
             "advises {n2} to make no new ballot: it has just promised {2.n1}",
-            "@ tell[s] {n2} not to start a ballot: [it has|they have] just promised ballot {2.n1}.",
+            "@ tell[s] {n2} not to start a ballot: @ [has|have] just promised ballot {2.n1}.",
         ),
         (
             "prepares ballot {2.n1} for all slots from {12} on",
@@ -158,7 +158,7 @@ PAXOS = Sentences(
         (
             "makes {n1 n2} the acceptors by force: whatever {n3 n4} chose beyond the log of {n7}, which ends "
             "at {12}, is lost",
-            "@ make[s] {n1 n2} the acceptors by force. Whatever {n3 n4} chose after slot {12} is lost.",
+            "@ make[s] {n1 n2} the acceptors by force. Any values that {n3 n4} chose after slot {12} are lost.",
         ),
     ),
     phrases=(

@@ -105,7 +105,8 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         if state.commit_index > self.commit_indexes[turn.node]:
             known = min(request.leader_commit, request.prev_log_index + len(request.entries))
             if state.commit_index > known:
-                what = f"commits up to index {state.commit_index}, but the leader only confirmed up to index {known}"
+                allowed = f"the leader's AppendEntries only lets it commit up to index {known}"
+                what = f"commits up to index {state.commit_index}, but {allowed}"
                 self.broken(turn.node, what, "Raft Figure 2")
 
     def _refuses(self, turn: Turn, state: State, request: AppendEntries) -> None:

@@ -42,7 +42,9 @@ class Agreement:
             if store != ours:
                 key, *values = difference(store, ours)
                 had, has = ("nothing there" if each == "nothing" else f"{key} = {each}" for each in values)
-                sentence = f"after applying entry {applied}, {first} had {had}, but {name} had {has}"
+                sentence = (
+                    f"two replicas differ after applying entry {applied}: {first} had {had}, but {name} had {has}"
+                )
                 self._findings.add(SAME_STORE, sentence, (first, name), at=world.now)
 
     def result(self) -> CheckResult:

@@ -39,6 +39,11 @@ RAFT = Sentences(
             "ignores {n3}'s campaign for term {2}: it has just heard itself",
             "@ [is|are] still the leader and ignore[s] {n3}'s vote request for term {2}.",
         ),
+        (
+            "wins term {7} with {3} of {5} and {2} of {4} votes",
+            "@ win[s] the election for term {7} with {3} of {5} votes in the old configuration and {2} of {4} in the "
+            "new one.",
+        ),
         ("wins term {2} with {3 of 5} votes", "@ win[s] the election for term {2} with {3 of 5} votes."),
         ("follows {n1} in term {2}", "@ follow[s] {n1} in term {2}."),
         (
@@ -172,11 +177,11 @@ RAFT = Sentences(
         (
             "makes {n1 n2} the voters by force: whatever {n3 n4} committed beyond the log of {n7}, which ends "
             "at {12}, is lost",
-            "@ make[s] {n1 n2} the voters by force. Whatever {n3 n4} committed after index {12} is lost.",
+            "@ make[s] {n1 n2} the voters by force. Any entries that {n3 n4} committed after index {12} are lost.",
         ),
     ),
     phrases=(
-        ("it has voted for {n1}", "[it has|they have] already voted for {n1}"),
+        ("it has voted for {n1}", "@ [has|have] already voted for {n1}"),
         (
             "its log ends in term {1}, ours in {2}",
             "the candidate's last entry has term {1}, and the voter's has term {2}",
@@ -187,9 +192,9 @@ RAFT = Sentences(
         ),
         (
             "its log ends at index {9}, before the members changed",
-            "the candidate's log ends at index {9}, so it lacks a membership change",
+            "the candidate's log ends at index {9}, before the members were changed",
         ),
-        ("{3} of {5} and {2} of {4}", "{3} of {5} old-configuration and {2} of {4} new-configuration"),
+        ("{3} of {5} and {2} of {4}", "{3} of {5} old and {2} of {4} new"),
         ("{n1} leads", "{n1} is still the leader"),
         ("a leader leads", "a leader may still be active"),
         ("{n1} is in term {3}, we are in {2}", "{n1} is in the newer term {3}"),

@@ -34,8 +34,8 @@ REPLICATED = Sentences(
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; an earlier try may be the reason, "
             "retries later",
-            "@ will retry [its|their] {transfer n2}. {n1} refused it because {another change is under way}. An "
-            "earlier attempt may have caused that.",
+            "@ will retry [its|their] {transfer n2}, because an earlier attempt may have taken effect and "
+            "caused {n1}'s refusal: {another change is under way}.",
         ),
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; that will pass, retries in {50 ms}",
@@ -58,7 +58,7 @@ REPLICATED = Sentences(
         ),
         (
             "holds a read of {k1} until the log is committed up to {12}",
-            "@ hold[s] a read of {k1} until the log is committed up to position {12}.",
+            "@ delay[s] a read of {k1} until log entry {12} is committed.",
         ),
         ("answers a read of {k1} under its lease", "@ answer[s] a read of {k1} under [its|their] leader lease."),
         (

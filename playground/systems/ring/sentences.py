@@ -18,7 +18,7 @@ RING = Sentences(
         ("repairs {k1} on {n1 n2}", "@ start[s] a read repair of {k1} on {n1 n2}."),
         (
             "does not answer for {k1}: a former owner may have a newer write",
-            "@ decline[s] a read of {k1}: a node that used to own the key may have a newer write.",
+            "@ do[es] not answer a read of {k1}: the key's previous owner may still have a newer write.",
         ),
         (
             "{get k1}: no answer from {n1}, asks {n2}",
@@ -77,11 +77,14 @@ RING = Sentences(
         ("{n2} is alive again", "@ learn[s] that {n2} is alive again."),
         ("{n2} is alive after all", "@ no longer suspect[s] {n2}."),
         # Membership
-        ("epoch {2}: {n4 joins}; ranges move", "@ enter[s] epoch {2}, in which {n4 joins}. Key ranges start to move."),
-        ("epoch {2}: the ring is {n1 n2 n3}", "@ enter[s] epoch {2}, in which the ring is {n1 n2 n3}."),
+        (
+            "epoch {2}: {n4 joins}; ranges move",
+            "@ enter[s] ring epoch {2}, in which {n4 joins}. Key ranges start to move.",
+        ),
+        ("epoch {2}: the ring is {n1 n2 n3}", "@ enter[s] ring epoch {2}, in which the members are {n1 n2 n3}."),
         (
             "epoch {2}: the change was reverted, the ring stays {n1 n2 n3}",
-            "@ enter[s] epoch {2}: the change is reverted, and the ring stays {n1 n2 n3}.",
+            "@ enter[s] ring epoch {2}, which cancels the pending membership change. The members are still {n1 n2 n3}.",
         ),
         (
             "proposes {n1}'s ring again, which may be chosen already",

@@ -176,7 +176,7 @@ def test_a_sweep_runs_without_its_usual_store_and_warns(obstacle, capsys):
     assert playground("sweep raft-leader-crash --seeds 2 --jobs 1 --json out.json") == 0
     said = capsys.readouterr()
     assert said.err.startswith("playground: the results are not stored")
-    assert "stored:" not in said.out
+    assert "stored results:" not in said.out
     assert len(json.loads(Path("out.json").read_bytes())["runs"]) == 2
     assert Path(obstacle).read_text(encoding="utf-8") == "something else"
 

@@ -34,9 +34,22 @@ def test_a_passing_run_takes_ten_lines_at_most_and_names_its_faults(story, syste
     assert [line.split()[0] for line in report[-2:]] == ["digest", "repeat:"]
 
 
+@pytest.mark.parametrize(
+    ("command", "said"),
+    [
+        ("cut n1 -- n2 n3", "cut n1 off from n2 and n3"),
+        ("cut n1 n2 -> n3", "cut traffic from n1 and n2 to n3"),
+        ("cut n1 -> n2 of AppendEntries", "cut n1 -> n2 of AppendEntries"),
+    ],
+)
+def test_a_plain_cut_is_reported_in_words(story, command: str, said: str) -> None:
+    result = replace(story("raft-leader-crash"), faults=(Intervention(1_500_000, command),))
+    assert brief_lines(result)[0] == f"faults: {said} at 1.500 s"
+
+
 def test_a_run_without_faults_says_what_was_done_instead(story) -> None:
     commands, moved = brief_lines(story("ring-join"))[1:3]
-    assert commands.startswith("commands: ring: add node n5")
+    assert commands.startswith("commands: client c1 runs `add node n5` against ring at")
     assert moved == "ring: 5 members; 199 B of values moved to new owners"
 
 
@@ -50,9 +63,9 @@ def test_a_comparison_shows_its_table_and_little_else(story) -> None:
 @pytest.mark.parametrize(
     ("check", "fails", "may_fail", "first"),
     [
-        (FAILED, (), (), "fails at 1.500 s (n1): v1 is lost (3 violations in total)"),
-        (FAILED, ("x",), (), "fails as expected at 1.500 s (n1): v1 is lost (3 violations in total)"),
-        (FAILED, (), ("x",), "fails as allowed at 1.500 s (n1): v1 is lost (3 violations in total)"),
+        (FAILED, (), (), "fails at 1.500 s (involving n1): v1 is lost (3 violations in total)"),
+        (FAILED, ("x",), (), "fails as expected at 1.500 s (involving n1): v1 is lost (3 violations in total)"),
+        (FAILED, (), ("x",), "fails as allowed at 1.500 s (involving n1): v1 is lost (3 violations in total)"),
         (CheckResult("x", "fail", "a: b"), ("x",), (), "fails as expected: a: b"),
         (CheckResult("x", "pass", "a: b"), ("x",), (), "holds, but this scenario expects it to fail"),
         (CheckResult("x", "unknown", "a: b"), ("x",), (), "is undecided: a: b"),

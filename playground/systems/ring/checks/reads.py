@@ -101,8 +101,8 @@ def _stale(asking: Asking, source: str, versions: Versions, written: Written) ->
     assert written.acked_at is not None, "a read must only see what was acknowledged"
     write = ("" if written.version.deleted else "the write ") + version(written.key, written.version)
     return (
-        f"{asking.client} found {found(versions.siblings)} in {asking.key}, although {write} was acknowledged at "
-        f"{moment(written.acked_at)} (coordinator {source}, R={asking.r}, W={written.w}, N={max(asking.n, written.n)})"
+        f"{asking.client} read {asking.key} through {source} and got {found(versions.siblings)}, although {write} was "
+        f"acknowledged at {moment(written.acked_at)}, with R={asking.r}, W={written.w}, N={max(asking.n, written.n)}"
     )
 
 

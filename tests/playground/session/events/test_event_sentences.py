@@ -51,10 +51,18 @@ def test_the_verb_agrees_with_the_nodes(nodes, expected):
 def test_a_reason_is_reworded_and_agrees_too():
     assert (
         note_sentence("raft", "n2 n4", "refuses n3 its vote in term 2: it has voted for n1")
-        == "n2 and n4 refuse to vote for n3 in term 2: they have already voted for n1."
+        == "n2 and n4 refuse to vote for n3 in term 2: n2 and n4 have already voted for n1."
     )
     lost = note_sentence("keeper", "c1", "has lost n1: n1 says quorum")
     assert lost == "c1 loses its connection to n1: n1 has no quorum."
+
+
+def test_only_a_request_is_said_to_be_run_by_a_client():
+    commands = ("raft: put x 1 on c1", "fire raft: election on n1")
+    assert [sentence(line("", f"command: {each}", "", Sort.COMMAND)) for each in commands] == [
+        "The operator asks client c1 to run `put x 1` against raft.",
+        "The operator runs `fire raft: election on n1`.",
+    ]
 
 
 def test_a_noun_agrees_with_its_number():

@@ -154,7 +154,8 @@ def test_a_transaction_that_failed_as_a_whole_is_not_torn() -> None:
 def test_a_finding_says_what_and_where() -> None:
     found = find([*SENDS, send("d", 3)], {P: LOG})
     assert (
-        found.result(LOST_WRITE, "").detail == "c1: d was acknowledged at offset 3 of orders-0, but is not in the log"
+        found.result(LOST_WRITE, "").detail
+        == "c1: the record d was acknowledged at offset 3 of orders-0, but is not in the log"
     )
 
 

@@ -33,8 +33,8 @@ def test_a_read_of_two_stand_ins_is_stale(stage) -> None:
     play.put("k", "b", at=(homes[0], outsider), via=homes[0], by="c1")
     play.get("k", homes[1:], via=homes[1])
     assert play.failed() == {
-        FRESH: f'0.071 s, c2, {homes[1]}: c2 found "a" in k, although the write k = "b" '
-        f"was acknowledged at 0.061 s (coordinator {homes[1]}, R=2, W=2, N=3); cause: only "
+        FRESH: f'0.071 s, c2, {homes[1]}: c2 read k through {homes[1]} and got "a", although the write k = "b" '
+        "was acknowledged at 0.061 s, with R=2, W=2, N=3; cause: only "
         f"{min(homes[0], outsider)} and {max(homes[0], outsider)} had the write"
     }
 
@@ -64,7 +64,7 @@ def test_a_read_of_all_sees_what_one_replica_wrote(stage) -> None:
     play = stage()
     play.put("k", "a", at=play.homes("k")[:1], quorum=Quorum(w=1, r=3))
     play.get("k", play.homes("k")[1:], quorum=Quorum(r=3))
-    assert "R=3, W=1, N=3)" in play.failed()[FRESH]
+    assert "R=3, W=1, N=3;" in play.failed()[FRESH]
 
 
 def test_a_narrow_write_does_not_hide_a_wide_one(stage) -> None:
@@ -82,7 +82,7 @@ def test_last_write_wins_hides_a_write_from_its_readers(stage) -> None:
     play.put("k", "b", by="c2", via="n2", written_at=1_000_000)
     late = Versions(play.held("n1", "k").clock, play.held(play.homes("k")[0], "k").siblings[:1])
     play.get("k", found=late)
-    assert 'found "a" in k, although the write k = "b"' in play.failed()[FRESH]
+    assert 'and got "a", although the write k = "b"' in play.failed()[FRESH]
 
 
 # ---------------------------------------------------------------- resurrections
