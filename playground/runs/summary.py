@@ -152,8 +152,8 @@ def _one_by_one(faults: Sequence[Intervention]) -> str:
 
 
 def _in_words(command: str) -> str:
-    """A request or a plain `cut` without the signs of the command language. Other commands stay as they are."""
-    if request := re.fullmatch(r"(\S+): (.+) on (\S+)", command):
+    """A simulated client's request or a plain `cut` in words. Other commands stay as they are."""
+    if request := re.fullmatch(r"(\S+): (.+) on (c\d+)", command):
         return f"client {request[3]} runs `{request[2]}` against {request[1]}"
     if cut := re.fullmatch(r"cut ((?:\w+\d )+)(--|->)((?: \w+\d)+)", command):
         one, other = listed(cut[1].split()), listed(cut[3].split())

@@ -7,7 +7,7 @@ from playground.session.events.templates import Sentences
 FAULTS = Sentences(
     events=(
         ("command: {heal}", "The operator runs `{heal}`."),
-        ("command: {raft}: {status} on {c1}", "The operator asks client {c1} to run `{status}` against {raft}."),
+        ("command: {raft}: {status} on c{1}", "The operator asks client c{1} to run `{status}` against {raft}."),
         # Processes
         ("killed", "@ [is|are] killed."),
         ("restarted", "@ restart[s]."),

@@ -8,6 +8,7 @@ stays as it is, and is reworded only for display, as a message catalogue transla
 | sign | meaning |
 | --- | --- |
 | `{n3}` | a value, named by an example of it; in the sentence, that value |
+| `c{1}` | a simulated client, and not a real one with a name such as `counter` |
 | `{n1 n2}` | names, since each word ends in a digit; the sentence has them as `n1 and n2` |
 | `{it is silent}` | any other example of several words: a phrase, which may have a template of its own |
 | `@` | the node, or all nodes that did the same |
@@ -38,6 +39,12 @@ _WORD = re.compile(r"[nc]?\d+|raft")
 _NAMES = re.compile(r"\S+\d(,? \S+\d)+")
 
 
+def _value_pattern(before: str, example: str) -> str:
+    if before.endswith(" c") and example.isdigit():
+        return r"(\d+)"
+    return r"(\S+)" if _WORD.fullmatch(example) else "(.*?)"
+
+
 class Template:
     """One pair, ready for matching."""
 
@@ -51,7 +58,7 @@ class Template:
 
     @cached_property
     def _pattern(self) -> re.Pattern[str]:
-        values = [r"(\S+)" if _WORD.fullmatch(each) else "(.*?)" for each in self.slots]
+        values = map(_value_pattern, self.fixed, self.slots)
         return re.compile("".join(re.escape(a) + b for a, b in zip(self.fixed, [*values, ""], strict=True)))
 
     def values(self, text: str) -> dict[str, str] | None:

@@ -58,10 +58,11 @@ def test_a_reason_is_reworded_and_agrees_too():
 
 
 def test_only_a_request_is_said_to_be_run_by_a_client():
-    commands = ("raft: put x 1 on c1", "fire raft: election on n1")
+    commands = ("raft: put x 1 on c1", "fire raft: election on n1", "raft: cut-next GET on counter")
     assert [sentence(line("", f"command: {each}", "", Sort.COMMAND)) for each in commands] == [
         "The operator asks client c1 to run `put x 1` against raft.",
         "The operator runs `fire raft: election on n1`.",
+        "The operator runs `raft: cut-next GET on counter`.",
     ]
 
 
