@@ -357,7 +357,7 @@ class Script:
 
     # ------------------------------------------------------------ claims
 
-    def _excuse_open_requests(self, killed: tuple[Named, ...]) -> None:
+    def _excuse_open_requests(self, killed: tuple[Who, ...]) -> None:
         """A step is not to blame if a random fault kills its client before the client has taken the request."""
         answered_at = self.session.world.answered_at
         for place, each in enumerate(self.asked):
