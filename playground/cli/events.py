@@ -9,7 +9,7 @@ import click
 @click.argument("systems", nargs=-1, metavar="[SYSTEM]...")
 @click.option("--verbose", "-v", is_flag=True, help="Add the form for several nodes, and the text that JSON has.")
 def events(systems: tuple[str, ...], verbose: bool) -> None:
-    """List every sentence of the event log, with an example.
+    """List every kind of event, with an example.
 
     Name systems to see only theirs. `playground run NAME --events` prints the events of a run.
     """

@@ -50,7 +50,7 @@ FAULTS = Sentences(
         ("disk as quick as usual", "The disk[|s] of @ run[s] at normal speed again."),
         ("disk: the next write fails", "The next disk write on @ will fail."),
         ("disk lies about syncs", "The disk[|s] of @ start[s] to confirm syncs without making the data durable."),
-        ("disk is honest", "The disk[|s] of @ make[s] synced data durable again."),
+        ("disk is honest", "Syncs on the disk[|s] of @ work normally again."),
         ("disk: a bit of a record is flipped", "A bit flips in a record on the disk[|s] of @."),
         (
             "disk: reads fail, so no service can start",
@@ -63,7 +63,7 @@ FAULTS = Sentences(
         ("disk is well again", "The disk[|s] of @ work[s] normally again."),
         ("disk wiped", "The disk[|s] of @ [is|are] wiped."),
         # The network
-        ("partitioned: {n1 n2}", "The partition has only one group ({n1 n2}), so it separates no nodes."),
+        ("partitioned: {n1 n2}", "The network partition has no effect: it has only one side, with {n1 n2}."),
         ("partitioned: {n1 n2} | {n3 n4}", "The network is partitioned: one side has {n1 n2}, the other {n3 n4}."),
         (
             "partitioned: {n1 n2} | {n3 n4} | {n6 n7}",
@@ -127,7 +127,7 @@ LOSSES = Sentences(
         ),
         (
             "{Prepare} to {n3} is lost: it was dropped",
-            "The {Prepare} message[|s] from @ to {n3} [is|are] dropped by a command.",
+            "The {Prepare} message[|s] from @ to {n3} [is|are] dropped at the operator's command.",
         ),
         (
             "{Prepare} to {n3} is lost: the node is down",
@@ -168,7 +168,7 @@ GATEWAYS = Sentences(
         ),
         (
             "closes connection {1}: {n1 has not answered Fetch}",
-            "@ close[s] connection {1}: {n1 has not answered Fetch}.",
+            "@ close[s] client connection {1}: {n1 has not answered Fetch}.",
         ),
         ("delays a reply to {app} by {2s}", "@ delay[s] a reply to {app} by {2s}."),
         ("cuts a reply to {app} short", "@ send[s] only part of a reply to {app}."),

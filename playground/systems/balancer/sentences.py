@@ -21,12 +21,12 @@ BALANCER = Sentences(
         ),
         (
             "sheds {k1}: it has {8 jobs} already",
-            "@ shed[s] the request for {k1}: [it already has|they already have] {8 jobs}.",
+            "@ [is|are] overloaded with {8 jobs} and reject[s] the request for {k1}.",
         ),
         ("now sends jobs to {n2, n3}", "@ now send[s] requests to {n2, n3}."),
         (
             "keeps its pool: {c1} has sent a newer one than {n2, n3}",
-            "@ ignore[s] an outdated request from {c1} to change the pool to {n2, n3}.",
+            "@ ignore[s] {c1}'s request to use {n2, n3} as the workers: a newer request has replaced it.",
         ),
         (
             "takes {n2} out of rotation: it has missed {3 probes}",

@@ -264,7 +264,7 @@ BROKER = Sentences(
         ("gives up {orders-0 orders-1}", "@ release[s] {orders-0 orders-1} because the group is rebalancing."),
         (
             "is no longer a member of {billing}: {the group has no such member}",
-            "@ [is|are] no longer in group {billing}: {the group has no such member}.",
+            "@ [has|have] lost [its|their] membership in group {billing}: {the group has no such member}.",
         ),
         (
             "joins {billing} again: its topics have other partitions now",

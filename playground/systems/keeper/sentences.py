@@ -21,7 +21,7 @@ KEEPER = Sentences(
         ("proposes epoch {2}", "@ propose[s] epoch {2}."),
         (
             "a quorum has promised epoch {2}: it begins with the history up to {0x1_0000000c}",
-            "A quorum has accepted epoch {2} from @. The epoch's initial history ends at zxid {0x1_0000000c}.",
+            "A quorum has accepted epoch {2} from @. It starts with the transactions up to zxid {0x1_0000000c}.",
         ),
         (
             "is established: epoch {2} begins, committed up to {0x1_0000000c}",
@@ -144,7 +144,7 @@ KEEPER = Sentences(
         ("{n1} says it shuts down", "{n1} is shutting down"),
         ("{n1} says moved", "the session has moved to another server"),
         ("{n1} does not know the connection", "{n1} has reset the connection"),
-        ("it has heard no quorum for {5} ticks", "no quorum has been in contact for {5} tick(s)"),
+        ("it has heard no quorum for {5} ticks", "contact with a quorum was lost {5} tick(s) ago"),
         ("{10} ticks were not enough for {discovery}", "the {discovery} phase did not finish within {10} tick(s)"),
         ("{n2} has accepted epoch {3}, which is newer than ours", "{n2} has accepted the newer epoch {3}"),
         (

@@ -85,7 +85,7 @@ PAXOS = Sentences(
         ),
         (
             "{no-op} is chosen in slot {12}, not {Write}!",
-            '@ receive[s] the proposal "{Write}" for slot {12}, although "{no-op}" is already chosen.',
+            '@ receive[s] a conflicting proposal for slot {12}: it is "{Write}", but "{no-op}" is already chosen.',
         ),
         (
             "slot {12} is chosen, and waits for slot {11}",
@@ -104,7 +104,7 @@ PAXOS = Sentences(
         ),
         (
             "boots: has promised -, has accepted up to slot {12}",
-            "@ start[s] with no promise and accepted values up to slot {12}.",
+            "@ start[s] with accepted values up to slot {12}, but with no promise.",
         ),
         (
             "boots: has promised {2.n1}, has accepted up to slot {12}, and a snapshot up to {9}",
@@ -128,7 +128,7 @@ PAXOS = Sentences(
         ),
         (
             "does not make {n1 n2} the acceptors yet: {another change is under way}",
-            "@ postpone[s] the reconfiguration to {n1 n2}: {another change is under way}.",
+            "@ wait[s] to make {n1 n2} the members: {another change is under way}.",
         ),
         (
             "{n3 n4} must learn what is chosen before they count",
@@ -136,7 +136,7 @@ PAXOS = Sentences(
         ),
         (
             "gives up making {n1 n2} the acceptors: {n2 could not be reached}",
-            "@ abandon[s] the reconfiguration to {n1 n2}: {n2 could not be reached}.",
+            "@ stop[s] trying to make {n1 n2} the members: {n2 could not be reached}.",
         ),
         (
             "proposes acceptors {n1 n2} in slot {12}, to count from {20}",

@@ -18,7 +18,7 @@ PRIMARY_BACKUP = Sentences(
         ),
         (
             "gives up {n2}, which is silent, and acknowledges requests without it",
-            "@ stop[s] waiting for the silent backup {n2} and acknowledge[s] requests without it.",
+            "The backup {n2} does not answer, so @ now acknowledge[s] requests without waiting for it.",
         ),
         (
             "gives way to {n1}, the primary of epoch {2}, and drops whatever {n2} does not have",

@@ -155,7 +155,7 @@ RAFT = Sentences(
         ),
         (
             "does not make {n1 n2 n3} the voters yet: {another change is under way}",
-            "@ postpone[s] the membership change to {n1 n2 n3}: {another change is under way}.",
+            "@ wait[s] to make {n1 n2 n3} the members: {another change is under way}.",
         ),
         (
             "{n4} needed {400} ms for a round; round {2} begins",
@@ -164,7 +164,7 @@ RAFT = Sentences(
         ("{n4} has caught up, up to index {12}", "@ see[s] that {n4} has caught up to index {12}."),
         (
             "gives up making {n1 n2 n3} the voters: {n3 could not be reached}",
-            "@ abandon[s] the membership change to {n1 n2 n3}: {n3 could not be reached}.",
+            "@ stop[s] trying to make {n1 n2 n3} the members: {n3 could not be reached}.",
         ),
         (
             "the leader that wanted {n3 n4} as voters is gone: they stop learning",
@@ -192,9 +192,9 @@ RAFT = Sentences(
         ),
         (
             "its log ends at index {9}, before the members changed",
-            "the candidate's log ends at index {9}, before the members were changed",
+            "the candidate's log ends at index {9} and lacks the later membership change",
         ),
-        ("{3} of {5} and {2} of {4}", "{3} of {5} old and {2} of {4} new"),
+        ("{3} of {5} and {2} of {4}", "{3} of the {5} old voters and {2} of the {4} new voters"),
         ("{n1} leads", "{n1} is still the leader"),
         ("a leader leads", "a leader may still be active"),
         ("{n1} is in term {3}, we are in {2}", "{n1} is in the newer term {3}"),

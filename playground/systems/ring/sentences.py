@@ -88,7 +88,7 @@ RING = Sentences(
         ),
         (
             "proposes {n1}'s ring again, which may be chosen already",
-            "@ propose[s] {n1}'s ring change again, because a majority may already have accepted it.",
+            "@ must finish the ring change that {n1} proposed: a majority may already have accepted it.",
         ),
         (
             "is outbid: {n2} has promised {n1}'s round {3}",
@@ -105,7 +105,7 @@ RING = Sentences(
         ),
         (
             "has the writes of every former owner of its ranges",
-            "@ [has|have] now received all writes from the nodes that used to own [its|their] ranges.",
+            "The previous owners of the key ranges have now handed over all their writes to @.",
         ),
     ),
     phrases=(
