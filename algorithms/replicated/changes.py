@@ -48,7 +48,7 @@ def answer_done(server: Server, caller: Caller) -> None:
 
 def answer_given_up(server: Server, change: PendingChange, reason: str) -> None:
     """Refuse each try that has waited for the change. Its client is certain only when none is unanswered."""
-    server.changes_given_up[change.caller.client_id] = change.caller.sequence, reason
+    server.changes_given_up[change.caller.client_id, change.caller.sequence] = reason
     if change.tries > 1:
         corrected("0.2.0", "a leader that gives up a change of members refuses every try of it")
     for _ in range(change.tries):
@@ -58,12 +58,12 @@ def answer_given_up(server: Server, change: PendingChange, reason: str) -> None:
 def answer_if_late(server: Server, caller: Caller) -> bool:
     """Answer a try of a change that has ended, or that a later one has replaced. Returns whether it was one."""
     done = server.changes_done.get(caller.client_id, -1)
-    given_up, reason = server.changes_given_up.get(caller.client_id, (-1, ""))
-    if caller.sequence > done and caller.sequence != given_up:
+    reason = server.changes_given_up.get((caller.client_id, caller.sequence))
+    if caller.sequence > done and reason is None:
         return False
     corrected("0.2.0", "a late try does not begin a change of members again")
     if caller.sequence == done:
         server.reply(caller, "ok")
     else:
-        server.refuse(caller, reason if caller.sequence == given_up else "a later change of this client is done")
+        server.refuse(caller, reason or "a later change of this client is done")
     return True

@@ -182,8 +182,8 @@ class Server(ABC):
         """The requests to shut down, while they wait for another server to lead."""
         self.changes_done: dict[str, int] = {}
         """By client id: the sequence of its latest change of members that this server has answered as done."""
-        self.changes_given_up: dict[str, tuple[int, str]] = {}
-        """By client id: the sequence of the latest that this server has given up, and why."""
+        self.changes_given_up: dict[tuple[str, int], str] = {}
+        """By client id and sequence: why this server has given up each change. A client may have several open."""
         self.joins_at = 0
         """For a server whose disk was wiped after the members had changed: an index by which they had. A shorter log
         has an outdated configuration, under which a second cluster could be founded."""

@@ -187,6 +187,16 @@ def test_a_newcomer_that_does_not_come_is_given_up() -> None:
     assert [target for target, _ in sends(fire(machine, "heartbeat"), Heartbeat)] == ["n2", "n3"]
 
 
+def test_a_change_that_was_given_up_does_not_begin_again_after_another_of_its_client() -> None:
+    machine = leader()
+    for sequence in (1, 2):
+        hear(machine, "c1", wish("n1", "n2", "n3", "n4", sequence=sequence))
+        fire(machine, "catch_up")
+        assert [found for found, _ in status(fire(machine, "catch_up"))] == ["refused"]
+    late = hear(machine, "c1", wish("n1", "n2", "n3", "n4", sequence=1))
+    assert status(late) == [("refused", "n4 could not be reached, or did not catch up")]
+
+
 # ---------------------------------------------------------------- what is refused
 
 
