@@ -57,7 +57,7 @@ class Launch(NamedTuple):
     compute_limit: int = 0
     is_for_trio: bool = False
     """Whether the service is a `trio_program`. Its requests run under Trio, whose clock starts at 0; it starts in the
-    turn of the boot; and its packets wait for its disk."""
+    turn of the boot; its packets wait for its disk; and other nodes reach the ports of its loopback."""
 
 
 def script_of(arguments: tuple[str, ...]) -> str:
@@ -170,7 +170,7 @@ class Port(Message):
 
 
 class Hidden(Message):
-    """The program listens at this port of its loopback, which no other node can reach."""
+    """The program listens at this port of its loopback, which no other real computer could reach."""
 
     port: int
 

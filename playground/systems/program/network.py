@@ -185,13 +185,16 @@ class Network:
         if (connection := transport.connections.get((source, port, segment.connection))) is None:
             if port in self._hidden and port not in transport.backlogs:
                 self._hidden.remove(port)
-                self._effects.append(Note(f"refuses {source}: port {port} is bound to 127.0.0.1, not to 0.0.0.0"))
+                self._effects.append(Note(f"refuses {source}: {_hint(port)}"))
             return
         self._touched[connection] = None
         if connection not in self._by_connection and (True, port) in self._ports and transport.backlogs[port]:
             self._accepted += 2
             self._add(self._accepted, transport.backlogs[port].popleft())
             self._news.append(Accepted(self._accepted, port, source, segment.source_port))
+            if port in self._hidden and self._launch.is_for_trio:
+                self._hidden.remove(port)
+                self._effects.append(Note(f"accepts {source}, but a real server would not: {_hint(port)}"))
         if (stream := self._by_connection.get(connection)) is not None:
             stream.report(self._news)
 
@@ -247,3 +250,7 @@ class Network:
             if connection.retry_at is not None and (retry_at is None or connection.retry_at < retry_at):
                 retry_at = connection.retry_at
         return retry_at
+
+
+def _hint(port: int) -> str:
+    return f"port {port} is bound to 127.0.0.1, not to 0.0.0.0"

@@ -87,7 +87,7 @@ class Endpoint(Description):
         raise failure(errno.EADDRNOTAVAIL)
 
     def _expose(self) -> None:
-        if self.family == AF_INET and not is_loopback(self.local[0]) and not self._is_exposed:
+        if self.family == AF_INET and not HOSTS.is_private(self.local[0]) and not self._is_exposed:
             self._is_exposed = True
             SCHEDULER.calls.append(Port(self.local[1], self.type == SOCK_STREAM, True))
 
@@ -104,7 +104,7 @@ class Endpoint(Description):
             return _bound.get((self.type, address))
         found = _bound.get((self.type, address[1]))
         host = LOOPBACK if address[0] == ANY else address[0]
-        return found if found is not None and found.local[0] in (ANY, host) else None
+        return found if found is not None and (found.local[0] in (ANY, host) or HOSTS.has_one_interface) else None
 
     def release(self) -> None:
         self.events = 0
@@ -171,7 +171,7 @@ class Stream(Endpoint):
             address = HOSTS.address_of(address[0]), address[1]
             node = HOSTS.node_at(address[0])
             self.local = self._source_for(address[0])
-            if node != HOSTS.own and is_loopback(self.local[0]):
+            if node != HOSTS.own and HOSTS.is_private(self.local[0]):
                 raise failure(errno.EINVAL)
         self.peer = address
         if self.family == AF_INET and node != HOSTS.own:

@@ -28,9 +28,11 @@ class Hosts:
         """By node."""
         self._nodes: dict[str, str] = {}
         """By name in lower case, and by address."""
+        self.has_one_interface = False
+        """Whether a port is reached at all addresses of the node, to whichever it is bound."""
 
     def begin(self, launch: Launch) -> None:
-        self.own, self.addresses = launch.node, {}
+        self.own, self.addresses, self.has_one_interface = launch.node, {}, launch.is_for_trio
         self._nodes = {alias.lower(): node for alias, node in launch.aliases.items()}
         for node, address in launch.addresses.items():
             self._add(Host(node, address))
@@ -62,6 +64,10 @@ class Hosts:
         if address not in self._nodes:
             raise failure(errno.ENETUNREACH)
         return self._nodes[address]
+
+    def is_private(self, address: str) -> bool:
+        """Whether a socket with this address of the node is cut off from the other nodes."""
+        return is_loopback(address) and not self.has_one_interface
 
     def name_of(self, address: str) -> str:
         return "localhost" if is_loopback(address) else self._nodes.get(address, address)

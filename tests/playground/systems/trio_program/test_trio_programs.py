@@ -113,6 +113,26 @@ def test_errors_are_those_of_real_sockets() -> None:
     assert found == [str(errno.ECONNREFUSED), str(errno.ENETUNREACH), "no name", str(errno.ECONNRESET)]
 
 
+def test_other_nodes_reach_the_ports_of_the_loopback() -> None:
+    server = """
+    listener, inbox = socket.socket(), trio.socket.socket(type=socket.SOCK_DGRAM)
+    listener.bind(("127.0.0.1", 7))  # As Hypercorn does.
+    listener.listen()
+    await inbox.bind(("localhost", 9))
+    await trio.open_tcp_stream("n1", 7)
+    print(await inbox.recv(9))
+    """
+    client = """
+    out = trio.socket.socket()
+    await out.bind(("127.0.0.1", 0))
+    await out.connect(("n1", 7))
+    await trio.sleep(0.1)
+    await trio.socket.socket(type=socket.SOCK_DGRAM).sendto(b"hello", ("n1", 9))
+    """
+    hint = "accepts c1, but a real server would not: port 7 is bound to 127.0.0.1, not to 0.0.0.0"
+    assert printed(scenario(server, client)) == [*([] if RUNTIME["setting"] else [hint]), "b'hello'"]
+
+
 def test_anyio_listens_connects_and_sends_datagrams() -> None:
     server = """
     import anyio
