@@ -68,6 +68,7 @@ pictures: $(VENV)/.installed-test
 	$(BIN)/python -m pytest --quiet -m "" tests/tui/test_screen_snapshots.py --snapshot-update
 	cp tests/tui/__snapshots__/test_screen_snapshots/*dashboard-120x36*.svg docs/screen.svg
 	cp tests/tui/__snapshots__/test_screen_snapshots/*lesson-120x36*.svg docs/lesson.svg
+	cp tests/tui/__snapshots__/test_screen_snapshots/*violation-120x36*.svg docs/guide/violation.svg
 
 # The README's moving picture of the tour.
 animation: $(VENV)/.installed

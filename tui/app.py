@@ -282,7 +282,7 @@ def play(
 def serve(
     scenario: Scenario, binding: Binding, begin: Callable[[Run, Server], Callable[[], bool]] | None = None
 ) -> tuple[Run, Server, int]:
-    """Open the screen on a cluster with ports. Returns what is needed to judge it, and the exit code.
+    """Open the screen on a cluster with ports. Returns what is needed to check it, and the exit code.
 
     `begin` is called when the ports are open. The screen closes when the function that it returns is true.
     """

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from playground.checks.histories.history import Operation, Value, VerbatimOperation
 from playground.checks.histories.reader import NO_KEY, plain
 from playground.checks.model import NEVER, element, end_of, value_text
@@ -42,11 +42,6 @@ class Proof(Record, frozen=True):
         return cls(
             anomaly, f"{anomaly}: {clause}.", tuple(by_position[at] for at in sorted(by_position)), operations[0]
         )
-
-
-def counted(number: int, noun: str) -> str:
-    """`1 key`, `2 keys`."""
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
 
 
 def words(operation: Operation) -> str:

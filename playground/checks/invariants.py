@@ -32,7 +32,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.wording import difference
 
 INVARIANTS = "lemmas"
-PROMISE = "no server ever violates a protocol invariant that the algorithm's proof relies on"
+PROMISE = "every step of every server keeps the protocol's invariants"
 
 WRITES = frozenset((Append, Save, Trim, Erase))
 TRIAL_BOOTS = 2

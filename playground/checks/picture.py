@@ -12,7 +12,8 @@ from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from string import Template
 
-from playground.checks.drawing import Proof, counted, label, span
+from algorithms.machine import counted
+from playground.checks.drawing import Proof, label, span
 from playground.checks.histories.history import Operation
 from playground.checks.history_result import HistoryResult
 from playground.checks.model import NEVER, end_of

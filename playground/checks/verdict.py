@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Literal
 
-from msgspec.structs import force_setattr
+from msgspec.structs import force_setattr, replace
 
-from algorithms.machine import Record
-from playground.checks.drawing import counted, draw, either, short, words
+from algorithms.machine import Record, counted
+from playground.checks.drawing import draw, either, short, words
 from playground.checks.histories.history import Operation
 from playground.checks.holds import Holds, Verdict, as_holds, as_verdict
 from playground.checks.linearizability import check_linearizable
@@ -19,6 +19,8 @@ from playground.io.escaping import visible, visible_sentence
 from playground.io.wording import listed
 
 LINEARIZABLE = "linearizable"
+ONE_COPY = "all answers are possible with a single copy of the data (Herlihy and Wing 1990)"
+"""What that check promises."""
 MOST = 3
 """The most findings in a result."""
 
@@ -115,12 +117,17 @@ class CheckResult(Record, frozen=True):
         return self.findings or ((Finding(self.detail),) if self.verdict == "fail" else ())
 
 
+def with_promises(results: Iterable[CheckResult], promises: Mapping[str, str]) -> tuple[CheckResult, ...]:
+    """The results, where each one that fails has its check's promise, so that a report can say what was violated."""
+    return tuple(replace(each, promise=promises[each.name]) if each.verdict == "fail" else each for each in results)
+
+
 def linearizability_result(operations: Iterable[Operation], expired: Callable[[], bool] = never) -> CheckResult:
     """Whether the clients' history is linearizable. The search stops when `expired` returns True."""
     found, name = check_linearizable(operations, expired), LINEARIZABLE
     size = f"{counted(found.operations, 'operation')} on {counted(found.keys, 'key')}"
     if found.witness is not None:
-        return CheckResult(name, "fail", draw(found.witness), (_misplaced(found.witness),))
+        return CheckResult(name, "fail", draw(found.witness), (_misplaced(found.witness),), promise=ONE_COPY)
     undecided = f"; not decided: {', '.join(map(value_text, found.undecided))}" if found.undecided else ""
     return CheckResult(name, as_verdict(found.holds), size + undecided)
 

@@ -47,7 +47,7 @@ def do(commands: tuple[str, ...], control: str | None, as_json: bool) -> int:
 @which_cluster
 @as_json
 def ask(question: str | None, within: str | None, verdict: bool, control: str | None, as_json: bool) -> int:
-    """Query a served cluster, or wait for a condition.
+    """Query a running `serve`, or wait until a condition is true.
 
     A question is written like "up(n1)" or "leader(raft)". Exit code 1 if the answer is false or empty, if the wait
     times out, or if the verdict is not "pass".

@@ -7,7 +7,7 @@ import click
 
 @click.command()
 @click.argument("systems", nargs=-1, metavar="[SYSTEM]...")
-@click.option("--verbose", "-v", is_flag=True, help="Add the form for several nodes, and the text that JSON has.")
+@click.option("--verbose", "-v", is_flag=True, help="Also show each event's plural form, and its short text in JSON.")
 def events(systems: tuple[str, ...], verbose: bool) -> None:
     """List every kind of event, with an example.
 

@@ -28,7 +28,10 @@ F = TypeVar("F", bound=Callable[..., Any])
 @click.group(OWN_CODE, cls=Commands, invoke_without_command=True)
 @click.pass_context
 def harness(context: click.Context) -> None:
-    """Test a Maelstrom node, with Maelstrom's own options."""
+    """Test a node written for Jepsen's Maelstrom workbench.
+
+    The options are those of Maelstrom's own `test` command.
+    """
     if context.invoked_subcommand is None:
         say(context.get_help())
 

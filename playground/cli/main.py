@@ -261,7 +261,7 @@ museum.add_command(shrink_museum)
 @click.option("--at", metavar="TIME", help='Only up to this moment, such as "2.5s".')
 @plantable
 def share(run: str, at: str | None) -> int:
-    """Print a run as one line of text that others can open."""
+    """Encode a run as one line of text that others can replay."""
     from playground.cli.handlers.travel import share
 
     return share(run, at)

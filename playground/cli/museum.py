@@ -16,7 +16,7 @@ VARY = "Guide the search by coverage: vary the seeds that reached something new.
 @click.group(cls=Commands, invoke_without_command=True)
 @click.pass_context
 def museum(context: click.Context) -> None:
-    """Put known bugs into the servers, to test the checkers.
+    """Plant known bugs in the servers, to see which checks catch them.
 
     This is mutation testing: each bug changes one rule of one system. Some come from real systems, and others break a
     rule of a paper. Without a command, it lists the bugs.

@@ -44,7 +44,7 @@ class WithProgram(click.Command):
 @click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
 @click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
 def serve(what: tuple[str, ...], **options: Any) -> int:
-    """Let real Kafka, ZooKeeper and Redis clients connect.
+    """Run a cluster for real Kafka, ZooKeeper and Redis clients.
 
     Every simulated server gets a port. SYSTEM is kafka (or broker), zookeeper (or keeper), redis, or a system that
     speaks the Redis protocol: raft, paxos, ring or primary_backup. With a scenario instead, its steps happen in real

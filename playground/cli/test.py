@@ -62,7 +62,7 @@ A PATTERN is a regular expression that is searched in each line of output. Its f
 @click.option("--progress", multiple=True, metavar=PATTERN, help="Must be printed again and again.")
 @click.option("--patience", metavar="TIME", help="How long recovery may take; by default the clients' timeouts decide.")
 def test(**options: Any) -> int:
-    """Test your Python programs under faults, as they are.
+    """Test your unmodified Python programs under faults.
 
     Each PROGRAM is a script, in quotes if it has arguments. It runs in virtual time on a node of its own, and reaches a
     simulated Kafka, ZooKeeper or Redis at localhost with its real client library. The first failure is shrunk and

@@ -41,10 +41,9 @@ def what_led(recording: Recording, checks: Sequence[CheckResult], given: str = "
     check, finding = first
     log = replayed(recording, recording.until if finding.lasting or finding.at is None else finding.at, given)
     events = explanation(log.lines, finding, check.service)
-    when = "before the end, when "
-    if finding.at is not None:
-        when = f"{'around' if finding.lasting else 'before'} {finding.at / 1e6:.3f} s, when "
-    heading = f"what happened {when}{check.name} failed (--events prints everything):"
+    at = "the end" if finding.at is None else f"{finding.at / 1e6:.3f} s"
+    side = "around" if finding.lasting and finding.at is not None else "before"
+    heading = f"what happened {side} {at}, when the check `{check.name}` failed (--events prints all events):"
     return [heading, *text_lines(events, len(recording.spec.services), rules=False)]
 
 

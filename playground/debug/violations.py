@@ -38,7 +38,7 @@ def judged(run: Recording | Scenario) -> Run:
 
 
 def violation(running: Run, name: str = "", expect: Expectations = NO_EXPECTATIONS) -> CheckResult:
-    """The check that `choose` takes among those of a `judged` run. Raises BadInput if there is none."""
+    """The check that `choose` takes among those of a run from `judged`. Raises BadInput if there is none."""
     return choose([each for each in running.result().checks if each.verdict == "fail"], name, expect)
 
 

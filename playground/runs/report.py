@@ -14,7 +14,7 @@ from rich.text import Text
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
 from playground.runs.result import RunResult
-from playground.runs.scoreboard import COLUMNS, HEADINGS
+from playground.runs.scoreboard import COLUMNS, HEADINGS, NARROW_HEADINGS
 from playground.runs.shown import ReportBlock
 from playground.runs.summary import (
     brief_lines,
@@ -25,6 +25,7 @@ from playground.runs.summary import (
     summary_lines,
     verdict_line,
 )
+from playground.session.events.notation import notation_in
 
 if TYPE_CHECKING:
     from rich.table import Table  # Slow to import, and most reports that go to a file have no table.
@@ -55,8 +56,12 @@ def print_report(
         _print_line(line, console)
     for shown in result.shown:
         _print_shown(shown, verbose, console)
-    for line in (*summary_lines(result), size_line(result, wall_seconds)) if verbose else brief_lines(result):
+    lines = (*summary_lines(result), size_line(result, wall_seconds)) if verbose else brief_lines(result)
+    for line in lines:
         _print_line(visible(line), console)
+    found = (line for each in result.checks if each.holds is False for line in check_lines(each, verbose))
+    for line in notation_in((*found, *story, *lines)):
+        _print_line(Text(f"notation: {line}", "dim"), console)
     # Commands are never broken into lines, so that they can be copied.
     if advice := next_command(result):
         console.print(Text(f"  next: {advice}", "bold"), soft_wrap=True)
@@ -83,7 +88,7 @@ def _print_checks(result: RunResult, verbose: bool, console: Console) -> None:
     for check in expected:
         _print_check(check, verbose, console)
     if expected and result.because:
-        _print_line(f"why: {visible(result.because)}", console)
+        _print_line(f"why the scenario expects this: {visible(result.because)}", console)
     for check in result.checks:
         if check.verdict != "pass":
             _print_check(check, verbose, console)
@@ -92,7 +97,7 @@ def _print_checks(result: RunResult, verbose: bool, console: Console) -> None:
 def _print_check(check: CheckResult, verbose: bool, console: Console) -> None:
     mark, colour = MARKS[check.verdict]
     first, *others = check_lines(check, verbose)
-    _print_line(Text.assemble((f"{mark} {check.name}", colour), f" {first}"), console)
+    _print_line(Text.assemble((f"{mark} {check.name}", colour), f": {first}"), console)
     for line in others:
         _print_line(line, console, 4 if line else 0)
 
@@ -113,31 +118,31 @@ def _print_passing(checks: list[CheckResult], console: Console) -> None:
 
 
 def _print_shown(shown: ReportBlock, verbose: bool, console: Console) -> None:
-    """A table with its label and time, followed by its lines. Lines without a table need no label."""
-    at = f"(at {seconds(shown.at)})"
+    """A table with its label and time, followed by its lines. A single value shares a line with its label."""
+    label = f"{visible(shown.label)}, as of {seconds(shown.at)}:"
     if not shown.columns:
         for line in shown.lines:
-            _print_line(f"{visible(line)} {at}", console)
+            _print_line(f"{label} {visible(line.removeprefix(f'{shown.label}: '))}", console)
         return
     compares = shown.columns == COLUMNS
-    _print_line("how each service did under the same faults:" if compares else f"{visible(shown.label)} {at}", console)
-    table = _table(shown, 2)
+    _print_line("how each service did under the same faults:" if compares else label, console)
+    table = _table(shown, HEADINGS if compares else shown.columns, 2)
     width = console.measure(table, options=console.options.update(max_width=WIDE)).maximum
     if not console.is_terminal:
         table.width = width
     elif width > console.width:
-        table = _table(shown, 1)
+        table = _table(shown, NARROW_HEADINGS if compares else shown.columns, 1)
     console.print(table, crop=console.is_terminal)
     for line in shown.lines if verbose or not compares else ():
         _print_line(visible(line), console)
 
 
-def _table(shown: ReportBlock, gap: int) -> Table:
+def _table(shown: ReportBlock, headings: Sequence[str], gap: int) -> Table:
     """A table with `gap` spaces between columns. On a narrow terminal headings are wrapped and not truncated."""
     from rich.table import Table
 
     table = Table(box=None, padding=(0, 0, 0, gap), header_style="dim")
-    for place, column in enumerate(HEADINGS.get(each, each) for each in shown.columns):
+    for place, column in enumerate(headings):
         table.add_column(column, justify="right" if place else "left", overflow="fold")
     for row in shown.rows:
         table.add_row(*(Text(visible(each)) for each in row))

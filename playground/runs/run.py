@@ -225,7 +225,7 @@ class Run:
         _exhaust(self.settle())
 
     def continue_with(self, lines: tuple[Line, ...], storm: Iterable[Line]) -> None:
-        """Replace what is left to play by these steps and, as `storm`, timed faults. Their times count from now."""
+        """Replace what is left to play by these steps and the timed faults in `storm`. Times count from now."""
         self._script, self._recorded = Script(self.session, lines, self.scenario.where, storm), None
 
     def go_on(self) -> Iterator[int]:
@@ -364,7 +364,7 @@ class Run:
         wrong = [each for each in claims if not each.held]
         if wrong:
             detail, findings = failed_steps(wrong, self.scenario.where)
-            return CheckResult(STEPS, "fail", detail, findings, rule=STEPS)
+            return CheckResult(STEPS, "fail", detail, findings, rule=STEPS, promise="all expected conditions come true")
         return CheckResult(STEPS, "pass", f"{len(claims)} of {len(claims)} expectations came true")
 
 

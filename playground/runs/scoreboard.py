@@ -21,8 +21,15 @@ from playground.session.plugin.system import System
 COLUMNS = (
     "service", "no ok for", "reigns", "messages", "kB moved", "ok", "refused", "unknown", "p50", "p99",
 )  # fmt: skip
-HEADINGS = {"no ok for": "longest outage", "reigns": "leaders"}
-"""What people read in place of a column's name, which programs know from the JSON."""
+HEADINGS = (
+    "service", "longest\noutage", "leaders\nelected", "messages\nsent", "kB between\nservers", "requests\nsucceeded",
+    "requests\nfailed", "outcome\nunknown", "median\nlatency", "p99\nlatency",
+)  # fmt: skip
+"""What people read in place of the names of the columns, which programs know from the JSON."""
+NARROW_HEADINGS = (
+    "service", "longest\noutage", "leaders", "messages", "server\nkB", "ok", "failed", "unknown", "p50", "p99",
+)  # fmt: skip
+"""The same for a terminal in which `HEADINGS` do not fit."""
 KILO = 1_000
 
 

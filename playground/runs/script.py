@@ -155,7 +155,7 @@ class Script:
                 self._begin(at, thread)
 
     def add_storm(self, storm: Iterable[Line]) -> None:
-        """Begin another storm now. Its times count from the script's start."""
+        """Begin another fault schedule now. Its times count from the script's start."""
         if isinstance(storm, Watchful):
             storm.session = self.session
         self._begin(self.now, self._weather(storm))

@@ -14,6 +14,7 @@ from playground.session.session import Session
 
 GRID = 5_000
 """Virtual time between two checks whether the cluster has settled, microseconds."""
+RECOVERS = "the cluster makes progress again once all faults have ended"
 
 
 def wait_until_settled(session: Session, allowed: int, look: Callable[[], None]) -> Generator[int, None, CheckResult]:
@@ -41,7 +42,7 @@ def wait_until_settled(session: Session, allowed: int, look: Callable[[], None])
     excuses = [systems[name].checking.excuse(world, name) for name in late]
     if excuses and all(excuses):
         return CheckResult(LIVENESS, "unknown", f"{excuses[0]}; {sentence}", rule=LIVENESS)
-    return CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, world.now),), rule=LIVENESS)
+    return CheckResult(LIVENESS, "fail", sentence, (Finding(sentence, world.now),), rule=LIVENESS, promise=RECOVERS)
 
 
 def with_core(liveness: CheckResult, faults: Watchful, histories: Mapping[str, Sequence[Operation]]) -> CheckResult:

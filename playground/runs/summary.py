@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.checks.verdict import CheckResult
+from playground.io.escaping import visible
 from playground.io.wording import listed
 from playground.runs.chaos.profiles import AT_THE_BUDGET
 from playground.runs.result import LIVENESS, STEPS, RunResult, own_detail
@@ -22,6 +23,8 @@ FEW = 3
 """How many leaders, and how many commands that did not succeed, a report names without -v."""
 LONGEST_FAULTS = 130
 """Characters up to which faults are listed one by one. More of them are counted by kind."""
+
+_REQUEST = re.compile(r"(\S+): (.+) on (c\d+)")
 
 
 def seconds(at: int) -> str:
@@ -53,27 +56,44 @@ def verdict_line(result: RunResult, verbose: bool = False) -> str:
 
 
 def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
-    """What follows the name of a check that did not simply pass, and then the lines with its cause and evidence."""
+    """The lines of a check that did not simply pass: its outcome and purpose, then the violation and its cause.
+
+    The first line follows the check's id and a colon.
+    """
     if check.holds is None:
-        return [f"is undecided: {own_detail(check)}"]
+        return [f"this check is undecided: {own_detail(check)}"]
     if check.holds:
-        return ["holds, but this scenario expects it to fail"]
-    fails = {"pass": "fails", "fail": "fails as expected", "either": "fails as allowed"}
-    verb, detail = fails[check.expected], own_detail(check)
+        return ["this check passes, but the scenario expects it to fail"]
+    outcome = {"pass": "fails", "fail": "fails as expected", "either": "fails, which the scenario allows"}
+    purpose = f" It verifies that {promise}." if (promise := promise_words(check)) else ""
+    return [f"this check {outcome[check.expected]}.{purpose}", *violation_lines(check, verbose)]
+
+
+def promise_words(check: CheckResult) -> str:
+    """What the check promises, as a clause that ends with the paper's section; empty if the check does not say."""
+    if cited := re.fullmatch(r"([^:]* [\d.]+): (.*)", check.promise):
+        return f"{cited[2]} [{cited[1]}]"
+    # A plug-in's text for a check that passes doubles as its promise, and may only count what was checked.
+    return "" if check.promise[:1].isdigit() else visible(check.promise).removesuffix(".")
+
+
+def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
+    """The first violation that a check found, followed by its cause or its proof."""
+    detail, label = own_detail(check), "violation" if check.promise else "reason"
     sentence, *drawing = detail.split("\n")
     first = check.findings[0] if check.findings else None
     if first is None or not (drawing or detail.startswith(str(first))):
-        return [f"{verb}: {sentence}", *drawing]
-    when = f"{verb} at {seconds(first.at)}" if first.at is not None else verb
+        return [f"{label}: {sentence}", *drawing]
+    if first.at is not None:
+        label = f"{label} at {seconds(first.at)}"
     if drawing:
-        return [
-            f"{when}: {first.sentence}",
-            *((sentence, *drawing) if verbose or not check.is_expected_failure else ()),
-        ]
-    if first.nodes and not any(node in first.sentence for node in first.nodes):
-        when = f"{when} (involving {', '.join(first.nodes)})"
-    others = detail.removeprefix(str(first)).replace(" in total)", " violations in total)")
-    return [f"{when}: {first.sentence}{others}", *([f"cause: {first.cause}"] if first.cause else [])]
+        proof = (sentence, *drawing) if verbose or not check.is_expected_failure else ()
+        return [f"{label}: {first.sentence}", *proof]
+    if first.nodes and not any(node.partition(".")[0] in first.sentence for node in first.nodes):
+        label = f"{label}, involving {listed(first.nodes)}"
+    rest = detail.removeprefix(str(first)).replace(f" [{check.promise}]", "", 1)
+    rest = re.sub(r"^ \((\d+) in total\)", r" (1 of \1 violations)", rest)
+    return [f"{label}: {first.sentence}{rest}", *([f"cause: {first.cause}"] if first.cause else [])]
 
 
 def next_command(result: RunResult) -> str:
@@ -152,23 +172,27 @@ def _one_by_one(faults: Sequence[Intervention]) -> str:
 
 
 def _in_words(command: str) -> str:
-    """A simulated client's request or a plain `cut` in words. Other commands stay as they are."""
-    if request := re.fullmatch(r"(\S+): (.+) on (c\d+)", command):
-        return f"client {request[3]} runs `{request[2]}` against {request[1]}"
+    """A simulated client's request, or a plain `partition`, `cut` or `heal`, in words. Others stay as they are."""
+    if request := _REQUEST.fullmatch(command):
+        return f"client {request[3]} sends `{request[2]}` to the {request[1]} service"
+    if re.fullmatch(r"partition( \w+\d)+( \|( \w+\d)+)+", command):
+        sides = command.removeprefix("partition ").split("|")
+        return "partition the network into " + listed([f"({', '.join(each.split())})" for each in sides])
     if cut := re.fullmatch(r"cut ((?:\w+\d )+)(--|->)((?: \w+\d)+)", command):
         one, other = listed(cut[1].split()), listed(cut[3].split())
         return f"cut {one} off from {other}" if cut[2] == "--" else f"cut traffic from {one} to {other}"
-    return command
+    return "heal the network" if command == "heal" else command
 
 
 def _by_kind(faults: Sequence[Intervention]) -> str:
     kinds = Counter(each.text.split()[each.is_request] for each in faults)  # The verb may follow a service.
-    return ", ".join(kind if times == 1 else f"{kind} ({times:,} times)" for kind, times in kinds.most_common())
+    counts = [f"{times:,} `{kind}`" for kind, times in kinds.most_common()]
+    return f"{counted(len(faults), 'command')} in total ({', '.join(counts)})" if faults else ""
 
 
 def _leaders(result: RunResult, most: int) -> Iterator[str]:
     if result.leaders:
-        shown = [f"{each.node} (term {each.term}, {seconds(each.at)})" for each in result.leaders[:most]]
+        shown = [f"{each.node} (term {each.term}, from {seconds(each.at)})" for each in result.leaders[:most]]
         more = f" and {len(result.leaders) - most} more" if len(result.leaders) > most else ""
         yield f"leaders: {', '.join(shown)}{more}"
 
@@ -179,7 +203,7 @@ def _clients(stats: Stats) -> Iterator[str]:
     others = (
         (stats.operations_refused, "failed"),
         (stats.operations_unknown, "had an unknown outcome"),
-        (stats.operations_under_way, "had not finished"),
+        (stats.operations_under_way, "had not finished when the run ended"),
     )
     counts = [f"{counted(stats.operations_ok, 'request')} succeeded", *(f"{n:,} {what}" for n, what in others if n)]
     outage = stats.longest_outage // MS * MS
@@ -193,7 +217,8 @@ def _sometimes(condition: str, held: bool) -> str:
 
 def _not_done(result: RunResult, most: int) -> Iterator[str]:
     for each in result.not_done[:most]:
-        yield f"did not succeed at {seconds(each.at)}: {each}"
+        outcome = "It was refused" if each.outcome == "refused" else "Its outcome is unknown"
+        yield f"did not succeed: {_in_words(each.command)} at {seconds(each.at)}. {outcome}: {each.reason}"
     if len(result.not_done) > most:
         yield f"{counted(len(result.not_done) - most, 'more command')} did not succeed"
 

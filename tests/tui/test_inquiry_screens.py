@@ -108,7 +108,7 @@ async def test_a_setting_mends_a_stale_read_and_the_comparison_shows_it() -> Non
         await pilot.press("exclamation_mark")
         assert "no check fails" in main.status.plain
         await pilot.press("V", "d", "right", "minus", "left")
-        assert "linearizable fails 1 0 -1" in " ".join(pilot.app.screen.canvas.plain.split())
+        assert "check `linearizable` fails 1 0 -1" in " ".join(pilot.app.screen.canvas.plain.split())
         assert main.run.branches.names == ["main", "b1"]
 
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from textual.geometry import Size
 
-from playground.debug.travel.comparison import divergence, figures, number_text
+from playground.debug.travel.comparison import divergence, figure_label, figures, number_text
 from playground.debug.travel.keyframes import Keyframes
 from playground.io.amounts import duration
 from playground.session.events.sentences import sentence
@@ -84,7 +84,7 @@ class Pair:
         a, b = figures(one.recording), figures(other.recording)
         pairs = {name: (a.get(name, 0), b.get(name, 0)) for name in sorted(a | b, key=lambda name: "fails" not in name)}
         self.rows = [
-            (name, number_text(ours), number_text(theirs), number_text(theirs - ours, "+"))
+            (figure_label(name), number_text(ours), number_text(theirs), number_text(theirs - ours, "+"))
             for name, (ours, theirs) in pairs.items()
             if ours != theirs
         ]

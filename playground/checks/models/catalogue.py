@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Any, cast
 import msgspec
 from msgspec.structs import replace
 
-from playground.checks.drawing import WITH_STEPS, counted, short
+from algorithms.machine import counted
+from playground.checks.drawing import WITH_STEPS, short
 from playground.checks.histories.edn import key_text
 from playground.checks.histories.events import BadLine, Remarks, event, shown
 from playground.checks.histories.history import Key, Operation, Value

@@ -11,7 +11,8 @@ from math import inf
 
 import msgspec
 
-from playground.checks.drawing import Proof, counted
+from algorithms.machine import counted
+from playground.checks.drawing import Proof
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import FINAL, plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs

@@ -15,7 +15,8 @@ from collections.abc import Iterator
 from itertools import chain, pairwise
 from typing import Any, NamedTuple
 
-from playground.checks.drawing import WITH_STEPS, Proof, counted, short
+from algorithms.machine import counted
+from playground.checks.drawing import WITH_STEPS, Proof, short
 from playground.checks.graph import Graph, cycles, link, realtime_order
 from playground.checks.histories.edn import key_text
 from playground.checks.histories.formats import BadLine, shown

@@ -10,7 +10,8 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from playground.checks.drawing import Proof, counted
+from algorithms.machine import counted
+from playground.checks.drawing import Proof
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import plain
 from playground.checks.history_result import HistoryResult, Terms

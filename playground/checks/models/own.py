@@ -17,7 +17,8 @@ from typing import Any, NamedTuple, cast
 
 import msgspec
 
-from playground.checks.drawing import counted, words
+from algorithms.machine import counted
+from playground.checks.drawing import words
 from playground.checks.histories.history import Argument, Key, Operation, Process, Value, VerbatimOperation
 from playground.checks.histories.reader import NO_KEY, plain
 from playground.checks.history_result import HistoryResult, Terms

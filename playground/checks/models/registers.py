@@ -10,7 +10,8 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from playground.checks.drawing import counted, proof_of, short
+from algorithms.machine import counted
+from playground.checks.drawing import proof_of, short
 from playground.checks.histories.edn import key_text
 from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Operation

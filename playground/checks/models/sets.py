@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from playground.checks.drawing import Proof, counted, short
+from algorithms.machine import counted
+from playground.checks.drawing import Proof, short
 from playground.checks.histories.history import Operation
 from playground.checks.histories.reader import FINAL, plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from playground.checks.drawing import counted
+from algorithms.machine import counted
 from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Argument, Compound, Operation
 from playground.checks.histories.reader import plain

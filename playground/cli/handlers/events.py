@@ -12,7 +12,7 @@ from playground.checks.verdict import CheckResult
 from playground.io.output_file import Output
 from playground.io.terminal import say, tell
 from playground.runs.traffic import Traffic
-from playground.session.events.catalogue import COMMON, catalogue, tables
+from playground.session.events.catalogue import COMMON, INTRODUCTION, catalogue, tables
 from playground.session.events.happening import Happening
 from playground.session.events.lines import json_lines, text_lines
 from playground.session.events.run_log import RunLog, together, violations
@@ -82,4 +82,5 @@ def chosen_events(
 def list_sentences(systems: Sequence[str], in_full: bool) -> None:
     """Print an example of each template of these systems, or of all. Raises BadInput."""
     titled = [*(() if systems else COMMON), *tables(systems or BUILT_IN)]
-    say("\n".join(catalogue(titled, in_full)).lstrip() or "These systems have no templates for their events.")
+    lines = list(catalogue(titled, in_full))
+    say("\n".join((INTRODUCTION, *lines)) if lines else "These systems have no templates for their events.")

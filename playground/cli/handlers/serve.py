@@ -236,7 +236,7 @@ def _in_words(done: Done, how: str, value: object) -> str:
 
 
 def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Output]) -> int:
-    """Ctrl-C ends the judging early. The files are written all the same: real clients cannot be run again."""
+    """Ctrl-C ends the checking early. The files are written all the same: real clients cannot be run again."""
     server, wall_seconds = drivers.remote.server, time.perf_counter() - drivers.began
     with interrupts_noted() as interrupted:
         own, result = drivers.finish(interrupted)

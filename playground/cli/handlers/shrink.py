@@ -85,7 +85,7 @@ def shrink_run(
     with crash_handler(run.spec, run.seed) as handler:
         shrinker = shrinker_of(run, check, plant, expect)
         handler.recording = lambda: shrinker.best
-        tell(f"{shrinker.violation.name} fails with {shrinker.summary}")
+        tell(f"The check `{shrinker.violation.name}` fails with {shrinker.summary}")
         with interrupts_noted() as interrupted:
             tried = _shrink(shrinker, lambda: 1 if interrupted() else (time.monotonic() - began) / seconds, tell)
             others = f"and under {sum(tried)} of {counted(len(tried), 'other')}" if tried else "and no other was tried"

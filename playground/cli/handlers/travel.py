@@ -13,6 +13,7 @@ from playground.debug.stored.saving import Notes, origin_of
 from playground.debug.travel.comparison import (
     Figures,
     divergence,
+    figure_label,
     figures,
     median_interval,
     number_text,
@@ -92,7 +93,7 @@ def _effect(one: Recording | Scenario, other: Recording | Scenario, pairs: int, 
     _table(("", "A", "B", "B - A", "95% interval"), rows)
     for name in failures:
         ours, theirs = (sum(name in each for each in side) for side in (a, b))
-        say(f"  {name} in {counted(ours, 'run')} of A and in {theirs} of B")
+        say(f"  {figure_label(name)} in {counted(ours, 'run')} of A and in {theirs} of B")
 
 
 def _differences(name: str, a: list[Figures], b: list[Figures]) -> list[float]:
@@ -110,6 +111,7 @@ def _interval(name: str, a: list[Figures], b: list[Figures]) -> str:
 
 
 def _table(heading: tuple[str, ...], rows: list[tuple[str, ...]]) -> None:
+    rows = [(figure_label(name), *cells) for name, *cells in rows]
     first, *widths = (max(map(len, column)) for column in zip(heading, *rows, strict=True))
     say("")
     for name, *cells in (heading, *rows):

@@ -13,6 +13,7 @@ from playground.io.escaping import visible_lines
 from playground.io.terminal import WorkflowCommand
 from playground.runs.result import RunResult
 from playground.runs.scenario import Scenario
+from playground.runs.summary import check_lines
 
 
 class Case(NamedTuple):
@@ -50,9 +51,17 @@ def complaint_of(check: CheckResult) -> str:
     return f"{check.name}: {first}"
 
 
+def _in_full(check: CheckResult) -> str:
+    """The wording of the run's report. The violation comes first, because build servers show only that line."""
+    if check.verdict == "pass":
+        return check.detail
+    first, *others = check_lines(check, verbose=True)
+    return "\n".join((*others, first))
+
+
 def suite_of(result: RunResult, seconds: float) -> Suite:
     """A run, with a case for each check. A check that could not decide is an error."""
-    cases = [Case(each.name, each.verdict, each.detail, result.repeat) for each in result.checks]
+    cases = [Case(each.name, each.verdict, _in_full(each), result.repeat) for each in result.checks]
     verdicts = [each.verdict for each in cases]
     return Suite(result.scenario, len(cases), verdicts.count("fail"), verdicts.count("unknown"), seconds, cases)
 

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from nodes.observation import Observer, Watch
 from playground.checks.histories.history import Operation
 from playground.checks.picture import operations_svg
-from playground.checks.verdict import Finding
+from playground.checks.verdict import CheckResult, Finding
 from playground.debug.causes.diagram import Diagram, as_svg
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_violation
@@ -25,6 +25,7 @@ from playground.runs.report import MARKS, summary_lines
 from playground.runs.result import RunResult
 from playground.runs.run import Run, played
 from playground.runs.scenario import Scenario
+from playground.runs.summary import check_lines, promise_words
 from playground.session.events.explanation import explanation
 from playground.session.events.run_log import RunLog
 from playground.session.events.sentences import sentence
@@ -80,7 +81,9 @@ def chapter(
         result=result,
         story=running.scenario.story,
         summary=summary_lines(replace(result, drawn=())),
+        checks=[(each, *_worded(each)) for each in sorted(result.checks, key=lambda each: each.verdict)],
         check=check,
+        promise=promise_words(check) if check else "",
         finding=finding,
         reasons=of_violation(graph, check).reasons if check else (),
         events=[
@@ -102,6 +105,14 @@ def chapter(
         line=as_line(recording, origin_of(recording, result, whole=False)) if is_replayable else "",
     )
     return Chapter(result.scenario, result.verdict, html)
+
+
+def _worded(check: CheckResult) -> tuple[list[str], str]:
+    """A check's sentences as the run's report has them, and the drawing of its proof, if it has one."""
+    if check.verdict == "pass" and not check.is_expected_failure:
+        return [check.detail], ""
+    lines = check_lines(check, verbose=True)
+    return (lines[:2], "\n".join(lines[2:])) if "\n" in check.printable else (lines, "")
 
 
 def _diagram(graph: Graph, service: str, finding: Finding | None) -> Diagram:

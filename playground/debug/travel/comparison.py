@@ -24,9 +24,10 @@ from playground.runs.scenario import Expectations, Scenario
 from playground.runs.statistics import latencies, percentile
 from playground.session.digest import without_notes
 from playground.session.events.log import EventLog
-from playground.session.events.sentences import fault_sentence
+from playground.session.events.sentences import fault_sentence, note_clause
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import Recording, changed
+from playground.session.spec import Spec
 
 AT_ONCE = 2_000
 """So many observations of one run are made before it is the other's turn."""
@@ -53,7 +54,7 @@ def divergence(one: Recording, other: Recording) -> Divergence | None:
     for ours, theirs in zip_longest(_observations(one), _observations(other)):
         if _bare(ours) != _bare(theirs):
             at = min(each.at for each in (ours, theirs) if each is not None)
-            return Divergence(turns, words_of(ours, theirs), words_of(theirs, ours), at)
+            return Divergence(turns, words_of(ours, theirs, one.spec), words_of(theirs, ours, other.spec), at)
         turns += type(ours) is Turn
     return None
 
@@ -74,13 +75,17 @@ def _bare(seen: Observation | None) -> Observation | None:
     return without_notes(seen) if type(seen) is Turn else seen
 
 
-def words_of(seen: Observation | None, instead: Observation | None) -> str:
-    """What one run does, with the stress on what differs from `instead`, which the other run does."""
+def words_of(seen: Observation | None, instead: Observation | None, spec: Spec | None = None) -> str:
+    """What one run does, with the stress on what differs from `instead`, which the other run does.
+
+    With the run's `spec`, a machine's notes become the sentences of the event log.
+    """
     match seen:
         case None:
             return "has ended"
         case Turn():
-            what = _turn_words(seen, instead)
+            kinds = {each.name: each.kind for each in spec.services} if spec else {}
+            what = _turn_words(seen, instead, kinds.get(seen.service, ""))
         case Injected():
             what = fault_sentence(seen.fault).removesuffix(".")
         case Lost():
@@ -92,7 +97,7 @@ def words_of(seen: Observation | None, instead: Observation | None) -> str:
     return f"{seen.at / 1e6:.6f} s  {what}"
 
 
-def _turn_words(turn: Turn, instead: Observation | None) -> str:
+def _turn_words(turn: Turn, instead: Observation | None, system: str) -> str:
     """The event, and what the machine says of it; if it says the same in both runs, the first effect that differs."""
     other = instead if type(instead) is Turn and (instead.node, instead.service) == (turn.node, turn.service) else None
     match turn.event:
@@ -109,7 +114,7 @@ def _turn_words(turn: Turn, instead: Observation | None) -> str:
     own: list[Record] = [each for each in turn.effects if each not in others]
     own = own or [each for each, there in zip(turn.effects, others, strict=False) if each != there]  # Another order.
     counterparts = (each for each in others if own and each != own[0] and _kind(each) == _kind(own[0]))
-    notes = [each.text for each in own if type(each) is Note]
+    notes = [note_clause(system, turn.node, each.text) for each in own if type(each) is Note]
     what = "; ".join(notes) or (_effect_words(own[0], next(counterparts, None)) if own else "")
     return f"{turn.node} ({turn.service}) {event}{what and f' → {what}'}"
 
@@ -175,6 +180,11 @@ def recording_and_figures(run: Recording | Scenario) -> tuple[Recording, Figures
         "messages lost": stats.messages_lost,
         **{f"{check.name} fails": 1 for check in result.checks if check.verdict == "fail"},
     }
+
+
+def figure_label(name: str) -> str:
+    """A figure's name for people, in which a check's id is marked as one."""
+    return f"check `{name.removesuffix(' fails')}` fails" if name.endswith(" fails") else name
 
 
 def number_text(value: float, sign: str = "") -> str:

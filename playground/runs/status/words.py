@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from playground.io import wording
+
 MOST_NAMES = 4
 
 
@@ -11,7 +13,7 @@ def listed(names: Sequence[str], most: int = MOST_NAMES) -> str:
     """`n1`, `n1 and n2`, `n1, n2 and n3`; of more than `most` names, `n1, n2, n3 and 4 more`."""
     if len(names) > most:
         names = [*names[: most - 1], f"{len(names) - most + 1} more"]
-    return f"{', '.join(names[:-1])} and {names[-1]}" if len(names) > 1 else "".join(names)
+    return wording.listed(names)
 
 
 def they(names: Sequence[str], one: str, several: str, most: int = MOST_NAMES) -> str:

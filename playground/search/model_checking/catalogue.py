@@ -10,9 +10,11 @@ from typing import Any
 from algorithms.machine import Note, Received, Record, TimerFired, counted
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import brief
+from playground.io.wording import field_words
 from playground.search.model_checking.model import Model
 from playground.search.model_checking.search import Search, SearchProgress
 from playground.search.model_checking.space import CRASH_IN_TURN, TICK, TURN, Move, Space, State
+from playground.session.events.sentences import note_clause
 from playground.session.language import write_duration
 from playground.session.plugin.registry import names, system_of
 
@@ -103,9 +105,11 @@ class SearchReport:
         return f"{time}; crashes: {model.crashes}{timeouts}{prelude}"
 
     def _steps(self) -> Iterator[str]:
-        for number, step in enumerate(steps(self.search), 1):
-            yield f"  {number:>2}  {step['node']} {step['event']}"
-            yield from (f"        {note}" for note in step["notes"])
+        system = next((each for each in names() if self.name in models_of(each)), "")
+        for number, (move, state) in enumerate(self.search.path(), 1):
+            yield f"  {number:>2}  {_move_words(move)}"
+            for note in _notes(self.search.space, move, state):
+                yield f"        {_cited(note_clause(system, move.node, note.text), note)}"
 
     def json(self) -> str:
         """The same as one JSON value."""
@@ -133,9 +137,26 @@ class SearchReport:
 def steps(search: Search) -> list[dict[str, Any]]:
     """The way to the newest state: at each step the node, what happens to it, and what its machine says."""
     return [
-        {"node": move.node, "event": _event(move), "notes": _notes(search.space, move, state)}
+        {
+            "node": move.node,
+            "event": _event(move),
+            "notes": [_cited(each.text, each) for each in _notes(search.space, move, state)],
+        }
         for move, state in search.path()
     ]
+
+
+def _move_words(move: Move) -> str:
+    """A step for people. Programs get `_event`."""
+    crashes = " and crashes before its disk has synced" if move.kind == CRASH_IN_TURN else ""
+    match move.event:
+        case Received(source, message):
+            fields = brief(field_words(message), 200)
+            return f"{move.node} receives {type(message).__name__} from {source}{fields and f' ({fields})'}{crashes}"
+        case TimerFired(name):
+            return f'{move.node} times out (timer "{name}"){crashes}'
+        case _:
+            return "one tick of time passes" if move.kind == TICK else f"{move.node} crashes and restarts"
 
 
 def _event(move: Move) -> str:
@@ -162,8 +183,12 @@ def _value(value: object) -> str:
     return str(value)
 
 
-def _notes(space: Space, move: Move, state: State) -> list[str]:
+def _notes(space: Space, move: Move, state: State) -> list[Note]:
     if move.kind != TURN or move.event is None:
         return []
     _, _, effects = space.replay(space.number_of(state, move.node), move.event)
-    return [f"{note.text}{f' [{note.source}]' if note.source else ''}" for note in effects if isinstance(note, Note)]
+    return [each for each in effects if isinstance(each, Note)]
+
+
+def _cited(text: str, note: Note) -> str:
+    return f"{text} [{note.source}]" if note.source else text

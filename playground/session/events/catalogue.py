@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterable, Iterator
 
 from playground.session.events.common_sentences import FAULTS, LOSSES, REFUSALS
 from playground.session.events.sentences import log_of
-from playground.session.events.templates import Sentences
+from playground.session.events.templates import Sentences, Template
 
-COMMON = (("faults and commands", FAULTS), ("lost messages", LOSSES), ("refused requests", REFUSALS))
+COMMON = tuple((each.title, each) for each in (FAULTS, LOSSES, REFUSALS))
 
-ONE, SEVERAL = "n5", "n5 and n6"
-"""The subjects of the examples. No template has these names among its values."""
+INTRODUCTION = (
+    "Each line is an example of one kind of event. n1, n2 and so on are servers; c1, c2 and so on are clients."
+)
+SERVERS, CLIENTS = ("n5", "n5 and n6"), ("c5", "c5 and c6")
+"""The subjects of the examples: one node, and several."""
+WIDTH = 100
+"""Of the paragraph that introduces a table's terms."""
 
 
 def tables(systems: Iterable[str]) -> Iterator[tuple[str, Sentences]]:
@@ -21,23 +27,43 @@ def tables(systems: Iterable[str]) -> Iterator[tuple[str, Sentences]]:
 
 
 def catalogue(titled: Iterable[tuple[str, Sentences]], in_full: bool = False) -> Iterator[str]:
-    """An example of each template. One that several systems share stands under the first of them.
+    """An example of each template, under the title of its table. A table that systems share is listed once.
 
     `in_full` adds the form for several nodes, and the template of the short text.
     """
     seen: list[Sentences] = []
-    for title, whole in titled:
-        parts = [each for each in dict.fromkeys(whole.tables()) if each not in seen]
-        seen += parts
-        for heading, say, templates in (
-            (title, whole.sentence, [each for part in parts for each in part.events]),
-            (f"{title}: parts of sentences", whole.phrase, [each for part in parts for each in part.phrases]),
-        ):
-            if templates:
-                yield from ("", heading)
-            for each in templates:
-                one, several = say(each.example, ONE, False), say(each.example, SEVERAL, True)
-                yield f"  {one}"
-                if in_full:
-                    yield from [f"    several: {several}"] if several != one else []
-                    yield f"    in JSON: {each.short}"
+    heading = ""
+    for name, whole in titled:
+        for part in whole.tables():
+            if part in seen or not (part.events or part.phrases):
+                continue
+            seen.append(part)
+            if heading != (heading := part.title or name):
+                yield from ("", heading, *textwrap.wrap(part.terms, WIDTH), *([""] if part.terms else []))
+            yield from _examples(part, in_full)
+
+
+def _examples(table: Sentences, in_full: bool) -> Iterator[str]:
+    """Servers come before clients, and the variants of an event follow it."""
+    rows = [(each, each, each.example) for each in table.events]
+    loose: list[Template] = []
+    for each in table.phrases:
+        text = each.within.replace("{}", each.example)
+        if event := table.template_of(text):
+            rows.append((event, each, text))
+        else:
+            loose.append(each)
+    order = list(dict.fromkeys(event for event, _, _ in rows))
+    said: set[str | None] = set()
+    for event, each, text in sorted(rows, key=lambda row: (row[0].of_client, order.index(row[0]))):
+        one, several = CLIENTS if event.of_client else SERVERS
+        example, plural = table.sentence(text, one), table.sentence(text, several, True)
+        if in_full or example not in said:
+            said.add(example)
+            yield f"  {example}"
+        if in_full:
+            yield from [f"    for several nodes: {plural}"] if plural != example else []
+            yield f"    in JSON: {each.within.replace('{}', each.short) or each.short}"
+    for each in loose:
+        yield f"  (part of a sentence) {table.phrase(each.example, SERVERS[0])}"
+        yield from [f"    in JSON: {each.short}"] if in_full else []

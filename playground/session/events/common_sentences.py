@@ -5,20 +5,28 @@ from __future__ import annotations
 from playground.session.events.templates import Sentences
 
 FAULTS = Sentences(
+    title="faults and commands",
+    terms=(
+        "The operator is whoever types commands, or the scenario's script. A service is one system, such as raft, "
+        "that runs on the nodes. Messages are numbered in the order in which they are sent."
+    ),
     events=(
         ("command: {heal}", "The operator runs `{heal}`."),
-        ("command: {raft}: {status} on c{1}", "The operator asks client c{1} to run `{status}` against {raft}."),
+        (
+            "command: {raft}: {status} on c{1}",
+            "The operator asks client c{1} to send `{status}` to the {raft} service.",
+        ),
         # Processes
         ("killed", "@ [is|are] killed."),
         ("restarted", "@ restart[s]."),
-        ("begins life {2}", "@ start[s] again (boot number {2})."),
+        ("begins life {2}", "@ come[s] back up (boot number {2} in this run)."),
         ("lost power: what was not synced is gone", "@ lose[s] power. Writes that were not synced are gone."),
         ("crashed itself: {reading the disk failed}", "@ crash[es]: {reading the disk failed}."),
         ("process paused", "@ [is|are] paused."),
         ("process resumed", "@ resume[s]."),
         ("{raft} stopped", "The {raft} service on @ is stopped."),
         ("{raft} started", "The {raft} service on @ is started."),
-        ("slow: {5 ms} a turn", "@ slow[s] down and need[s] {5 ms} for each message or timer."),
+        ("slow: {5 ms} a turn", "@ slow[s] down and now need[s] {5 ms} to handle each message or timer."),
         ("as quick as usual", "@ run[s] at normal speed again."),
         (
             "when it {sends} {AppendEntries}: {n1 killed}",
@@ -46,10 +54,13 @@ FAULTS = Sentences(
             "The {election} timer of the {raft} service on @ is postponed by {50 ms}.",
         ),
         # Disks
-        ("disk slow: {80 ms} a sync", "The disk[|s] of @ slow[s] down to {80 ms} for each sync."),
+        ("disk slow: {80 ms} a sync", "The disk[|s] of @ slow[s] down: each sync now takes {80 ms}."),
         ("disk as quick as usual", "The disk[|s] of @ run[s] at normal speed again."),
         ("disk: the next write fails", "The next disk write on @ will fail."),
-        ("disk lies about syncs", "The disk[|s] of @ start[s] to confirm syncs without making the data durable."),
+        (
+            "disk lies about syncs",
+            "The disk[|s] of @ start[s] to report syncs as done without making the data durable.",
+        ),
         ("disk is honest", "Syncs on the disk[|s] of @ work normally again."),
         ("disk: a bit of a record is flipped", "A bit flips in a record on the disk[|s] of @."),
         (
@@ -63,7 +74,7 @@ FAULTS = Sentences(
         ("disk is well again", "The disk[|s] of @ work[s] normally again."),
         ("disk wiped", "The disk[|s] of @ [is|are] wiped."),
         # The network
-        ("partitioned: {n1 n2}", "The network partition has no effect: it has only one side, with {n1 n2}."),
+        ("partitioned: {n1 n2}", "The network partition has no effect, because it has only one side ({n1 n2})."),
         ("partitioned: {n1 n2} | {n3 n4}", "The network is partitioned: one side has {n1 n2}, the other {n3 n4}."),
         (
             "partitioned: {n1 n2} | {n3 n4} | {n6 n7}",
@@ -71,17 +82,17 @@ FAULTS = Sentences(
         ),
         (
             "partitioned: {n1,n2} | {n3,n4} | {n6,n7} | {n8,n9}",
-            "The network is partitioned into these groups: {n1,n2} | {n3,n4} | {n6,n7} | {n8,n9}.",
+            "The network is partitioned into more than three groups: {n1,n2} | {n3,n4} | {n6,n7} | {n8,n9}.",
         ),
         ("every link is healed", "All links are healed."),
         ("mute: it hears, and nothing that it sends arrives", "@ can receive messages but no longer send any."),
         ("deaf: it sends, and nothing arrives", "@ can send messages but no longer receive any."),
         ("{n1 ⇄ n2} cut", "Traffic {n1 ⇄ n2} is cut off."),
         ("{n1 ⇄ n2} healed", "Traffic {n1 ⇄ n2} flows normally again."),
-        ("{n1 ⇄ n2} takes {20 ms}", "Traffic {n1 ⇄ n2} now takes {20 ms}."),
+        ("{n1 ⇄ n2} takes {20 ms}", "Traffic {n1 ⇄ n2} now has a latency of {20 ms}."),
         ("{n1 ⇄ n2} takes its usual time", "Traffic {n1 ⇄ n2} has its usual latency again."),
-        ("{n1 ⇄ n2} slower by {20 ms}", "Traffic {n1 ⇄ n2} is delayed by {20 ms}."),
-        ("{n1 ⇄ n2} no longer slow", "Traffic {n1 ⇄ n2} is no longer delayed."),
+        ("{n1 ⇄ n2} slower by {20 ms}", "Traffic {n1 ⇄ n2} gets an extra delay of {20 ms}."),
+        ("{n1 ⇄ n2} no longer slow", "Traffic {n1 ⇄ n2} no longer has an extra delay."),
         ("{n1 ⇄ n2} loses {30}%", "The network drops {30}% of the messages {n1 ⇄ n2}."),
         ("{n1 ⇄ n2} duplicates {30}%", "The network duplicates {30}% of the messages {n1 ⇄ n2}."),
         (
@@ -90,8 +101,8 @@ FAULTS = Sentences(
         ),
         ("{n1 ⇄ n2} limited to {8000} B/s", "Traffic {n1 ⇄ n2} is limited to {8000} bytes per second."),
         ("{n1 ⇄ n2} no longer limited", "Traffic {n1 ⇄ n2} has its full bandwidth again."),
-        ("{n1 ⇄ n2} holds what is sent", "Traffic {n1 ⇄ n2} is held back."),
-        ("{n1 ⇄ n2} released", "Traffic {n1 ⇄ n2} is released."),
+        ("{n1 ⇄ n2} holds what is sent", "Traffic {n1 ⇄ n2} is held back until a command releases it."),
+        ("{n1 ⇄ n2} released", "Traffic {n1 ⇄ n2} is no longer held back."),
         ("message #{48} arrives now", "Message #{48} is delivered at once."),
         ("message #{48} is held", "Message #{48} is held back."),
         ("message #{48} is dropped", "Message #{48} is dropped."),
@@ -99,23 +110,32 @@ FAULTS = Sentences(
         ("message #{48} arrives {20 ms} later", "Message #{48} is delayed by {20 ms}."),
     ),
     phrases=(
-        ("{n1} ⇄ {n2}", "between {n1} and {n2}"),
-        ("{n1} ⇄ {n2 n3}", "between {n1} and the nodes {n2 n3}"),
-        ("{n1 n2} → {n3 n4}", "from {n1 n2} to {n3 n4}"),
-        ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2} as well as {n3 → n4}"),
-        ("{n1} killed", "{n1} will be killed"),
-        ("{n1} restarted", "{n1} will restart"),
-        ("{n1} process paused", "{n1} will be paused"),
-        ("{n1} lost power: what was not synced is gone", "{n1} will lose power"),
-        ("{n1 ⇄ n2} cut", "traffic {n1 ⇄ n2} will be cut off"),
-        ("{n1 killed}, {n2 killed}", "{n1 killed}, and {n2 killed}"),
-        ("reading the disk failed", "a disk read failed"),
-        ("writing to the disk failed ({Append} of {raft})", "the service {raft} could not write to disk"),
-        ("the checksum of {log} of {raft} is wrong", "the {log} file of {raft} has a wrong checksum"),
+        ("{n1} ⇄ {n2}", "between {n1} and {n2}", "{} cut"),
+        ("{n1} ⇄ {n2 n3}", "between {n1} and the nodes {n2 n3}", "{} cut"),
+        ("{n1 n2} → {n3 n4}", "from {n1 n2} to {n3 n4}", "{} cut"),
+        ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2} as well as {n3 → n4}", "{} cut"),
+        ("{n1} killed", "{n1} will be killed", "when it sends AppendEntries: {}"),
+        ("{n1} restarted", "{n1} will restart", "when it sends AppendEntries: {}"),
+        ("{n1} process paused", "{n1} will be paused", "when it sends AppendEntries: {}"),
+        ("{n1} lost power: what was not synced is gone", "{n1} will lose power", "when it sends AppendEntries: {}"),
+        ("{n1 ⇄ n2} cut", "traffic {n1 ⇄ n2} will be cut off", "when it sends AppendEntries: {}"),
+        ("{n1 killed}, {n2 killed}", "{n1 killed}, and {n2 killed}", "when it sends AppendEntries: {}"),
+        ("reading the disk failed", "a disk read failed", "crashed itself: {}"),
+        (
+            "writing to the disk failed ({Append} of {raft})",
+            "the {raft} service could not write to disk",
+            "crashed itself: {}",
+        ),
+        (
+            "the checksum of {log} of {raft} is wrong",
+            'the file "{log}" of the {raft} service has a wrong checksum',
+            "crashed itself: {}",
+        ),
     ),
 )
 
 LOSSES = Sentences(
+    title="lost messages",
     events=(
         (
             "{Prepare} to {n3} is lost: {the link is cut}",
@@ -141,37 +161,46 @@ LOSSES = Sentences(
             "{Prepare} to {n3} is lost: the target does not exist",
             "The {Prepare} message[|s] from @ to {n3} [is|are] lost: {n3} does not exist.",
         ),
+        (
+            "{Prepare} to {n3} is lost: the node went down",
+            "The {Prepare} message[|s] from @ to {n3} [is|are] lost: {n3} went down before handling [it|them].",
+        ),
     ),
-    phrases=(("the node went down", "a node went down"),),
 )
 
 REFUSALS = Sentences(
-    events=(
-        ("refused: {n1 has no quorum}", "The request[|s] of @ [is|are] refused: {n1 has no quorum}."),
+    title="requests that do not succeed",
+    client_events=(
+        ("refused: {n1 has no quorum}", "The request[|s] from @ [is|are] refused: {n1 has no quorum}."),
         (
             "outcome unknown: {timed out}",
             "@ cannot tell whether [its request|their requests] took effect: {timed out}.",
         ),
     ),
     phrases=(
-        ("timed out", "no answer came in time"),
-        ("no healthy worker", "no worker is healthy"),
-        ("no answer from {n1, n2}", "{n1, n2} did not answer"),
+        ("timed out", "no answer came in time", "outcome unknown: {}"),
+        ("no healthy worker", "no worker is healthy", "refused: {}"),
+        ("no answer from {n1, n2}", "{n1, n2} did not answer", "outcome unknown: {}"),
     ),
 )
 
 GATEWAYS = Sentences(
-    events=(
+    title="real clients under `playground serve`",
+    terms=(
+        "Real Kafka, ZooKeeper and Redis clients reach the cluster through a gateway node, here c5. Commands can make "
+        'the gateway disturb their connections. In these examples, the real client is called "app".'
+    ),
+    client_events=(
         (
             "answers {Produce} of {app} with {NOT_LEADER_OR_FOLLOWER}",
-            "@ answer[s] the {Produce} request of {app} with the injected error {NOT_LEADER_OR_FOLLOWER}.",
+            '@ answer[s] a {Produce} request from the client "{app}" with the injected error {NOT_LEADER_OR_FOLLOWER}.',
         ),
         (
             "closes connection {1}: {n1 has not answered Fetch}",
             "@ close[s] client connection {1}: {n1 has not answered Fetch}.",
         ),
-        ("delays a reply to {app} by {2s}", "@ delay[s] a reply to {app} by {2s}."),
-        ("cuts a reply to {app} short", "@ send[s] only part of a reply to {app}."),
-        ("resets connection {1} of {app}", "@ reset[s] connection {1}, which belongs to the client {app}."),
+        ("delays a reply to {app} by {2s}", '@ delay[s] a reply to the client "{app}" by {2s}.'),
+        ("cuts a reply to {app} short", '@ send[s] only part of a reply to the client "{app}".'),
+        ("resets connection {1} of {app}", '@ reset[s] connection {1}, which belongs to the client "{app}".'),
     ),
 )

@@ -13,7 +13,10 @@ stays as it is, and is reworded only for display, as a message catalogue transla
 | `{it is silent}` | any other example of several words: a phrase, which may have a template of its own |
 | `@` | the node, or all nodes that did the same |
 | `[is\\|are]`, `vote[s]` | the form for one node and that for several |
-| `key(s)` | a noun that agrees with the last value before it |
+| `key(s)` | a noun that agrees with the last value before it: a number, or names |
+
+A phrase's template may have a third text, which is the short text of an event with `{}` in place of the phrase.
+`playground events` then shows the phrase inside that event's sentence.
 """
 
 from __future__ import annotations
@@ -25,6 +28,7 @@ from functools import cached_property
 from playground.io.wording import listed
 
 Pair = tuple[str, str]
+Phrase = Pair | tuple[str, str, str]
 
 LONGEST = 1_000
 """A longer text has its long values cut, or else gets no template, since matching it could take long."""
@@ -48,8 +52,8 @@ def _value_pattern(before: str, example: str) -> str:
 class Template:
     """One pair, ready for matching."""
 
-    def __init__(self, short: str, sentence: str) -> None:
-        self.short, self.sentence = short, sentence
+    def __init__(self, short: str, sentence: str, within: str = "", *, of_client: bool = False) -> None:
+        self.short, self.sentence, self.within, self.of_client = short, sentence, within, of_client
         parts = _SLOT.split(short)
         self.fixed: list[str] = parts[::2]
         self.slots: list[str] = parts[1::2]
@@ -72,10 +76,24 @@ class Sentences:
 
     `shared` adds those of other tables. Of several templates that fit, one that begins with fixed text counts first,
     and then the one with the most fixed text.
+
+    The other arguments matter only to `playground events`. It shows `client_events` with a client as their subject,
+    and lists a table that has a `title` under that heading, after a paragraph that introduces its `terms`.
     """
 
-    def __init__(self, events: Iterable[Pair] = (), phrases: Iterable[Pair] = (), shared: Sequence[Sentences] = ()):
-        self._events, self._phrases, self._shared = tuple(events), tuple(phrases), shared
+    def __init__(
+        self,
+        events: Iterable[Pair] = (),
+        phrases: Iterable[Phrase] = (),
+        shared: Sequence[Sentences] = (),
+        *,
+        client_events: Iterable[Pair] = (),
+        title: str = "",
+        terms: str = "",
+    ) -> None:
+        self._events, self._client_events = tuple(events), tuple(client_events)
+        self._phrases, self._shared = tuple(phrases), shared
+        self.title, self.terms = title, terms
 
     def tables(self) -> Iterator[Sentences]:
         """This table and all that it shares."""
@@ -86,7 +104,8 @@ class Sentences:
     @cached_property
     def events(self) -> list[Template]:
         """Its own templates of events, as they are written."""
-        return [Template(*each) for each in self._events]
+        of_clients = (Template(*each, of_client=True) for each in self._client_events)
+        return [*(Template(*each) for each in self._events), *of_clients]
 
     @cached_property
     def phrases(self) -> list[Template]:
@@ -100,6 +119,10 @@ class Sentences:
     @cached_property
     def _all_phrases(self) -> list[Template]:
         return _by_precedence(each for table in self.tables() for each in table.phrases)
+
+    def template_of(self, text: str) -> Template | None:
+        """The template that counts for the event with this short text."""
+        return next((each for each in self._all_events if each.values(text) is not None), None)
 
     def sentence(self, text: str, subject: str, plural: bool = False) -> str | None:
         """The event with this short text as a sentence; None if no template fits."""
@@ -121,17 +144,20 @@ class Sentences:
 
     def _filled(self, sentence: str, values: dict[str, str], subject: str, plural: bool) -> str:
         """In one pass, so that a sign in a user's key or value stays text."""
-        last = ""
+        is_one = False
 
         def replaced(sign: re.Match[str]) -> str:
-            nonlocal last
+            nonlocal is_one
             if example := sign[1]:
-                last = values[example].strip()
+                value = values[example].strip()
                 if _NAMES.fullmatch(example):
-                    return listed(last.replace(",", " ").split()) or "nothing"
-                return self.phrase(last, subject, plural) if " " in example else last
+                    names = value.replace(",", " ").split()
+                    is_one = len(names) == 1
+                    return listed(names) or "nothing"
+                is_one = value == "1"
+                return self.phrase(value, subject, plural) if " " in example else value
             if sign[0] == "(s)":
-                return "" if last == "1" else "s"
+                return "" if is_one else "s"
             return subject if sign[0] == "@" else sign[3 if plural else 2]
 
         return _SIGN.sub(replaced, sentence)

@@ -78,10 +78,10 @@ def section(world: World, service: str, ledger: BalancerLedger) -> Section:
     facts = BalancerFacts(
         tuple(jobs.items()), imbalance(jobs.values()), ledger.longest_queue, ledger.retries.total(), ledger.shed.total()
     )
-    shares = ", ".join(f"{name} {count:,}" for name, count in jobs.items())
+    shares = ", ".join(f"{count:,} for {name}" for name, count in jobs.items())
     busiest = f"the busiest worker got {(facts.imbalance or 0) / 100:.2f} times the mean"
     lines = (
-        f"jobs: {shares}; {busiest}" if facts.imbalance else "no jobs",
+        f"jobs: {shares}; {busiest}" if facts.imbalance else "no worker got a job",
         f"longest queue {facts.longest_queue:,}, retries {facts.retries:,}, shed {facts.shed:,}",
     )
     return Section(service, lines, facts, lines[:1])

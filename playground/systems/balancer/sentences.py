@@ -5,6 +5,11 @@ from __future__ import annotations
 from playground.session.events.templates import Sentences
 
 BALANCER = Sentences(
+    title="balancer",
+    terms=(
+        "A load balancer passes each request to one of its workers, and probes the workers to see which are healthy. "
+        "A request is named by its key, such as k1. The retry budget limits how many retries a balancer may send."
+    ),
     events=(
         (
             "sends {k1} to {n2}, which owes it {3} {answers}",
@@ -13,20 +18,20 @@ BALANCER = Sentences(
         ("retries {k1}: {n2 is busy}", "@ [retries|retry] the request for {k1}: {n2 is busy}."),
         (
             "gives up {k1}: {n2 is busy}, and that was the last try",
-            "@ give[s] up the request for {k1}: {n2 is busy}, and no retries are left.",
+            "@ give[s] up on the request for {k1}: {n2 is busy}, and no retries are left.",
         ),
         (
             "gives up {k1}: {n2 is busy}, and the retry budget is spent",
-            "@ give[s] up the request for {k1}: {n2 is busy}, and the retry budget is spent.",
+            "@ give[s] up on the request for {k1}: {n2 is busy}, and the retry budget is spent.",
         ),
         (
             "sheds {k1}: it has {8 jobs} already",
-            "@ [is|are] overloaded with {8 jobs} and reject[s] the request for {k1}.",
+            "@ reject[s] the request for {k1}: [it is|they are] already overloaded, with {8 jobs}.",
         ),
-        ("now sends jobs to {n2, n3}", "@ now send[s] requests to {n2, n3}."),
+        ("now sends jobs to {n2, n3}", "@ now use[s] {n2, n3} as [its|their] worker(s)."),
         (
             "keeps its pool: {c1} has sent a newer one than {n2, n3}",
-            "@ ignore[s] {c1}'s request to use {n2, n3} as the workers: a newer request has replaced it.",
+            "@ ignore[s] {c1}'s command to use {n2, n3} as the worker(s): {c1} has already sent a newer command.",
         ),
         (
             "takes {n2} out of rotation: it has missed {3 probes}",
@@ -36,6 +41,8 @@ BALANCER = Sentences(
             "takes {n2} back into rotation: it has answered a probe",
             "@ put[s] {n2} back into rotation: {n2} has answered a probe.",
         ),
-        ("moves to {n2}: {n1} has not answered", "@ fail[s] over to {n2}: {n1} has not answered."),
+    ),
+    client_events=(
+        ("moves to {n2}: {n1} has not answered", "@ fail[s] over to the balancer {n2}: {n1} has not answered."),
     ),
 )

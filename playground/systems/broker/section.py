@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.broker.groups.group import Group
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from nodes.world import World
 from playground.io.amounts import write_bytes, write_duration
 from playground.session.plugin.system import Section
@@ -121,35 +121,32 @@ def _lines(facts: BrokerFacts, names: tuple[str, ...], now: int) -> tuple[str, .
 
 
 def _topic_in_brief(topic: TopicFacts) -> str:
-    offline = f", and {_count(topic.offline, 'partition')} ended up offline" if topic.offline else ""
-    verb = "was" if topic.acknowledged == 1 else "were"
+    offline = f", and {counted(topic.offline, 'partition')} ended up offline" if topic.offline else ""
+    changes = counted(topic.leader_changes, "leader change") if topic.leader_changes else "no leader change"
     return (
-        f"{_count(topic.acknowledged, 'record')} {verb} acknowledged, and topic {topic.topic} now holds "
-        f"{topic.records:,}; its {_count(topic.partitions, 'partition')} had "
-        f"{_count(topic.leader_changes, 'leader change')}{offline}"
+        f'the topic "{topic.topic}" ends with {counted(topic.records, "record")}, and {topic.acknowledged:,} '
+        f"{'was' if topic.acknowledged == 1 else 'were'} acknowledged to producers; it has "
+        f"{counted(topic.partitions, 'partition')} and had {changes}{offline}"
     )
 
 
 def _of_topic(topic: TopicFacts, now: int) -> str:
     rate = topic.acknowledged * 1_000_000 / max(1, now)
     return (
-        f"{topic.topic}: {_count(topic.partitions, 'partition')} of {_count(topic.replicas, 'replica')}, "
+        f"{topic.topic}: {counted(topic.partitions, 'partition')} of {counted(topic.replicas, 'replica')}, "
         f"{topic.offline} offline, "
-        f"{topic.under_replicated} under-replicated; {_count(topic.leader_changes, 'leader change')}, "
+        f"{topic.under_replicated} under-replicated; {counted(topic.leader_changes, 'leader change')}, "
         f"leader epochs up to {topic.highest_leader_epoch}, "
         f"its partitions spent {write_duration(topic.offline_time // 1000 * 1000)} without a leader in all; "
-        f"{_count(topic.records, 'record')}, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "
+        f"{counted(topic.records, 'record')}, {write_bytes(topic.bytes)}; {topic.acknowledged:,} acknowledged, "
         f"{rate:,.1f} a second"
     )
 
 
 def _of_group(group: GroupFacts) -> str:
-    lag = "unknown" if group.lag is None else f"{group.lag:,}"
+    lag = "an unknown lag" if group.lag is None else f"a lag of {counted(group.lag, 'record')}"
     return (
-        f"group {group.group}: {group.state}, generation {group.generation}, {_count(group.members, 'member')}, "
-        f"lag {lag}; members spent {write_duration(group.stopped_time // 1000 * 1000)} without partitions"
+        f'the consumer group "{group.group}" ends in generation {group.generation} ({group.state}), with '
+        f"{counted(group.members, 'member')} and {lag}; rebalances left members without partitions for "
+        f"{write_duration(group.stopped_time // 1000 * 1000)}"
     )
-
-
-def _count(number: int, thing: str) -> str:
-    return f"{number:,} {thing}{'' if number == 1 else 's'}"

@@ -6,6 +6,12 @@ from playground.session.events.templates import Sentences
 from playground.systems.replicated.raft_sentences import RAFT
 
 BROKER = Sentences(
+    title="broker",
+    terms=(
+        "A log like Kafka in KRaft mode. orders-0 is partition 0 of the topic orders. The controllers replicate their "
+        "metadata log with Raft, so the events of raft occur here too. The controller fences a broker to keep it from "
+        "leading partitions."
+    ),
     shared=(RAFT,),
     events=(
         # The controller
@@ -19,57 +25,67 @@ BROKER = Sentences(
         ),
         (
             "admits {n4}, which is new in the cluster, as a learner of the metadata",
-            "@ start[s] to replicate the metadata log to the new broker {n4}.",
+            "Controller[|s] @ start[s] to replicate the metadata log to the new broker {n4}.",
         ),
-        ("registers {n2}, life {3}", "@ register[s] broker {n2} (incarnation {3})."),
+        ("registers {n2}, life {3}", "Controller[|s] @ register[s] broker {n2}, which has booted {3} time(s)."),
         (
             "fences {n2}: no heartbeat for a session timeout",
-            "@ fence[s] broker {n2}, which sent no heartbeat within the session timeout.",
+            "Controller[|s] @ fence[s] broker {n2}, which sent no heartbeat within the session timeout.",
         ),
-        ("unfences {n2}", "@ unfence[s] broker {n2}."),
+        ("unfences {n2}", "Controller[|s] @ unfence[s] broker {n2}."),
         (
             "moves the partitions that {n2} leads, so that it can shut down",
-            "@ move[s] partition leadership away from {n2}, so that {n2} can shut down.",
+            "Controller[|s] @ move[s] partition leadership away from {n2}, so that {n2} can shut down.",
         ),
-        ("{orders-0}: {n2} leads instead of {n1}", "@ move[s] the leadership of {orders-0} from {n1} to {n2}."),
-        ("{orders-0}: {n2} leads instead of nobody", "@ make[s] {n2} the leader of {orders-0}, which was offline."),
+        (
+            "{orders-0}: {n2} leads instead of {n1}",
+            "Controller[|s] @ change[s] {orders-0}'s leader from {n1} to {n2}.",
+        ),
+        (
+            "{orders-0}: {n2} leads instead of nobody",
+            "Controller[|s] @ make[s] {n2} the leader of the offline partition {orders-0}.",
+        ),
         (
             "{orders-0}: nobody leads instead of {n1}",
-            "@ mark[s] {orders-0} offline: no replica can replace its leader {n1}.",
+            "Controller[|s] @ mark[s] {orders-0} offline: no replica can replace its leader {n1}.",
         ),
         (
             "{orders-0}: elects {n2}, an eligible leader that has every committed record",
-            "@ elect[s] {n2} as the leader of {orders-0}: {n2} is an eligible leader replica and has every committed "
-            "record.",
+            "Controller[|s] @ elect[s] {n2} as the leader of {orders-0}: {n2} is an eligible leader replica (ELR), so "
+            "it has every committed record.",
         ),
         (
             "{orders-0}: elects {n2}, its last known leader",
-            "@ elect[s] {n2} as the leader of {orders-0}, because {n2} was the last known leader.",
+            "Controller[|s] @ elect[s] {n2} as the leader of {orders-0}, because {n2} was the last known leader.",
         ),
         (
             "{orders-0}: unclean election of {n2}, the records that it lacks are lost",
-            "@ elect[s] {n2} as the leader of {orders-0} in an unclean election. Records that {n2} lacks are lost.",
+            "Controller[|s] @ elect[s] {n2} as the leader of {orders-0} in an unclean election. Records that {n2} "
+            "lacks are lost.",
         ),
         (
             "creates {orders} with {6} partitions of {3} replicas",
-            "@ create[s] the topic {orders} with {6} partition(s) and replication factor {3}.",
+            "Controller[|s] @ create[s] the topic {orders} with {6} partition(s) and replication factor {3}.",
         ),
-        ("deletes {orders}", "@ delete[s] the topic {orders}."),
-        ("moves {orders-0} from {n1 n2} to {n3 n4}", "@ start[s] to reassign {orders-0} from {n1 n2} to {n3 n4}."),
-        ("cancels the move of {orders-0}", "@ cancel[s] the reassignment of {orders-0}."),
-        ("has moved {orders-0} to {n3 n4}", "@ complete[s] the reassignment of {orders-0} to {n3 n4}."),
+        ("deletes {orders}", "Controller[|s] @ delete[s] the topic {orders}."),
+        (
+            "moves {orders-0} from {n1 n2} to {n3 n4}",
+            "Controller[|s] @ start[s] to reassign {orders-0} from {n1 n2} to {n3 n4}.",
+        ),
+        ("cancels the move of {orders-0}", "Controller[|s] @ cancel[s] the reassignment of {orders-0}."),
+        ("has moved {orders-0} to {n3 n4}", "Controller[|s] @ complete[s] the reassignment of {orders-0} to {n3 n4}."),
         # A broker's life cycle
-        ("boots with {4} replicas on disk", "@ start[s] with {4} replica(s) on disk."),
+        ("boots with {4} replicas on disk", "Broker[|s] @ boot[s] with {4} partition replica(s) on disk."),
         (
             "is registered with broker epoch {7}, fenced until it has caught up",
-            "@ register[s] and get[s] broker epoch {7}. [It stays|They stay] fenced until [it has|they have] caught "
-            "up with the metadata log.",
+            "Broker[|s] @ register[s] and get[s] broker epoch {7}. [It stays|They stay] fenced until "
+            "[it has|they have] caught up with the metadata log.",
         ),
         (
             "is fenced: its heartbeats did not reach the controller",
-            "@ [is|are] fenced: [its|their] heartbeats did not reach the controller.",
+            "Broker[|s] @ [is|are] fenced: [its|their] heartbeats did not reach the controller.",
         ),
-        ("is unfenced", "@ [is|are] unfenced."),
+        ("is unfenced", "Broker[|s] @ [is|are] unfenced and may now lead partitions."),
         (
             "begins a controlled shutdown: the controller is to move the partitions it leads",
             "@ begin[s] a controlled shutdown and ask[s] the controller to elect new leaders for [its|their] "
@@ -82,7 +98,7 @@ BROKER = Sentences(
         # Replicas
         (
             "leads {orders-0} in epoch {2}, from offset {40} on",
-            "@ become[s] the leader of {orders-0} in leader epoch {2}, at offset {40}.",
+            "@ become[s] the leader of {orders-0} in leader epoch {2}, which starts at offset {40}.",
         ),
         (
             "no longer leads {orders-0}: {n2} does, in epoch {2}",
@@ -94,7 +110,7 @@ BROKER = Sentences(
         ),
         (
             "{n2} has caught up with {orders-0}: back in sync",
-            "@ ask[s] to add {n2}, which has caught up, to the in-sync replicas of {orders-0}.",
+            "@ ask[s] the controller to add {n2} to the in-sync replicas of {orders-0}: {n2} has caught up.",
         ),
         (
             "{n2 n3} lags behind {orders-0}: no longer in sync",
@@ -107,12 +123,12 @@ BROKER = Sentences(
         ),
         (
             "truncates {orders-0} from {45} to {40}: {it trusts only its high watermark}",
-            "@ truncate[s] {orders-0} to offset {40} (the log ended at {45}): {it trusts only its high watermark}.",
+            "@ truncate[s] {orders-0} to end at offset {40} instead of {45}: {it trusts only its high watermark}.",
         ),
         (
             "truncates {orders-0} from {45} to {40}, below its high watermark!: {the leader's epoch 2 ends at 40}",
-            "@ truncate[s] {orders-0} to offset {40}, which is below the high watermark (the log ended at {45}). "
-            "The reason is that {the leader's epoch 2 ends at 40}.",
+            "@ truncate[s] {orders-0} below the high watermark, to end at offset {40} instead of {45}: "
+            "{the leader's epoch 2 ends at 40}.",
         ),
         (
             "restarts {orders-0} at offset {40}: {the leader's log begins at 40}",
@@ -148,105 +164,119 @@ BROKER = Sentences(
         # Consumer groups
         (
             "coordinates {g1 g2}, as leader of {__consumer_offsets-3} in epoch {2}",
-            "@ now lead[s] {__consumer_offsets-3}, and so become[s] the group coordinator for {g1 g2}.",
+            "@ now lead[s] {__consumer_offsets-3}, and so become[s] the coordinator of the groups stored there "
+            "({g1 g2}).",
         ),
-        ("group {billing} rebalances: {c1 joins}", "@ start[s] a rebalance of group {billing}: {c1 joins}."),
+        (
+            "group {billing} rebalances: {c1 joins}",
+            "Coordinator[|s] @ start[s] a rebalance of group {billing}, because {c1 joins}.",
+        ),
         (
             "group {billing} begins generation {2} with {c1 c2}, assigned by {range}",
-            "@ start[s] generation {2} of group {billing} with {c1 c2}, using the {range} assignor.",
+            "Coordinator[|s] @ start[s] generation {2} of group {billing} with {c1 c2}, using the {range} assignor.",
         ),
         (
             "group {billing} is stable: generation {2}, {6} partitions by {range}",
-            "@ complete[s] the rebalance of group {billing}: generation {2} has {6} partition(s) assigned.",
+            "Coordinator[|s] @ complete[s] the rebalance of group {billing}, with {6} partition(s) assigned in "
+            "generation {2}.",
         ),
         (
             "group {billing} removes {c1}, which has not joined in time",
-            "@ remove[s] {c1} from group {billing}: {c1} did not rejoin in time.",
+            "Coordinator[|s] @ remove[s] {c1} from group {billing}: {c1} did not rejoin in time.",
         ),
         (
             "group {billing} waits for its static members",
-            "@ wait[s] for the static members of group {billing} to rejoin.",
+            "Coordinator[|s] @ wait[s] for the static members of group {billing} to rejoin.",
         ),
         (
             "group {billing}: {host-a} is back as {c1-2}, its old member id is fenced",
-            "@ readmit[s] the static member {host-a} to group {billing}. The new member id is {c1-2}, and the old "
-            "one is fenced.",
+            'Coordinator[|s] @ readmit[s] the static member "{host-a}" to group {billing} under the new member id '
+            "{c1-2}, and fence[s] its old id.",
         ),
-        ("group {billing} is empty", "@ mark[s] group {billing} as empty."),
+        ("group {billing} is empty", "Coordinator[|s] @ mark[s] group {billing} as empty."),
         (
             "group {billing} refuses {c1}'s commit of generation {2}: {the group has no such member}",
-            "@ reject[s] {c1}'s offset commit for generation {2} of group {billing}: {the group has no such member}.",
+            "Coordinator[|s] @ reject[s] {c1}'s offset commit for generation {2} of group {billing}: "
+            "{the group has no such member}.",
         ),
         (
             "group {billing} commits the offsets of producer {7}, epoch {1}",
-            "@ commit[s] the offsets that producer {7} (epoch {1}) sent for group {billing} in its transaction.",
+            "Coordinator[|s] @ commit[s] the offsets of group {billing} from the transaction of producer {7} (epoch "
+            "{1}).",
         ),
         (
             "group {billing} drops the offsets of producer {7}, epoch {1}",
-            "@ discard[s] the offsets that producer {7} (epoch {1}) sent for group {billing}: the transaction was "
-            "aborted.",
+            "Coordinator[|s] @ discard[s] the offsets of group {billing} from the aborted transaction of producer {7} "
+            "(epoch {1}).",
         ),
         (
             "group {billing} forgets its offsets of {orders}, which was deleted",
-            "@ delete[s] the offsets of group {billing} for the deleted topic {orders}.",
+            "Coordinator[|s] @ delete[s] the offsets of group {billing} for the deleted topic {orders}.",
         ),
         (
             "group {billing} has been empty for too long: its offsets expire",
-            "@ expire[s] the offsets of group {billing}, which has been empty for too long.",
+            "Coordinator[|s] @ expire[s] the offsets of group {billing}, which has been empty for too long.",
         ),
-        ("deletes {3} of the offsets of group {billing}", "@ delete[s] {3} committed offset(s) of group {billing}."),
-        ("deletes the group {billing}", "@ delete[s] group {billing}."),
+        (
+            "deletes {3} of the offsets of group {billing}",
+            "Coordinator[|s] @ delete[s] {3} committed offset(s) of group {billing}.",
+        ),
+        ("deletes the group {billing}", "Coordinator[|s] @ delete[s] group {billing}."),
         # Transactions
         (
             "{c1} is {app} now: producer {7}, epoch {1}",
-            '@ assign[s] producer id {7} and epoch {1} to {c1} (transactional id "{app}").',
+            'Coordinator[|s] @ assign[s] producer id {7} and epoch {1} to {c1} (transactional id "{app}").',
         ),
         (
             "commits the transaction of {app} on {orders-0 orders-1}",
-            '@ commit[s] a transaction on {orders-0 orders-1} (transactional id "{app}").',
+            'Coordinator[|s] @ commit[s] a transaction on {orders-0 orders-1} (transactional id "{app}").',
         ),
         (
             "aborts the transaction of {app} on {orders-0 orders-1}",
-            '@ abort[s] a transaction on {orders-0 orders-1} (transactional id "{app}").',
+            'Coordinator[|s] @ abort[s] a transaction on {orders-0 orders-1} (transactional id "{app}").',
         ),
         (
             "aborts the transaction of {app}, which has exceeded its timeout",
-            '@ abort[s] a transaction that has timed out (transactional id "{app}").',
+            'Coordinator[|s] @ abort[s] a transaction that has timed out (transactional id "{app}").',
         ),
         (
             "aborts the open transaction of {app}, which {c2} takes over",
-            '@ abort[s] an open transaction, because {c2} takes over the transactional id "{app}".',
+            'Coordinator[|s] @ abort[s] an open transaction, because {c2} takes over the transactional id "{app}".',
         ),
         (
-            "refuses {c1}, producer {7} epoch {1} of {app}: {the transaction must be aborted}",
-            '@ reject[s] a request from {c1} (transactional id "{app}", producer {7}, epoch {1}): '
-            "{the transaction must be aborted}.",
+            "refuses {c1}, producer {7} epoch {1} of {app}: "
+            "{a newer producer with the same transactional.id has taken over}",
+            'Coordinator[|s] @ reject[s] a request from {c1} (transactional id "{app}", producer {7}, epoch {1}): '
+            "{a newer producer with the same transactional.id has taken over}.",
         ),
-        # Clients
+    ),
+    client_events=(
         (
             "{poll} failed: {there is no topic orders}",
-            'The request[|s] "{poll}" of @ fail[s]: {there is no topic orders}.',
+            "The `{poll}` request[|s] from @ fail[s]: {there is no topic orders}.",
         ),
         (
-            "{poll} failed: {NOT_COORDINATOR}: {this broker is not the coordinator}",
-            'The request[|s] "{poll}" of @ fail[s] with {NOT_COORDINATOR}: {this broker is not the coordinator}.',
+            "{commit} failed: {NOT_COORDINATOR}: {this broker is not the coordinator}",
+            "The `{commit}` request[|s] from @ fail[s] with {NOT_COORDINATOR}: {this broker is not the coordinator}.",
         ),
         (
-            "{poll} may or may not have been done: {the coordinator did not answer in time}",
-            '@ cannot tell whether the request "{poll}" took effect: {the coordinator did not answer in time}.',
+            "{commit} may or may not have been done: {the coordinator did not answer in time}",
+            "@ cannot tell whether [its|their] `{commit}` request took effect: "
+            "{the coordinator did not answer in time}.",
         ),
         (
-            "transaction of {2} records failed: {the transaction must be aborted}",
-            "@ fail[s] to commit a transaction of {2} record(s): {the transaction must be aborted}.",
+            "transaction of {2} records failed: {a newer producer with the same transactional.id has taken over}",
+            "@ fail[s] to commit a transaction of {2} record(s): "
+            "{a newer producer with the same transactional.id has taken over}.",
         ),
         (
-            "aborted transaction of {2} records failed: {the transaction must be aborted}",
-            "@ get[s] an error in a transaction of {2} record(s) that [it|they] planned to abort anyway: "
-            "{the transaction must be aborted}.",
+            "aborted transaction of {2} records failed: {the coordinator did not answer in time}",
+            "@ meant to abort a transaction of {2} record(s), but get[s] an error: "
+            "{the coordinator did not answer in time}.",
         ),
         (
             "aborted transaction of {2} records failed: TRANSACTION_ABORTABLE: the transaction was aborted",
-            "@ abort[s] a transaction of {2} record(s), as planned.",
+            "@ abort[s] a transaction of {2} record(s) on purpose.",
         ),
         (
             "the transaction can only be aborted: {an earlier batch of this producer is missing}",
@@ -254,14 +284,14 @@ BROKER = Sentences(
         ),
         (
             "{app} is fenced: {a newer producer with the same transactional.id has taken over}",
-            '@ [is|are] fenced (transactional id "{app}"): '
+            'Producer[|s] @ (transactional id "{app}") [is|are] fenced: '
             "{a newer producer with the same transactional.id has taken over}.",
         ),
         (
             "begins a new epoch: the old one has a gap in its sequences",
             "@ bump[s] [its|their] producer epoch after a gap in the sequence numbers.",
         ),
-        ("gives up {orders-0 orders-1}", "@ release[s] {orders-0 orders-1} because the group is rebalancing."),
+        ("gives up {orders-0 orders-1}", "@ give[s] up {orders-0 orders-1} because the group is rebalancing."),
         (
             "is no longer a member of {billing}: {the group has no such member}",
             "@ [has|have] lost [its|their] membership in group {billing}: {the group has no such member}.",
@@ -272,11 +302,11 @@ BROKER = Sentences(
         ),
         (
             "leaves the group: the application has not polled for max.poll.interval",
-            "@ leave[s] the group: the application did not poll within max.poll.interval.",
+            "@ leave[s] [its|their] group: the application did not poll within max.poll.interval.",
         ),
         (
             "stops: another process has taken over {host-a} in {billing}",
-            "@ stop[s] consuming: another process has taken over the instance id {host-a} in group {billing}.",
+            '@ stop[s] consuming: another process has joined group {billing} with the same instance id, "{host-a}".',
         ),
         (
             "stops: the offset in {orders-0} is out of range, and auto.offset.reset is none",
@@ -288,7 +318,8 @@ BROKER = Sentences(
         ),
         (
             "goes back to offset {40} of {orders-0}: what it read up to {45} is truncated",
-            "@ rewind[s] {orders-0} from offset {45} to {40}: records that [it|they] had read were truncated.",
+            "@ move[s] [its|their] position in {orders-0} back from offset {45} to {40}: records that [it|they] had "
+            "read were truncated.",
         ),
         (
             "restarts {orders-0}, whose topic was deleted and created again",
@@ -296,9 +327,25 @@ BROKER = Sentences(
         ),
     ),
     phrases=(
-        ("it trusts only its high watermark", "only the records below the high watermark are trusted"),
-        ("the leader's epoch {2} ends at {40}", "leader epoch {2} ends at offset {40} in the leader's log"),
-        ("the leader says that epoch {2} ends at {40}", "the leader reports that leader epoch {2} ends at offset {40}"),
-        ("the leader's log begins at {40}", "the leader's log starts at offset {40}"),
+        (
+            "it trusts only its high watermark",
+            "[it trusts|they trust] only the records below the high watermark",
+            "truncates orders-0 from 45 to 40: {}",
+        ),
+        (
+            "the leader's epoch {2} ends at {40}",
+            "leader epoch {2} ends at offset {40} in the leader's log",
+            "truncates orders-0 from 45 to 40: {}",
+        ),
+        (
+            "the leader says that epoch {2} ends at {40}",
+            "the leader reports that leader epoch {2} ends at offset {40}",
+            "truncates orders-0 from 45 to 40: {}",
+        ),
+        (
+            "the leader's log begins at {40}",
+            "the leader's log starts at offset {40}",
+            "restarts orders-0 at offset 40: {}",
+        ),
     ),
 )

@@ -63,23 +63,23 @@ def section_of(world: World, service: str, ledger: KeeperLedger) -> Section | No
 
 
 def _lines(facts: KeeperFacts, zxid: str) -> tuple[str, ...]:
-    who = f"{facts.leader} leads" if facts.leader else "no leader"
+    who = f"{facts.leader} leads" if facts.leader else "no server leads"
     leaders, transactions = _count(facts.reigns, "leader"), _count(facts.transactions, "transaction")
     sessions, watches = _count(facts.sessions, "session"), _count(facts.watches, "watch", "es")
     lines = (
-        f"{who} in epoch {facts.epoch}; {leaders} in all, and none for "
-        f"{write_duration(facts.without_leader // MS * MS)}; {transactions} up to zxid {zxid}",
+        f"{who} at the end, in epoch {facts.epoch}; the run had {leaders}, "
+        f"{write_duration(facts.without_leader // MS * MS)} without a leader, and {transactions}",
         f"{_count(facts.znodes, 'znode')}, {facts.ephemerals} of them ephemeral; {sessions} of {facts.sessions_opened} "
         f"opened, {facts.sessions_expired} expired; {watches} left, "
-        f"{_count(facts.notifications, 'watch event')} received",
+        f"{_count(facts.notifications, 'watch event')} received; the last zxid is {zxid}",
     )
     tried = facts.guarded_accepted + facts.guarded_rejected
     if not tried:
         return lines
     return (
         *lines,
-        f"{_count(tried, 'guarded write')}: {facts.guarded_rejected} rejected for an old token, "
-        f"{facts.guarded_overwritten} accepted with an old token",
+        f"{_count(tried, 'write')} carried a fencing token; of those with an outdated token, the resource rejected "
+        f"{facts.guarded_rejected} and accepted {facts.guarded_overwritten}",
     )
 
 

@@ -14,7 +14,7 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.histories.history import Operation
-from playground.checks.verdict import CheckResult, Finding
+from playground.checks.verdict import CheckResult, Finding, with_promises
 from playground.io.escaping import brief
 from playground.systems.maelstrom.consistency import CONSISTENCY, consistency
 from playground.systems.maelstrom.ledger import Ledger, overload, repeated_requests, rounded
@@ -116,10 +116,11 @@ class Answers:
         """A slow computer can cost requests and messages, but it cannot make a right answer wrong."""
         service = self._ledger.history.service
         answers = consistency(self._settings, self._ledger.history.operations, expired)
-        return (
+        found = (
             _with_duplicates(answers, repeated_requests(world, service)),
             *(_excused(each, overload(world, service)) for each in (self._availability(), self._targets())),
         )
+        return with_promises(found, PROMISES)
 
     def _availability(self) -> CheckResult:
         operations, least = self._ledger.operations, self._settings.availability

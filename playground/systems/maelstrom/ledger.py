@@ -142,7 +142,7 @@ def section(world: World, service: str, ledger: Ledger) -> Section:
     what = "time until every read has a value" if settings.workload in SETS else "latency"
     cost = (
         f"{figures.messages_per_operation:g} messages between servers per operation "
-        f"({figures.server_messages:,} for {figures.operations:,})",
+        f"({figures.server_messages:,} messages for {figures.operations:,} operations)",
         f"{what}: median {rounded(figures.median_latency)}, longest {rounded(figures.max_latency)}",
     )
     lines = [timing, *(cost if latencies(ledger.operations) else ())]

@@ -39,8 +39,8 @@ def section_of(world: World, service: str, ledger: PaxosLedger) -> Section:
 
 def _leaders(ledger: PaxosLedger) -> str:
     if not ledger.led:
-        return "nobody has led"
-    shown = [f"{ballot.proposer} (ballot {ballot}, {at / SECOND:.3f} s)" for at, ballot in ledger.led[:MOST]]
+        return "no server ever became the leader"
+    shown = [f"{ballot.proposer} (ballot {ballot}, from {at / SECOND:.3f} s)" for at, ballot in ledger.led[:MOST]]
     more = f" and {len(ledger.led) - MOST} more" if len(ledger.led) > MOST else ""
     return f"leaders: {', '.join(shown)}{more}"
 

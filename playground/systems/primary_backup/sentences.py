@@ -6,6 +6,8 @@ from playground.session.events.templates import Sentences
 from playground.systems.replicated.sentences import REPLICATED
 
 PRIMARY_BACKUP = Sentences(
+    title="primary_backup",
+    terms=("One primary copies each write to its backups, without any majority. Each takeover starts a new epoch."),
     shared=(REPLICATED,),
     events=(
         (
@@ -22,7 +24,7 @@ PRIMARY_BACKUP = Sentences(
         ),
         (
             "gives way to {n1}, the primary of epoch {2}, and drops whatever {n2} does not have",
-            "@ yield[s] to {n1}, the primary of epoch {2}, and discard[s] all writes that {n1} lacks.",
+            "@ find[s] that {n1} is the primary of epoch {2}, and discard[s] all writes that {n1} lacks.",
         ),
     ),
 )

@@ -32,7 +32,7 @@ class NoCrash:
         self._reported: dict[str, int] = {}
         """By node: the last life whose failure was reported."""
         for node in world.names:
-            self._examine(node)  # Judges are appointed after the first boot.
+            self._examine(node)  # Checkers are attached after the first boot.
 
     @property
     def violations(self) -> tuple[str, ...]:

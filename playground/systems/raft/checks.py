@@ -33,7 +33,7 @@ SOURCES = {
     Rule.STATE_MACHINE_SAFETY: "Raft 5.4.3, Figure 3: no two servers apply different entries at one index",
     Rule.COMMIT_INDEX_MONOTONE: "Raft Figure 2: commitIndex increases monotonically",
     Rule.COMMITTED_IS_DURABLE: "Raft 5.3, Figure 2; dissertation 10.2.1: committed means durable on a majority",
-    Rule.COMMITTED_IS_KEPT: "Raft 5.3, 5.4: from the term of its commit on, no log drops or changes an entry",
+    Rule.COMMITTED_IS_KEPT: "Raft 5.3, 5.4: no log drops or changes an entry in or after the term of its commit",
     Rule.ELECTED_BY_MAJORITY: "Raft 5.2: a leader has the votes of a majority of different servers, on their disks",
     Rule.LEASES_EXCLUSIVE: "dissertation 6.4.1: no read is served by a lease once another leader may have committed",
 }

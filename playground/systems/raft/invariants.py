@@ -271,7 +271,7 @@ class RaftInvariants:
         for index in range(max(first, log.first_index), min(watched.last_index, binding) + 1):
             entry = self._committed.get(index)
             if entry is not None and watched.term_at(index) == entry.term != log.term_at(index):
-                self._lost(watched.name, state, index, entry, f"{state.leader or 'a leader'} told it to")
+                self._lost(watched.name, state, index, entry, f"{state.leader or 'a leader'} told it to truncate")
                 return
 
     def _came_back(self, name: str) -> None:

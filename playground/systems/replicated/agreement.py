@@ -40,11 +40,8 @@ class Agreement:
             first, store = self._first.setdefault(applied, (name, ours))
             self._compared += first != name
             if store != ours:
-                key, *values = difference(store, ours)
-                had, has = ("nothing there" if each == "nothing" else f"{key} = {each}" for each in values)
-                sentence = (
-                    f"two replicas differ after applying entry {applied}: {first} had {had}, but {name} had {has}"
-                )
+                key, had, has = difference(store, ours)
+                sentence = f"after applying entry {applied}, the key {key} held {had} on {first}, but {has} on {name}"
                 self._findings.add(SAME_STORE, sentence, (first, name), at=world.now)
 
     def result(self) -> CheckResult:

@@ -7,12 +7,12 @@ from collections.abc import Callable
 from nodes.observation import Observer
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
-from playground.checks.verdict import LINEARIZABLE, CheckResult, linearizability_result
+from playground.checks.verdict import LINEARIZABLE, ONE_COPY, CheckResult, linearizability_result, with_promises
 from playground.systems.replicated.agreement import SAME_STORE, Agreement
 
 PROMISES = {
-    SAME_STORE: "servers that have applied the same entries hold the same store",
-    LINEARIZABLE: "all answers are possible with a single copy of the data (Herlihy and Wing 1990)",
+    SAME_STORE: "two servers hold the same data after applying the same entries",
+    LINEARIZABLE: ONE_COPY,
 }
 
 
@@ -29,7 +29,7 @@ class SameStore:
         self._agreement.look(world)
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
-        return (self._agreement.result(),)
+        return with_promises((self._agreement.result(),), PROMISES)
 
 
 class OneCopy:

@@ -6,6 +6,12 @@ from playground.session.events.templates import Sentences
 from playground.systems.replicated.sentences import REPLICATED
 
 RAFT = Sentences(
+    title="raft",
+    terms=(
+        "Raft, as in etcd. A voter is a member that counts towards a majority, and a learner only receives the log. A "
+        "pre-vote asks whether a server could win an election, before it raises its term. In joint consensus, a "
+        "decision needs a majority of both the old and the new voters."
+    ),
     shared=(REPLICATED,),
     events=(
         # Elections
@@ -15,17 +21,17 @@ RAFT = Sentences(
         ),
         (
             "hears no leader, but has no vote: waits",
-            "@ hear[s] from no leader, but [is not a voter|are not voters] and cannot start an election.",
+            "@ hear[s] from no leader, but cannot start an election: [it is not a voter|they are not voters].",
         ),
         ("candidate of term {2}, votes for itself", "@ start[s] an election for term {2}."),
         ("votes for {n3} in term {2}", "@ vote[s] for {n3} in term {2}."),
         (
-            "refuses {n3} its vote in term {2}: {it has voted for n1}",
-            "@ refuse[s] to vote for {n3} in term {2}: {it has voted for n1}.",
+            "refuses {n3} its vote in term {3}: {it has voted for n1}",
+            "@ refuse[s] to vote for {n3} in term {3}: {it has voted for n1}.",
         ),
         (
-            "would not vote for {n3} in term {2}: {it has voted for n1}",
-            "@ reject[s] {n3}'s pre-vote request for term {2}: {it has voted for n1}.",
+            "would not vote for {n3} in term {2}: {n1 leads}",
+            "@ reject[s] {n3}'s pre-vote request for term {2}: {n1 leads}.",
         ),
         (
             "ignores {n3}'s campaign for term {2}: it has just heard {n1}",
@@ -40,9 +46,9 @@ RAFT = Sentences(
             "@ [is|are] still the leader and ignore[s] {n3}'s vote request for term {2}.",
         ),
         (
-            "wins term {7} with {3} of {5} and {2} of {4} votes",
-            "@ win[s] the election for term {7} with {3} of {5} votes in the old configuration and {2} of {4} in the "
-            "new one.",
+            "wins term {8} with {3} of {5} and {4} of {7} votes",
+            "@ win[s] the election for term {8} with votes from {3} of the {5} old voters and {4} of the {7} new "
+            "voters.",
         ),
         ("wins term {2} with {3 of 5} votes", "@ win[s] the election for term {2} with {3 of 5} votes."),
         ("follows {n1} in term {2}", "@ follow[s] {n1} in term {2}."),
@@ -54,7 +60,7 @@ RAFT = Sentences(
         ("does not campaign: {n1 has won term 2}", "@ stop[s] asking for pre-votes: {n1 has won term 2}."),
         (
             "{n1} leads term {2} as well: a server has voted twice",
-            "@ find[s] that {n1} also leads term {2}, so some server has voted twice.",
+            "@ find[s] that term {2} has a second leader, {n1}, so some server must have voted twice.",
         ),
         # The log
         (
@@ -75,8 +81,8 @@ RAFT = Sentences(
         ),
         (
             "refuses {n1}'s entries after index {12} of term {2}: its own log has term {1} there",
-            "@ reject[s] {n1}'s entries after index {12}: [its|their] own entry {12} has term {1}, but {n1} expects "
-            "term {2}.",
+            "@ reject[s] {n1}'s entries after index {12}: the entry at that index has term {1} on @, but term {2} on "
+            "{n1}.",
         ),
         (
             "{n2}'s log does not agree at {12}: goes back to {9}",
@@ -90,19 +96,20 @@ RAFT = Sentences(
             "{n1} overwrites entry {12}, which was thought committed!",
             "@ lose[s] committed data: {n1} overwrites the entry at index {12}.",
         ),
-        ("boots in term {2} with a log up to {12}", "@ start[s] in term {2} with a log up to index {12}."),
+        ("boots in term {2} with a log up to {12}", "@ boot[s] in term {2}, with a log that ends at index {12}."),
         (
             "boots in term {2} with a log up to {12}, and a snapshot up to {9}",
-            "@ start[s] in term {2} with a snapshot up to index {9} and a log up to index {12}.",
+            "@ boot[s] in term {2}, with a snapshot up to index {9} and a log that ends at index {12}.",
         ),
         # Snapshots
         (
             "takes a snapshot up to index {12}; its log begins at {9} now",
-            "@ take[s] a snapshot up to index {12} and keep[s] the log from index {9}.",
+            "@ take[s] a snapshot up to index {12} and discard[s] the log before index {9}.",
         ),
         (
             "sends {n2} the snapshot up to {12}: it needs entry {3}, the log begins at {9}",
-            "@ send[s] {n2} a snapshot up to index {12}: {n2} needs entry {3}, but the leader's log starts at {9}.",
+            "@ send[s] {n2} a snapshot up to index {12}: {n2} needs entry {3}, but the log before index {9} has been "
+            "discarded.",
         ),
         (
             "begins to receive {n1}'s snapshot up to index {12}",
@@ -122,91 +129,105 @@ RAFT = Sentences(
         ),
         # Membership
         (
-            "appends the configuration {n1 n2 n3}; it is in effect from now on",
-            "@ append[s] a new configuration, which applies at once: the voters are {n1 n2 n3}.",
+            "appends the configuration {n1 n2 n5}; it is in effect from now on",
+            "@ append[s] a new configuration, which applies at once: the voters are {n1 n2 n5}.",
         ),
         (
-            "appends the configuration {n1 n2} and {n2 n3} together; it is in effect from now on",
-            "@ enter[s] joint consensus: the old voters are {n1 n2}, and the new voters are {n2 n3}.",
+            "appends the configuration {n1 n2 n5} and {n2 n3 n5} together; it is in effect from now on",
+            "@ enter[s] joint consensus: the old voters are {n1 n2 n5}, and the new voters are {n2 n3 n5}.",
         ),
         (
-            "appends the configuration {n1 n2}, with {n3 n4} learning; it is in effect from now on",
-            "@ append[s] a new configuration: the voters are {n1 n2}. Learners: {n3 n4}.",
+            "appends the configuration {n1 n2 n5}, with {n3 n4} learning; it is in effect from now on",
+            "@ append[s] a new configuration: the voters are {n1 n2 n5}, with {n3 n4} as learner(s).",
         ),
         (
-            "appends the configuration {n1 n2} and {n2 n3} together, with {n4 n7} learning; it is in effect "
+            "appends the configuration {n1 n2 n5} and {n2 n3 n5} together, with {n4 n7} learning; it is in effect "
             "from now on",
-            "@ enter[s] joint consensus: the old voters are {n1 n2}, and the new voters are {n2 n3}. Learners: "
-            "{n4 n7}.",
+            "@ enter[s] joint consensus: the old voters are {n1 n2 n5}, and the new voters are {n2 n3 n5}, with "
+            "{n4 n7} as learner(s).",
         ),
-        ("the configuration is now {n1 n2 n3}", "@ adopt[s] a new configuration: the voters are {n1 n2 n3}."),
+        ("the configuration is now {n1 n2 n5}", "@ adopt[s] a new configuration: the voters are {n1 n2 n5}."),
         (
-            "the configuration is now {n1 n2} and {n2 n3} together",
-            "@ adopt[s] a joint configuration: the old voters are {n1 n2}, and the new voters are {n2 n3}.",
-        ),
-        (
-            "the configuration is now {n1 n2}, with {n3 n4} learning",
-            "@ adopt[s] a new configuration: the voters are {n1 n2}. Learners: {n3 n4}.",
+            "the configuration is now {n1 n2 n5} and {n2 n3 n5} together",
+            "@ adopt[s] a joint configuration: the old voters are {n1 n2 n5}, and the new voters are {n2 n3 n5}.",
         ),
         (
-            "the configuration is now {n1 n2} and {n2 n3} together, with {n4 n7} learning",
-            "@ adopt[s] a joint configuration: the old voters are {n1 n2}, and the new voters are {n2 n3}. Learners: "
-            "{n4 n7}.",
+            "the configuration is now {n1 n2 n5}, with {n3 n4} learning",
+            "@ adopt[s] a new configuration: the voters are {n1 n2 n5}, with {n3 n4} as learner(s).",
         ),
         (
-            "does not make {n1 n2 n3} the voters yet: {another change is under way}",
-            "@ wait[s] to make {n1 n2 n3} the members: {another change is under way}.",
+            "the configuration is now {n1 n2 n5} and {n2 n3 n5} together, with {n4 n7} learning",
+            "@ adopt[s] a joint configuration: the old voters are {n1 n2 n5}, and the new voters are {n2 n3 n5}, with "
+            "{n4 n7} as learner(s).",
+        ),
+        (
+            "does not make {n1 n2 n5} the voters yet: {another change is under way}",
+            "@ postpone[s] changing the members to {n1 n2 n5}: {another change is under way}.",
         ),
         (
             "{n4} needed {400} ms for a round; round {2} begins",
-            "@ start[s] catch-up round {2} for {n4}. The previous round took {400} ms.",
+            "@ start[s] round {2} of copying the log to the new member {n4}. The previous round took {400} ms.",
         ),
-        ("{n4} has caught up, up to index {12}", "@ see[s] that {n4} has caught up to index {12}."),
+        ("{n4} has caught up, up to index {12}", "@ see[s] that the new member {n4} has caught up to index {12}."),
         (
-            "gives up making {n1 n2 n3} the voters: {n3 could not be reached}",
-            "@ stop[s] trying to make {n1 n2 n3} the members: {n3 could not be reached}.",
+            "gives up making {n1 n2 n5} the voters: {n2 could not be reached}",
+            "@ give[s] up changing the members to {n1 n2 n5}: {n2 could not be reached}.",
         ),
         (
             "the leader that wanted {n3 n4} as voters is gone: they stop learning",
-            "@ cancel[s] an earlier leader's attempt to add {n3 n4}.",
+            "@ cancel[s] an earlier leader's attempt to add {n3 n4} as voter(s).",
         ),
         (
-            "the change is done: the voters are {n1 n2 n3}",
-            "@ complete[s] the membership change: the voters are {n1 n2 n3}.",
+            "the change is done: the voters are {n1 n2 n5}",
+            "@ complete[s] the membership change: the voters are {n1 n2 n5}.",
         ),
         (
-            "makes {n1 n2} the voters by force: whatever {n3 n4} committed beyond the log of {n7}, which ends "
-            "at {12}, is lost",
-            "@ make[s] {n1 n2} the voters by force. Any entries that {n3 n4} committed after index {12} are lost.",
+            "makes {n1 n5} the voters by force: whatever {n3 n4} committed beyond the log of {n7}, which ends at "
+            "{12}, is lost",
+            "@ force[s] a new configuration, with {n1 n5} as the only voter(s). Any entries that {n3 n4} committed "
+            "after index {12} are lost.",
         ),
     ),
     phrases=(
-        ("it has voted for {n1}", "@ [has|have] already voted for {n1}"),
+        ("it has voted for {n1}", "@ [has|have] already voted for {n1}", "refuses n3 its vote in term 3: {}"),
         (
             "its log ends in term {1}, ours in {2}",
-            "the candidate's last entry has term {1}, and the voter's has term {2}",
+            "the candidate's log ends in term {1}, but the voter's ends in term {2}",
+            "refuses n3 its vote in term 3: {}",
         ),
         (
             "its log ends at index {9}, ours at {12}",
-            "the candidate's log ends at index {9}, and the voter's ends at index {12}",
+            "the candidate's log ends at index {9}, but the voter's ends at index {12}",
+            "refuses n3 its vote in term 3: {}",
         ),
         (
             "its log ends at index {9}, before the members changed",
-            "the candidate's log ends at index {9} and lacks the later membership change",
+            "the candidate's log ends at index {9}, so it lacks the latest membership change",
+            "refuses n3 its vote in term 3: {}",
         ),
-        ("{3} of {5} and {2} of {4}", "{3} of the {5} old voters and {2} of the {4} new voters"),
-        ("{n1} leads", "{n1} is still the leader"),
-        ("a leader leads", "a leader may still be active"),
-        ("{n1} is in term {3}, we are in {2}", "{n1} is in the newer term {3}"),
+        (
+            "{3} of {5} and {2} of {4}",
+            "{3} of {5} old voters and {2} of {4} new",
+            "steps down: it has heard only {} for an election timeout",
+        ),
+        ("{n1} leads", "{n1} is still the leader", "would not vote for n3 in term 2: {}"),
+        ("a leader leads", "a leader may still be active", "would not vote for n3 in term 2: {}"),
+        ("{n1} is in term {3}, we are in {2}", "{n1} is in the newer term {3}", "steps down: {}"),
         (
             "it has heard only {2 of 5} for an election timeout",
             "[it|they] heard from only {2 of 5} voters within an election timeout",
+            "steps down: {}",
         ),
-        ("the new configuration is committed without it", "the committed configuration no longer includes [it|them]"),
-        ("the voters are being forced", "the voters are being replaced by force"),
+        (
+            "the new configuration is committed without it",
+            "the committed configuration no longer includes [it|them]",
+            "steps down: {}",
+        ),
+        ("the voters are being forced", "an operator is forcing a new configuration", "steps down: {}"),
         (
             "{n1 n2} could not be reached, and {1} of {3} voters is not a majority",
-            "{n1 n2} could not be reached, and {1} of {3} voters is not a majority",
+            "{n1 n2} could not be reached, which leaves only {1} of {3} voters",
+            "gives up making n1 n2 n5 the voters: {}",
         ),
     ),
 )

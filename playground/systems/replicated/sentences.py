@@ -6,51 +6,13 @@ from playground.session.events.templates import Sentences
 from playground.systems.store.sentences import STORE
 
 REPLICATED = Sentences(
+    title="replicated logs (raft, paxos and primary_backup)",
+    terms=(
+        "The members are the servers that take part in replication. A client has a session, with which the servers "
+        "recognise its retries."
+    ),
     shared=(STORE,),
     events=(
-        # Clients
-        ("begins life {2} as client {c1.2.1}", "@ start[s] again, with a new session."),
-        ("begins life 1 as client {c1.1.1}", "@ start[s]."),
-        (
-            "{get k1}: no answer from {n1} in {200 ms}, tries {n2}",
-            "@ get[s] no answer from {n1} in {200 ms} and [retries|retry] [its|their] {get k1} on {n2}.",
-        ),
-        (
-            "{get k1}: no answer from {n1} in {200 ms}, tries it again",
-            "@ get[s] no answer from {n1} in {200 ms} and [retries|retry] [its|their] {get k1} on the same server.",
-        ),
-        (
-            "{get k1}: {n1} does not lead, redirected to {n2}",
-            "@ [is|are] redirected from {n1} to the leader {n2} for [its|their] {get k1}.",
-        ),
-        (
-            "{get k1}: {n1} does not lead and names no leader, waits a little",
-            "@ will retry [its|their] {get k1} shortly: {n1} knows of no leader.",
-        ),
-        (
-            "{get k1}: {n1} has expired the session, retries in a new one",
-            "@ [retries|retry] [its|their] {get k1} in a new session: {n1} has expired the old one.",
-        ),
-        (
-            "{transfer n2}: refused by {n1}: {another change is under way}; an earlier try may be the reason, "
-            "retries later",
-            "@ will retry [its|their] {transfer n2}, because an earlier attempt may have taken effect and "
-            "caused {n1}'s refusal: {another change is under way}.",
-        ),
-        (
-            "{transfer n2}: refused by {n1}: {another change is under way}; that will pass, retries in {50 ms}",
-            "@ wait[s] {50 ms} before retrying [its|their] {transfer n2}. {n1} refused it because "
-            "{another change is under way}.",
-        ),
-        (
-            "{transfer n2} failed: {n1}: {another change is under way}",
-            "@ give[s] up [its|their] {transfer n2}: {n1} answered that {another change is under way}.",
-        ),
-        (
-            "{transfer n2} may or may not be done: {n1}: {another change is under way}",
-            "@ cannot tell whether [its|their] {transfer n2} took effect. The last answer, from {n1}, was that "
-            "{another change is under way}.",
-        ),
         # Reads
         (
             "answers a read of {k1} from its own store, which may be stale",
@@ -76,11 +38,11 @@ REPLICATED = Sentences(
         ),
         (
             "{n2} has the whole log: tells it to campaign now",
-            "@ tell[s] {n2}, which has the whole log, to start an election now.",
+            "@ tell[s] {n2} to start an election now: {n2} has caught up with the log.",
         ),
         (
             "is to take over from {n1}: does not wait for its timer",
-            "@ start[s] an election at once, because {n1} is transferring leadership.",
+            "@ start[s] an election at once, because {n1} is handing over the leadership.",
         ),
         (
             "{n2} has not taken over within an election timeout: leads on",
@@ -92,15 +54,75 @@ REPLICATED = Sentences(
             "@ discard[s] log record {12}, which was only partly written and never acknowledged.",
         ),
     ),
+    client_events=(
+        ("begins life {2} as client {c1.2.1}", "Client[|s] @ restart[s] with a new session."),
+        ("begins life 1 as client {c1.1.1}", "Client[|s] @ start[s]."),
+        (
+            "{get k1}: no answer from {n1} in {200 ms}, tries {n2}",
+            "@ get[s] no answer from {n1} in {200 ms} and [retries|retry] [its|their] {get k1} on {n2}.",
+        ),
+        (
+            "{get k1}: no answer from {n1} in {200 ms}, tries it again",
+            "@ get[s] no answer from {n1} in {200 ms} and [retries|retry] [its|their] {get k1} on the same server.",
+        ),
+        (
+            "{get k1}: {n1} does not lead, redirected to {n2}",
+            "@ [retries|retry] [its|their] {get k1} on {n2}: {n1} says that {n2} is the leader.",
+        ),
+        (
+            "{get k1}: {n1} does not lead and names no leader, waits a little",
+            "@ will retry [its|their] {get k1} shortly: {n1} knows of no leader.",
+        ),
+        (
+            "{get k1}: {n1} has expired the session, retries in a new one",
+            "@ [retries|retry] [its|their] {get k1} in a new session: {n1} has expired the old one.",
+        ),
+        (
+            "{transfer n2}: refused by {n1}: {another change is under way}; an earlier try may be the reason, retries "
+            "later",
+            "@ will retry [its|their] {transfer n2}. {n1} refused it ({another change is under way}), but perhaps "
+            "only because an earlier attempt took effect.",
+        ),
+        (
+            "{transfer n2}: refused by {n1}: {another change is under way}; that will pass, retries in {50 ms}",
+            "@ wait[s] {50 ms} before retrying [its|their] {transfer n2}. {n1} refused it because "
+            "{another change is under way}.",
+        ),
+        (
+            "{transfer n2} failed: {n1}: {another change is under way}",
+            "@ give[s] up on [its|their] {transfer n2}: {n1} answered that {another change is under way}.",
+        ),
+        (
+            "{transfer n2} may or may not be done: {n1}: {another change is under way}",
+            "@ cannot tell whether [its|their] {transfer n2} took effect. {n1} last answered that "
+            "{another change is under way}.",
+        ),
+    ),
     phrases=(
-        ("cas {k1} {red} {blue}", "compare-and-set of {k1} from {red} to {blue}"),
-        ("cas {k1} null {blue}", "compare-and-set of {k1} from empty to {blue}"),
-        ("append {k1} {blue}", "append of {blue} to {k1}"),
-        ("members {n1 n2 n3}", "request to make {n1 n2 n3} the members"),
-        ("members {n1 n2 n3} --force", "request to make {n1 n2 n3} the members by force"),
-        ("transfer {n2}", "request to make {n2} the leader"),
-        ("no server accepted it in {3} tries", "no server accepted it in {3} attempts"),
-        ("no server accepted it in 1 try", "no server accepted it"),
-        ("{n1 n2} could not be reached", "{n1 n2} could not be reached"),
+        (
+            "cas {k1} {red} {blue}",
+            "compare-and-set of {k1} (from {red} to {blue})",
+            "{} failed: no answer from n1 in 3 tries",
+        ),
+        (
+            "cas {k1} null {blue}",
+            "compare-and-set of {k1} (from no value to {blue})",
+            "{} failed: no answer from n1 in 3 tries",
+        ),
+        ("append {k1} {blue}", "request to append the value {blue} to {k1}", "{} failed: no answer from n1 in 3 tries"),
+        (
+            "members {n1 n2 n3}",
+            "request to change the members to {n1 n2 n3}",
+            "{} failed: no answer from n1 in 3 tries",
+        ),
+        (
+            "members {n1 n2 n3} --force",
+            "request to force a change of the members to {n1 n2 n3}",
+            "{} failed: no answer from n1 in 3 tries",
+        ),
+        ("transfer {n2}", "request to make {n2} the leader", "{} failed: no answer from n1 in 3 tries"),
+        ("no server accepted it in {3} tries", "no server accepted it in {3} attempts", "get k1 failed: {}"),
+        ("no server accepted it in 1 try", "no server accepted it", "get k1 failed: {}"),
+        ("{n1 n2} could not be reached", "{n1 n2} could not be reached", "members n1 n2 n3 failed: n3: {}"),
     ),
 )

@@ -45,7 +45,8 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
     )
     fullest = peak([size for name, (_, size) in loads.items() if name in weights])
     now.lines = (
-        f"{_count(len(places))}, {write_bytes(total)} with all copies; the fullest has {fullest:.2f} times the mean",
+        f"all copies of the {_count(len(places))} take {write_bytes(total)}; "
+        f"the fullest node holds {fullest:.2f} times the mean",
     )
     if isinstance(before, RingHoldings):
         now.lines += _moved(before, now, compare=state.settings.placement == "ring")
@@ -89,9 +90,9 @@ def _moved(before: RingHoldings, now: RingHoldings, compare: bool) -> tuple[str,
         if key in now.places:
             moved += size * len(set(now.places[key][1]) - set(names))
     if not moved and not rival:
-        return ("nothing has moved since then",)
-    line = f"since then {write_bytes(moved)} have come to nodes that did not hold them, {share(moved, whole)}"
-    return (f"{line}; by hash mod N it would be {write_bytes(rival)}, {share(rival, whole)}" if compare else line,)
+        return ("nothing has moved since the previous table",)
+    line = f"{write_bytes(moved)} ({share(moved, whole)}) moved to new owners since the previous table"
+    return (f"{line}; hash mod N would have moved {write_bytes(rival)} ({share(rival, whole)})" if compare else line,)
 
 
 def _by_modulo(places: RingHoldings, members: tuple[str, ...]) -> dict[str, tuple[str, ...]]:

@@ -3,7 +3,7 @@ node's current life."""
 
 from __future__ import annotations
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.ring.view import HotKey, RingView
 from nodes.world import World
 from playground.io.amounts import write_bytes
@@ -66,7 +66,8 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
         _hottest(views),
         nodes,
     )
-    moved = f"{_count(facts.members, 'member')}; {write_bytes(facts.bytes_taken)} of values moved to new owners"
+    size = counted(facts.members, "member")
+    moved = f"{write_bytes(facts.bytes_taken)} of data moved to new owners; the run ends with {size}"
     return Section(service, _lines(facts), facts, (moved,) if facts.bytes_taken else ())
 
 
@@ -104,25 +105,21 @@ def peak(loads: list[int]) -> float:
     return round(max(loads) * len(loads) / sum(loads), 3) if sum(loads) else 1.0
 
 
-def _count(number: int, what: str) -> str:
-    return f"{number:,} {what}{'' if number == 1 else 's'}"
-
-
 def _lines(facts: RingFacts) -> tuple[str, ...]:
     nodes, most = facts.nodes, facts.nodes[:MOST_NODES]
     more = f" and {len(nodes) - MOST_NODES} more nodes" if len(nodes) > MOST_NODES else ""
-    holdings = ", ".join(f"{each.node} {_count(each.keys, 'key')} {write_bytes(each.bytes)}" for each in most)
+    holdings = ", ".join(f"{each.node} {counted(each.keys, 'key')} {write_bytes(each.bytes)}" for each in most)
     served = ", ".join(f"{each.node} {each.reads + each.writes:,}" for each in most)
     hottest = ", ".join(f"{each.key} ({each.requests:,})" for each in facts.hottest)
     return (
-        f"{_count(facts.members, 'member')} in epoch {facts.epoch}; "
+        f"{counted(facts.members, 'member')} in epoch {facts.epoch}; "
         f"the fullest has {facts.keys_max_over_mean:.2f} times the mean number of keys "
         f"and {facts.bytes_max_over_mean:.2f} times the mean size",
         f"holdings: {holdings}{more}",
         f"requests served as replicas: {served}{more}, the busiest {facts.requests_max_over_mean:.2f} times the mean; "
         f"the hottest keys: {hottest or 'none'}",
         f"{write_bytes(facts.bytes_taken)} moved to new owners, "
-        f"{_count(sum(each.repaired for each in nodes), 'key')} repaired by anti-entropy and "
+        f"{counted(sum(each.repaired for each in nodes), 'key')} repaired by anti-entropy and "
         f"{sum(each.read_repairs for each in nodes)} by read repair, "
-        f"{_count(sum(each.hints for each in nodes), 'hint')} left",
+        f"{counted(sum(each.hints for each in nodes), 'hint')} left",
     )

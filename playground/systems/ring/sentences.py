@@ -6,6 +6,12 @@ from playground.session.events.templates import Sentences
 from playground.systems.store.sentences import STORE
 
 RING = Sentences(
+    title="ring",
+    terms=(
+        "A store like Dynamo or Cassandra. Consistent hashing divides the keys into ranges, and several nodes own "
+        "each range. A hint is a write that a node keeps for an owner that does not answer. The nodes agree on each "
+        "membership change with Paxos, and each change starts a new ring epoch."
+    ),
     shared=(STORE,),
     events=(
         # Reads and writes
@@ -18,25 +24,12 @@ RING = Sentences(
         ("repairs {k1} on {n1 n2}", "@ start[s] a read repair of {k1} on {n1 n2}."),
         (
             "does not answer for {k1}: a former owner may have a newer write",
-            "@ do[es] not answer a read of {k1}: the key's previous owner may still have a newer write.",
-        ),
-        (
-            "{get k1}: no answer from {n1}, asks {n2}",
-            "@ get[s] no answer from {n1} and [retries|retry] [its|their] {get k1} on {n2}.",
-        ),
-        (
-            "{get k1}: no answer from {n1}, asks it again",
-            "@ get[s] no answer from {n1} and [retries|retry] [its|their] {get k1} on the same node.",
-        ),
-        (
-            "{get k1}: {n1} says {ReadTimeoutException: 1 of 2 replicas answered}; asks again soon",
-            "@ will retry [its|their] {get k1}, because {n1} answered "
-            '"{ReadTimeoutException: 1 of 2 replicas answered}".',
+            "@ do[es] not answer a read of {k1}, because a previous owner of that key may have a newer write.",
         ),
         # Hints and repair
         (
             "{n2} does not answer: {n3} keeps {k1} for it",
-            "{n2} does not answer, so @ ask[s] {n3} to store the write of {k1} as a hint.",
+            "{n2} does not answer, so @ ask[s] {n3} to store the write of {k1} as a hint for {n2}.",
         ),
         (
             "keeps {k1} for {n2}, which does not answer",
@@ -47,7 +40,10 @@ RING = Sentences(
             "drops {3 hints} for {n2}, which was down for too long",
             "@ drop[s] {3 hints} for {n2}, which has been down for too long.",
         ),
-        ("has passed on {3 hints} for {n2}", "Before leaving, @ give[s] other nodes {3 hints} to deliver to {n2}."),
+        (
+            "has passed on {3 hints} for {n2}",
+            "Before leaving the ring, @ hand[s] {3 hints} for {n2} over to other nodes.",
+        ),
         ("repaired what it shares with {n2}", "@ finish[es] an anti-entropy repair with {n2}."),
         (
             "drops {3 tombstones}: the grace time is over, and no older copy is left",
@@ -55,7 +51,7 @@ RING = Sentences(
         ),
         (
             "hands on {3 keys} that it does not own",
-            "@ hold[s] {3 keys} that other nodes own, and send[s] the data to those nodes.",
+            "@ find[s] {3 keys} that [it does|they do] not own, and send[s] the data to the owners.",
         ),
         (
             "erased {3} strays, which all homes have on disk now",
@@ -81,40 +77,55 @@ RING = Sentences(
             "epoch {2}: {n4 joins}; ranges move",
             "@ enter[s] ring epoch {2}, in which {n4 joins}. Key ranges start to move.",
         ),
-        ("epoch {2}: the ring is {n1 n2 n3}", "@ enter[s] ring epoch {2}, in which the members are {n1 n2 n3}."),
+        ("epoch {2}: the ring is {n1 n2 n5}", "@ enter[s] ring epoch {2}, in which the members are {n1 n2 n5}."),
         (
-            "epoch {2}: the change was reverted, the ring stays {n1 n2 n3}",
-            "@ enter[s] ring epoch {2}, which cancels the pending membership change. The members are still {n1 n2 n3}.",
+            "epoch {2}: the change was reverted, the ring stays {n1 n2 n5}",
+            "@ enter[s] ring epoch {2}, which cancels a membership change. The members are still {n1 n2 n5}.",
         ),
         (
             "proposes {n1}'s ring again, which may be chosen already",
-            "@ must finish the ring change that {n1} proposed: a majority may already have accepted it.",
+            "@ must finish the membership change that {n1} proposed, because a majority may already have accepted it.",
         ),
         (
             "is outbid: {n2} has promised {n1}'s round {3}",
-            "@ must retry a ring change: {n2} has promised a higher Paxos ballot (round {3}, from {n1}).",
+            "@ must retry a membership change: {n2} has promised {n1} a higher Paxos ballot (round {3}).",
         ),
-        ("takes over {3 ranges}", "@ take[s] over {3 ranges}."),
+        ("takes over {3 ranges}", "@ take[s] over {3 ranges} of keys."),
         (
             "takes over {3 ranges}, {2} of which it has already",
-            "@ take[s] over {3 ranges} and already [has|have] the data for {2}.",
+            "@ take[s] over {3 ranges} of keys, and already [has|have] the data for {2} of them.",
         ),
         (
             "gives up on a range: none of its owners {n1 n2} can be reached",
-            "@ give[s] up copying a range: {n1 n2} cannot be reached.",
+            "@ give[s] up copying a key range: none of its owners ({n1 n2}) can be reached.",
         ),
         (
             "has the writes of every former owner of its ranges",
-            "The previous owners of the key ranges have now handed over all their writes to @.",
+            "@ now [has|have] all the writes from the previous owners of [its|their] key ranges.",
+        ),
+    ),
+    client_events=(
+        (
+            "{get k1}: no answer from {n1}, asks {n2}",
+            "@ get[s] no answer from {n1} and [retries|retry] [its|their] {get k1} on {n2}.",
+        ),
+        (
+            "{get k1}: no answer from {n1}, asks it again",
+            "@ get[s] no answer from {n1} and [retries|retry] [its|their] {get k1} on the same node.",
+        ),
+        (
+            "{get k1}: {n1} says {ReadTimeoutException: 1 of 2 replicas answered}; asks again soon",
+            "@ will retry [its|their] {get k1}, because {n1} answered "
+            '"{ReadTimeoutException: 1 of 2 replicas answered}".',
         ),
     ),
     phrases=(
-        ("delete {k1}", "deletion of {k1}"),
-        ("add node {n4}", "request to add {n4}"),
-        ("remove node {n4}", "request to remove {n4}"),
-        ("weight {n4} {2}", "request to give {n4} the weight {2}"),
-        ("file put {photo.jpg}", "upload of {photo.jpg}"),
-        ("file get {photo.jpg}", "download of {photo.jpg}"),
-        ("the same members", "the members stay the same"),
+        ("delete {k1}", "deletion of {k1}", "{} failed: no answer from n1 in 3 tries"),
+        ("add node {n4}", "request to add {n4} to the ring", "{} failed: no answer from n1 in 3 tries"),
+        ("remove node {n4}", "request to remove {n4} from the ring", "{} failed: no answer from n1 in 3 tries"),
+        ("weight {n4} {2}", "request to set the weight of {n4} to {2}", "{} failed: no answer from n1 in 3 tries"),
+        ("file put {photo.jpg}", "upload of {photo.jpg}", "{} failed: no answer from n1 in 3 tries"),
+        ("file get {photo.jpg}", "download of {photo.jpg}", "{} failed: no answer from n1 in 3 tries"),
+        ("the same members", "only the placement of keys changes", "epoch 2: {}; ranges move"),
     ),
 )

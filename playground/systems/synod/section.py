@@ -3,9 +3,10 @@ true us."""
 
 from __future__ import annotations
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from nodes.world import World
 from playground.io.amounts import write_duration
+from playground.io.wording import listed
 from playground.session.plugin.system import Section
 from playground.systems.synod.checks.evidence import Choice
 from playground.systems.synod.ledger import SynodLedger, between_servers
@@ -73,8 +74,8 @@ def _choices(choices: list[Choice], facts: SynodFacts) -> tuple[str, ...]:
 
 
 def _choice(choice: Choice, began: int) -> str:
-    took = f", {_time(choice.at - began)} after the first ballot was started" if began else ""
-    return f"{choice.value} was chosen in ballot {choice.ballot}, accepted by {', '.join(choice.acceptors)}{took}"
+    took = f", {_time(choice.at - began)} after the first ballot started" if began else ""
+    return f"{choice.value} was chosen in ballot {choice.ballot} by {listed(choice.acceptors)}{took}"
 
 
 def _learned(facts: SynodFacts, up: int) -> str:
@@ -87,12 +88,12 @@ def _learned(facts: SynodFacts, up: int) -> str:
 def _ballots(ledger: SynodLedger) -> str:
     """How many ballots each proposer started."""
     if not ledger.ballots:
-        return "no ballot was begun"
+        return "no ballot was started"
     who: dict[str, int] = {}
     for ballot in ledger.ballots:
         who[ballot.proposer] = who.get(ballot.proposer, 0) + 1
-    shares = ", ".join(f"{name} {count}" for name, count in sorted(who.items()))
-    return f"ballots started: {len(ledger.ballots):,} ({shares}), the highest {ledger.highest}"
+    shares = listed([f"{name} started {counted(count, 'ballot')}" for name, count in sorted(who.items())])
+    return f"{shares}; the highest was ballot {ledger.highest}"
 
 
 def _messages(facts: SynodFacts) -> str:

@@ -5,25 +5,35 @@ from __future__ import annotations
 from playground.session.events.templates import Sentences
 
 SYNOD = Sentences(
+    title="synod",
+    terms=(
+        "Single-decree Paxos: the servers agree on one value, such as red. A ballot is one attempt to get a value "
+        "chosen, and is written as round.proposer: 2.n5 is round 2, started by n5. A server that promises a ballot "
+        "rejects all lower ones."
+    ),
     events=(
-        ("begins ballot {2.n1}", "@ start[s] ballot {2.n1} and ask[s] for promises."),
+        ("begins ballot {2.n5}", "@ start[s] ballot {2.n5} and ask[s] for promises."),
         (
-            "proposes {red} in {2.n1}: none of {n1, n2} has accepted anything",
-            "@ propose[s] {red} in ballot {2.n1}: the promises of {n1, n2} report no accepted value.",
+            "proposes {red} in {2.n5}: none of {n1, n2} has accepted anything",
+            "@ propose[s] {red} in ballot {2.n5}, since the servers that promised ({n1, n2}) have not accepted any "
+            "value.",
         ),
         (
-            "proposes {red} in {2.n1}: {n1, n2} report that it was accepted in {1.n2}",
-            "@ must propose {red} in ballot {2.n1}: the promises of {n1, n2} show that {red} was accepted in ballot "
-            "{1.n2}.",
-        ),
-        ("refuses {n1}'s {2.n1}: it has promised {3.n2}", "@ reject[s] {n1}'s ballot {2.n1}, having promised {3.n2}."),
-        (
-            "{n3 refuses 2.n1}: {3.n2} has begun; waits before it tries a higher one",
-            "@ back[s] off before trying a ballot above {3.n2}: {n3 refuses 2.n1}.",
+            "proposes {red} in {2.n5}: {n1, n2} report that it was accepted in {1.n2}",
+            "@ must propose {red} in ballot {2.n5}: the replies from {n1, n2} show that {red} was already accepted in "
+            "ballot {1.n2}.",
         ),
         (
-            "{n3 refuses 2.n1}: {3.n2} has begun; tries a higher one at once",
-            "@ immediately [tries|try] a ballot above {3.n2}: {n3 refuses 2.n1}.",
+            "refuses {n1}'s {2.n1}: it has promised {3.n2}",
+            "@ reject[s] {n1}'s ballot {2.n1}, having already promised ballot {3.n2}.",
+        ),
+        (
+            "{n3 refuses 2.n5}: {3.n2} has begun; waits before it tries a higher one",
+            "@ will wait and then try a ballot higher than {3.n2}, because {n3 refuses 2.n5}.",
+        ),
+        (
+            "{n3 refuses 2.n5}: {3.n2} has begun; tries a higher one at once",
+            "@ immediately [tries|try] a ballot higher than {3.n2}, because {n3 refuses 2.n5}.",
         ),
         (
             "{red} is chosen: {n1, n2} have accepted {2.n1}",
@@ -31,12 +41,20 @@ SYNOD = Sentences(
         ),
         (
             "{red} was accepted, and no answer shows whether it is chosen: proposes it",
-            "@ cannot tell whether the accepted value {red} is chosen, and propose[s] it again.",
+            "@ propose[s] {red} again: it was accepted earlier, but no reply shows whether it is chosen.",
         ),
-        ("{n1} has not answered; asks {n2}", "@ get[s] no answer from {n1} and [retries|retry] on {n2}."),
     ),
+    client_events=(("{n1} has not answered; asks {n2}", "@ get[s] no answer from {n1} and [retries|retry] on {n2}."),),
     phrases=(
-        ("{n3} refuses {2.n1}", "{n3} has rejected ballot {2.n1}"),
-        ("{2.n1} is overtaken", "ballot {2.n1} has been overtaken"),
+        (
+            "{n3} refuses {2.n5}",
+            "{n3} has rejected ballot {2.n5}",
+            "{}: 3.n2 has begun; waits before it tries a higher one",
+        ),
+        (
+            "{2.n5} is overtaken",
+            "ballot {2.n5} has been overtaken",
+            "{}: 3.n2 has begun; waits before it tries a higher one",
+        ),
     ),
 )

@@ -23,7 +23,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_a_failed_run_shows_by_itself_what_led_to_the_failure(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["run", "bad.toml"]) == 1
     out = capsys.readouterr().out
-    heading, _, rest = out.partition("what happened before 1.000 s, when steps failed")[2].partition("\n")
+    heading, _, rest = out.partition("what happened before 1.000 s, when the check `steps` failed")[2].partition("\n")
     assert "--events" in heading
     assert "0.500000  n1 is killed.  [kill n1]" in rest
     assert "[Raft 5.2]" in rest
@@ -50,7 +50,10 @@ def test_routine_and_ids_are_printed_only_on_request(capsys: pytest.CaptureFixtu
 
 def test_the_sentences_of_a_system_are_listed(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["events", "raft", "-v"]) == 0
-    assert "  n5 votes for n3 in term 2.\n    several: n5 and n6 vote for n3 in term 2.\n" in capsys.readouterr().out
+    assert (
+        "  n5 votes for n3 in term 2.\n    for several nodes: n5 and n6 vote for n3 in term 2.\n"
+        in capsys.readouterr().out
+    )
     assert _main(["events", "rafd"]) == 2
 
 

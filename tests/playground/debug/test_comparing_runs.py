@@ -52,6 +52,12 @@ def test_two_runs_part_at_the_first_thing_that_differs() -> None:
     assert found[1:] == ("1.000000 s  n1 is killed", "1.000000 s  n1 is paused", SECOND)
 
 
+def test_the_notes_of_runs_that_part_are_sentences() -> None:
+    first = played(load("raft-leader-crash")).recording
+    found = divergence(first, with_settings(first, ["raft.pre_vote=false"]))
+    assert found.other.endswith("→ n3 starts an election for term 1")
+
+
 def test_a_workload_without_a_service_is_that_of_the_first() -> None:
     scenario = load("raft-leader-crash")
     assert with_settings(scenario, ["workload.rate=5"]).spec.workload == replace(scenario.spec.workload, rate=5)

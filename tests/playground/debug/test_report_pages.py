@@ -39,6 +39,8 @@ def test_a_page_has_every_part_and_its_line_repeats_the_run() -> None:
     parts = ["Timeline", "Messages", "What", "Operations", "Checks", "Faults", "Settings", "Share"]
     assert re.findall(r"<h2>(\w+)", page) == parts
     assert "playground run primary-backup-lost-write --seed" in page
+    assert "this check fails as expected. It verifies that some server" in page.partition("<h2>Checks")[2]
+    assert "as it must here" not in page
     assert "cannot be placed" in page.partition("<h2>Operations")[2].partition("</svg>")[0]
     replay(from_line(re.findall("playground open (.*)</pre>", page)[0]), observers=(digest.observe,))
     assert digest.hexdigest() in page
@@ -68,3 +70,4 @@ def test_several_runs_share_a_page_and_a_junit_file(
     root = ElementTree.parse("out.xml").getroot()
     assert [each.get("failures") for each in root] == ["1", "0"]
     assert [each.get("name") for each in root.findall("*/testcase[failure]")] == ["steps"]
+    assert root.find("*/testcase/failure").get("message").startswith("violation: hostile.toml, line 6")

@@ -1,5 +1,6 @@
 """A report leads with the answer: short if the run passes, and with the next command if it fails."""
 
+import re
 import shlex
 
 import pytest
@@ -12,6 +13,7 @@ from playground.runs.report import print_report
 from playground.runs.result import expected
 from playground.runs.summary import brief_lines, check_lines, next_command
 from playground.runs.titles import source_of
+from playground.session.events.notation import notation_in
 from playground.session.recording import Intervention
 
 LOST = Finding("v1 is lost", 1_500_000, ("n1",), "n2 took over")
@@ -39,46 +41,87 @@ def test_a_passing_run_takes_ten_lines_at_most_and_names_its_faults(story, syste
     [
         ("cut n1 -- n2 n3", "cut n1 off from n2 and n3"),
         ("cut n1 n2 -> n3", "cut traffic from n1 and n2 to n3"),
+        ("partition n1 n2 | n3", "partition the network into (n1, n2) and (n3)"),
         ("cut n1 -> n2 of AppendEntries", "cut n1 -> n2 of AppendEntries"),
     ],
 )
-def test_a_plain_cut_is_reported_in_words(story, command: str, said: str) -> None:
+def test_a_plain_fault_of_the_network_is_reported_in_words(story, command: str, said: str) -> None:
     result = replace(story("raft-leader-crash"), faults=(Intervention(1_500_000, command),))
     assert brief_lines(result)[0] == f"faults: {said} at 1.500 s"
 
 
 def test_a_run_without_faults_says_what_was_done_instead(story) -> None:
     commands, moved = brief_lines(story("ring-join"))[1:3]
-    assert commands.startswith("commands: client c1 runs `add node n5` against ring at")
-    assert moved == "ring: 5 members; 199 B of values moved to new owners"
+    assert commands.startswith("commands: client c1 sends `add node n5` to the ring service at")
+    assert moved == "ring: 199 B of data moved to new owners; the run ends with 5 members"
 
 
 def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     result = story("one-cut-five-reactions")
-    assert len(lines(result)) <= 15
-    assert "longest outage" in next(line for line in lines(result) if "p99" in line)
+    assert len(lines(result)) <= 18
+    assert next(line for line in lines(result) if "p99" in line).split()[:2] == ["longest", "leaders"]
+    assert any(line.startswith("  notation: c4.22 is") for line in lines(result))
     assert any("raft: linearizable" in line for line in lines(result, verbose=True))
 
 
 @pytest.mark.parametrize(
     ("check", "fails", "may_fail", "first"),
     [
-        (FAILED, (), (), "fails at 1.500 s (involving n1): v1 is lost (3 violations in total)"),
-        (FAILED, ("x",), (), "fails as expected at 1.500 s (involving n1): v1 is lost (3 violations in total)"),
-        (FAILED, (), ("x",), "fails as allowed at 1.500 s (involving n1): v1 is lost (3 violations in total)"),
-        (CheckResult("x", "fail", "a: b"), ("x",), (), "fails as expected: a: b"),
-        (CheckResult("x", "pass", "a: b"), ("x",), (), "holds, but this scenario expects it to fail"),
-        (CheckResult("x", "unknown", "a: b"), ("x",), (), "is undecided: a: b"),
-        (CheckResult("x", "unknown", "a: b"), (), ("x",), "is undecided: a: b"),
+        (FAILED, (), (), "this check fails."),
+        (FAILED, ("x",), (), "this check fails as expected."),
+        (FAILED, (), ("x",), "this check fails, which the scenario allows."),
+        (CheckResult("x", "pass", "a: b"), ("x",), (), "this check passes, but the scenario expects it to fail"),
+        (CheckResult("x", "unknown", "a: b"), ("x",), (), "this check is undecided: a: b"),
+        (CheckResult("x", "unknown", "a: b"), (), ("x",), "this check is undecided: a: b"),
     ],
 )
 def test_a_check_says_whether_its_failure_was_expected(check, fails, may_fail, first: str) -> None:
-    assert check_lines(expected(check, fails, may_fail)) == [first, *(["cause: n2 took over"] * bool(check.findings))]
+    assert check_lines(expected(check, fails, may_fail))[0] == first
+
+
+def test_a_failed_check_says_its_promise_then_the_violation_then_the_cause() -> None:
+    promise = "Raft 5.3, Figure 2: no write is lost"
+    check = replace(FAILED, detail=f"{LOST} [{promise}] (3 in total)", promise=promise)
+    assert check_lines(check) == [
+        "this check fails. It verifies that no write is lost [Raft 5.3, Figure 2].",
+        "violation at 1.500 s, involving n1: v1 is lost (1 of 3 violations)",
+        "cause: n2 took over",
+    ]
+
+
+def test_the_cause_of_a_truncation_is_the_sentence_of_the_event_log(story) -> None:
+    (check,) = (each for each in story("broker-hw-truncation").checks if each.name == "committed-stays")
+    assert check_lines(check)[-1].startswith("cause: n6 truncates orders-0 to end at offset 0 instead of 1")
+
+
+def test_a_count_of_what_was_checked_is_not_taken_for_a_promise() -> None:
+    assert check_lines(CheckResult("x", "fail", "a: b", promise="12 tokens seen"))[0] == "this check fails."
+
+
+@pytest.mark.parametrize("name", ["one-cut-five-reactions", "raft-deposed-leader-read", "broker-acks-1-loss"])
+def test_the_promise_of_a_built_in_check_is_a_clause_without_counts(story, name: str) -> None:
+    (check,) = (each for each in story(name).checks if each.holds is False)
+    assert re.fullmatch(r"this check fails as expected\. It verifies that [a-z][^;]+\.", check_lines(check)[0])
+
+
+@pytest.mark.parametrize(
+    ("text", "said"),
+    [
+        ('k2 = "c4.22"', ["c4.22 is a generated value, which client c4 wrote in its request number 22"]),
+        ("ballot 12.n3, then ballot 13.n1", ["ballot 12.n3 means round 12, started by n3"]),
+        ("token 0x2_0000001a", ["the zxid 0x2_0000001a means transaction 26 of epoch 2"]),
+        ("n1 wins.  [Raft 5.2, 5.4]", ["[Raft 5.2] cites section 5.2 of the Raft paper"]),
+        ('the session of c1.1, with the client id "c1.1.1", at 1.5 s', []),
+    ],
+)
+def test_a_notation_is_explained_once_by_its_first_example(text: str, said: list[str]) -> None:
+    assert list(notation_in([text])) == said
 
 
 def test_many_faults_are_counted_by_kind(story) -> None:
     faults = (*(Intervention(at, f"kill n{at}") for at in range(20)), Intervention(30, "heal"))
-    assert brief_lines(replace(story("raft-leader-crash"), faults=faults))[0] == "faults: kill (20 times), heal"
+    result = replace(story("raft-leader-crash"), faults=faults)
+    assert brief_lines(result)[0] == "faults: 21 commands in total (20 `kill`, 1 `heal`)"
 
 
 def test_a_failure_under_random_faults_is_shrunk_first(story) -> None:

@@ -20,7 +20,7 @@ from playground.io.errors import BadInput
 from playground.runs.report import print_report
 from playground.runs.run import Run, RunResult, as_json, check_names, expected, run
 from playground.runs.scenario import Scenario, load, read_scenario
-from playground.runs.scoreboard import COLUMNS, HEADINGS
+from playground.runs.scoreboard import COLUMNS, HEADINGS, NARROW_HEADINGS
 from playground.session.digest import Digest
 from playground.session.session import replay
 
@@ -174,7 +174,7 @@ def test_a_server_whose_store_has_gone_astray_is_found() -> None:
             machine.state.store.apply(kv.Put("astray", 1))
     result = running.result()
     assert verdict(result, "same-store") == "fail"
-    assert "nothing there, but n2 had astray = 1" in detail(result, "same-store")
+    assert "the key astray held nothing on n1, but 1 on n2" in detail(result, "same-store")
     assert {verdict(result, name) for name in check_names(CALM.spec)[:5]} == {"pass"}
 
 
@@ -310,7 +310,7 @@ def test_what_fails_speaks_for_itself_among_what_holds() -> None:
     ]
     text = printed(msgspec.structs.replace(result, checks=tuple(broken)))
     assert f"1 check fails and {len(broken) - 1} pass" in text
-    assert "✗ log-matching fails: n1 forgot k\n" in text
+    assert "✗ log-matching: this check fails.\n    reason: n1 forgot k\n" in text
 
 
 @pytest.mark.parametrize(
@@ -326,13 +326,14 @@ def test_a_slow_run_says_how_slow_it_was(wall: float, words: str) -> None:
     assert f"({words})" in printed(result, verbose=True, wall_seconds=wall)
 
 
-@pytest.mark.parametrize("width", [80, 120])
-def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int) -> None:
+@pytest.mark.parametrize(("width", "headings"), [(80, NARROW_HEADINGS), (120, HEADINGS)])
+def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int, headings: tuple[str, ...]) -> None:
     text = printed(story("one-cut-five-reactions"), width, terminal=True)
     assert max(map(len, text.split("\n"))) <= width
     assert "…" not in text
-    (headings,) = (line for line in text.split("\n") if "leaders" in line and "p99" in line)
-    assert [each for each in COLUMNS if HEADINGS.get(each, each).split()[-1] not in headings] == []
+    shown = text.partition("under the same faults:")[2].partition("ring")[0]
+    assert sorted(shown.split()) == sorted(" ".join(headings).split())
+    assert len(headings) == len(COLUMNS)
 
 
 def test_a_piped_report_keeps_its_sentences_on_their_lines() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 from rich.console import Console
 
@@ -45,10 +46,8 @@ def test_holdings_before_and_after_a_join_and_what_moved() -> None:
     assert [row[0] for row in after.rows] == ["A", "B", "C", "D"]
     assert sum(int(row[2]) for row in after.rows) == 2 * 38 == sum(int(row[2]) for row in before.rows)
     assert len(before.lines) == 1
-    assert after.lines[1].startswith("since then ")
-    moved, rival = (
-        float(part.split(" %")[0]) for part in (after.lines[1].split(", ")[1], after.lines[1].split(", ")[2])
-    )
+    assert "moved to new owners since the previous table" in after.lines[1]
+    moved, rival = map(float, re.findall(r"\((\S+) %\)", after.lines[1]))
     share = float(after.rows[3][4].removesuffix(" %"))
     assert moved == share, "A node that joins takes its share and moves nothing else."
     assert rival > 1.5 * moved
@@ -60,9 +59,9 @@ def test_holdings_before_and_after_a_join_and_what_moved() -> None:
 
 def test_the_report_has_the_tables_where_they_belong() -> None:
     text = printed(run(scenario(GROWING)))
-    assert text.index("three nodes (at ") < text.index("four nodes (at ") < text.index("keys of D: ")
+    assert text.index("three nodes, as of ") < text.index("four nodes, as of ") < text.index("keys of D, as of ")
     assert "node  weight  keys" in text
-    assert "by hash mod N it would be" in text
+    assert "hash mod N would have moved" in text
 
 
 def test_the_json_report_has_what_was_shown() -> None:

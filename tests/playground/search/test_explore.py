@@ -237,9 +237,13 @@ def test_the_command_tells_the_way_to_a_violation(capsys: pytest.CaptureFixture[
     assert _main(["explore", "synod-small-quorums"]) == 0
     out = capsys.readouterr().out
     assert "✓ two values are chosen: red in 1.n1, blue in 1.n2, as this model expects" in out
-    assert "   8  n1 receives Accept(1.n2, blue) from n2\n" in out
+    assert '   8  n1 receives Accept from n2 (ballot 1.n2, value "blue")\n' in out
+    assert "        n1 starts ballot 1.n1 and asks for promises [" in out
     assert _main(["explore", "synod-small-quorums", "--json"]) == 0
-    assert len(json.loads(capsys.readouterr().out)["steps"]) == 10
+    steps = json.loads(capsys.readouterr().out)["steps"]
+    assert len(steps) == 10
+    assert steps[7]["event"] == "receives Accept(1.n2, blue) from n2"
+    assert steps[0]["notes"][0].startswith("begins ballot 1.n1 [")
 
 
 def test_a_planted_bug_is_found_on_the_shortest_way(capsys: pytest.CaptureFixture[str]) -> None:
@@ -255,7 +259,7 @@ def test_a_violation_happens_in_a_real_cluster_too(tmp_path: Path, capsys: pytes
     way = str(tmp_path / "way.json")
     assert _main(["explore", "synod-small-quorums", "--save", way]) == 0
     assert _main(["replay", way, "--events"]) == 0
-    assert "✗ n1 and n3: agreement: blue was chosen in ballot 1.n2 by n1, n2" in capsys.readouterr().out
+    assert "✗ n1 and n3: agreement: blue was chosen in ballot 1.n2 by n1 and n2" in capsys.readouterr().out
 
 
 def test_an_unexpected_verdict_and_a_limit_have_exit_codes_of_their_own() -> None:

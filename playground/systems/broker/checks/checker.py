@@ -13,7 +13,7 @@ from nodes.world import World
 from playground.checks import log_anomalies
 from playground.checks.findings import Findings
 from playground.checks.search import never
-from playground.checks.verdict import CheckResult
+from playground.checks.verdict import CheckResult, with_promises
 from playground.systems.broker.checks import groups, isr_joins, record_names, replication, stalled_readers
 from playground.systems.broker.checks.client_history import Collector
 from playground.systems.broker.checks.final_read import LastReader
@@ -84,7 +84,7 @@ class BrokerChecker:
         of_history = [found.result(name, PROMISES[name]) for name in log_anomalies.NAMES]
         of_history[0] = found.result(NAMES[0], PROMISES[NAMES[0]] + size)
         of_brokers = (self.findings.result(name, PROMISES[name]) for name in NAMES[len(of_history) : -1])
-        return (*of_history, *of_brokers, self._hanging(world))
+        return with_promises((*of_history, *of_brokers, self._hanging(world)), PROMISES)
 
     def _hanging(self, world: World) -> CheckResult:
         found = Findings(world)

@@ -25,6 +25,7 @@ from algorithms.machine import Append, Note, Received, Started, Trim
 from nodes.observation import Turn
 from playground.checks.findings import Findings
 from playground.io.wording import value_words
+from playground.session.events.sentences import note_clause
 
 COMMITTED_STAYS = "committed-stays"
 PROMISES = {COMMITTED_STAYS: "no log dropped or changed a committed record, except by deleting it on purpose"}
@@ -241,7 +242,7 @@ class RetainedLogs:
         if lost:
             more = f", and {len(lost) - 1} more batches after it" if len(lost) > 1 else ""
             where = f"offset {lost[0].base_offset} of {log[0]}"
-            sentence = f"{words(lost[0])} was committed at {where}, but the log dropped it{more}"
+            sentence = f"the batch with {words(lost[0])} was committed at {where}, but the log dropped it{more}"
             self._findings.add(COMMITTED_STAYS, sentence, (turn.node,), cause(turn, log[0]))
 
     def _compacted(self, node: str, journal: _Journal, before: list[RecordBatch]) -> None:
@@ -290,9 +291,10 @@ def _contents(batches: list[RecordBatch]) -> dict[str, tuple[int, Value]]:
 
 
 def cause(turn: Turn, partition: TopicPartition) -> str:
-    """What the broker noted about the partition in this turn; empty if nothing."""
+    """What the broker noted about the partition in this turn, as a clause; empty if nothing."""
     name = str(partition)
-    return next((effect.text for effect in turn.effects if isinstance(effect, Note) and name in effect.text), "")
+    text = next((effect.text for effect in turn.effects if isinstance(effect, Note) and name in effect.text), "")
+    return note_clause("broker", turn.node, text) if text else ""
 
 
 def words(batch: RecordBatch) -> str:

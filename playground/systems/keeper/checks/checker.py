@@ -13,7 +13,7 @@ from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.search import never
-from playground.checks.verdict import CheckResult
+from playground.checks.verdict import CheckResult, with_promises
 from playground.systems.keeper.checks import names
 from playground.systems.keeper.checks.access import AccessRules
 from playground.systems.keeper.checks.client_logs import Tapes
@@ -133,7 +133,8 @@ class KeeperChecker:
         self.servers.look()
         self.recipes.judge()
         self.failures.judge()
-        return tuple(self.findings.result(name, f"{PROMISES[name]}{self._size(name)}") for name in NAMES)
+        found = (self.findings.result(name, f"{PROMISES[name]}{self._size(name)}") for name in NAMES)
+        return with_promises(found, PROMISES)
 
     def _size(self, name: str) -> str:
         """How much the check has covered."""

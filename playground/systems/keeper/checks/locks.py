@@ -212,8 +212,16 @@ class LockRules:
         newest, whose = self._newest.get(request.name, (0, ""))
         if request.token < newest:
             value = value_words(request.value)
-            what = f"{request.name} accepted {value} from {request.client_id} with token {zxid_of(request.token)}"
-            sentence = f"{what} after {whose} with the newer token {zxid_of(newest)}: an update is lost"
+            sentence = (
+                f"the resource {value_words(request.name)} accepted {value} from {_client(request)} with the fencing "
+                f"token {zxid_of(request.token)}, although it had accepted {whose} with the newer token "
+                f"{zxid_of(newest)}: an update is lost"
+            )
             self._findings.add(FENCING, sentence, (request.client_id,))
         else:
-            self._newest[request.name] = request.token, f"{value_words(request.value)} of {request.client_id}"
+            self._newest[request.name] = request.token, f"{value_words(request.value)} from {_client(request)}"
+
+
+def _client(request: WriteResource) -> str:
+    """The writer's name, without the boot number that its id ends in."""
+    return request.client_id.rpartition(".")[0] or request.client_id

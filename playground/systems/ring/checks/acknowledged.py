@@ -8,8 +8,8 @@ was no such read; otherwise *stable*.
 
 from __future__ import annotations
 
+from algorithms.machine import counted
 from algorithms.ring.versions import Versions
-from playground.checks.drawing import counted
 from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
@@ -88,10 +88,11 @@ class Findings:
     def _tell(self, missing: list[Written]) -> str:
         """Describe the first missing write."""
         written = missing[0]
-        word = "lost" if missing is self.lost else "still on its way"
+        fate = "lost" if missing is self.lost else "not yet delivered"
+        count = f"1 write is {fate}:" if len(missing) == 1 else f"{len(missing):,} writes are {fate}. For example,"
         assert written.acked_at is not None, "only acknowledged writes are judged"
         return (
-            f"{len(missing):,} {word}: {version(written.key, written.version)} was acknowledged to {written.client} "
+            f"{count} {version(written.key, written.version)} was acknowledged to {written.client} "
             f"by {written.coordinator} at {moment(written.acked_at)}, but {written.dropped or self._missing(written)}"
         )
 

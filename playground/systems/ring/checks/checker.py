@@ -19,7 +19,7 @@ from nodes.faults import Calm, Fault, Kill, PowerLoss, Restart, StopService, Wip
 from nodes.observation import Crashed, Injected, Observation, Turn
 from nodes.world import World
 from playground.checks.search import never
-from playground.checks.verdict import CheckResult
+from playground.checks.verdict import CheckResult, with_promises
 from playground.systems.ring.checks.acknowledged import ACKNOWLEDGED_WRITES, acknowledged_writes, watch_for_drops
 from playground.systems.ring.checks.durable import DURABLE_COPIES, DurableCopies
 from playground.systems.ring.checks.evidence import Evidence
@@ -35,11 +35,11 @@ from playground.systems.ring.checks.sentences import moment
 from playground.systems.ring.checks.tables import ONE_OWNER
 
 PROMISES = {
-    ACKNOWLEDGED_WRITES: "with R + W > N, an acknowledged write is there in the end, or a write that replaced it is",
-    FRESH_READS: "with R + W > N, a read that begins after an acknowledgement returns that write or a later one",
-    MONOTONIC_READS: "with strict quorums and `blocking_read_repair`, no client reads an older value after a newer one",
+    ACKNOWLEDGED_WRITES: "every acknowledged write survives, unless a later write replaced it (given R + W > N)",
+    FRESH_READS: "a read is at least as new as every write acknowledged before it began (given R + W > N)",
+    MONOTONIC_READS: "no client reads an older value after a newer one (given strict quorums, `blocking_read_repair`)",
     DISTINCT_REPLICAS: "each success is confirmed by R or W different replicas, or by nodes with hints for them",
-    NO_RESURRECTION: "a value that an acknowledged write or delete has replaced never comes back",
+    NO_RESURRECTION: "a value never comes back after an acknowledged write or delete has replaced it",
     REPLICAS_PLACED: "in the end each key is on its N nodes and no other, in different zones if there are enough",
     REPLICAS_CONVERGE: "within 10 s after everything has healed, the replicas of each key are equal",
     ONE_OWNER: "each epoch of the ring has one member list, so each range has one owner",
@@ -241,7 +241,7 @@ class RingChecker:
         """The current verdicts of all checks, in the order of `names`."""
         self._looked_at = -LOOK
         self.look(world)
-        return (
+        found = (
             acknowledged_writes(self.evidence),
             self.reads.fresh_reads(),
             self.monotonic.result(),
@@ -253,3 +253,4 @@ class RingChecker:
             self.durable.result(),
             self.moved.result(),
         )
+        return with_promises(found, PROMISES)

@@ -10,10 +10,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import islice
 
-from algorithms.machine import Save
+from algorithms.machine import Save, counted
 from algorithms.ring.versions import Dot, Versions
 from nodes.disk import Disk
-from playground.checks.drawing import counted
 from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence

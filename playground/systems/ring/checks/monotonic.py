@@ -8,10 +8,9 @@ Guarantees for Weakly Consistent Replicated Data", 1994: Monotonic Reads.)
 
 from __future__ import annotations
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.ring.messages import RingResponse
 from algorithms.ring.versions import Version, Versions
-from playground.checks.drawing import counted
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.dots import knows

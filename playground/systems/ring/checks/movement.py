@@ -7,12 +7,12 @@ differed (two of them may have to be copied), one chunk, and one more for each c
 
 from __future__ import annotations
 
+from algorithms.machine import counted
 from algorithms.placement.ring import HashRing
 from algorithms.ring.table import Ring, placement
 from algorithms.ring.versions import Version, Versions
 from algorithms.ring.view import RingView
 from algorithms.units import SECOND
-from playground.checks.drawing import counted
 from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import together, value_bytes
 from playground.systems.ring.checks.evidence import Evidence

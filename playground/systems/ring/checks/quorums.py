@@ -9,10 +9,9 @@ from __future__ import annotations
 
 from typing import TypeVar
 
-from algorithms.machine import Event, Received, TimerFired
+from algorithms.machine import Event, Received, TimerFired, counted
 from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
 from nodes.observation import Turn
-from playground.checks.drawing import counted
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.evidence import Evidence

@@ -8,9 +8,9 @@ forgotten it.
 
 from __future__ import annotations
 
+from algorithms.machine import counted
 from algorithms.ring.messages import RingResponse
 from algorithms.ring.versions import Version, Versions
-from playground.checks.drawing import counted
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.dots import knows

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from algorithms.machine import counted
 from algorithms.ring.versions import VectorClock, Version, Versions
 from algorithms.units import SECOND
-from playground.checks.drawing import counted
 from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import within
 from playground.systems.ring.checks.evidence import Evidence

@@ -6,10 +6,10 @@ tables have the same epoch, which should not happen, the one of the later propos
 
 from __future__ import annotations
 
+from algorithms.machine import counted
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring, placement
-from playground.checks.drawing import counted
 from playground.checks.verdict import CheckResult, Finding
 from playground.systems.ring.checks.sentences import moment, more, table
 

@@ -10,10 +10,11 @@ from algorithms.ballots import NO_BALLOT, Ballot, Quorums
 from algorithms.machine import Answer, Ok, Received, Send, Started
 from algorithms.synod.machine import SynodMachine
 from algorithms.synod.messages import Accept, Accepted, AcceptorState, Prepare, Promise
-from algorithms.units import MS
+from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
+from playground.io.wording import listed
 from playground.systems.synod.checks.evidence import Choice, Evidence
 
 AGREEMENT, VALIDITY, LEARNED = "agreement", "validity", "learned-is-chosen"
@@ -73,7 +74,7 @@ class SynodRules:
         self._judge_disks()
 
     def _when(self) -> str:
-        return f"at {self._world.now // MS} ms"
+        return f"at {self._world.now / SECOND:.3f} s"
 
     # ------------------------------------------------------------ promises and ballots
 
@@ -138,7 +139,7 @@ class SynodRules:
         """Record the claim, or the conclusion from evidence, that `value` is chosen."""
         if value not in self._heard:
             if self._heard:
-                self.findings.add(AGREEMENT, f"{next(iter(self._heard.values()))}; and {words}", nodes)
+                self.findings.add(AGREEMENT, f"{next(iter(self._heard.values()))}, and {words}", nodes)
             self._heard[value] = words
 
     def _judge_disks(self) -> None:
@@ -185,8 +186,8 @@ class SynodRules:
 
 
 def _words(choice: Choice) -> str:
-    who = ", ".join(choice.acceptors)
-    return f"{choice.value} was chosen in ballot {choice.ballot} by {who} at {choice.at // MS} ms"
+    who = listed(choice.acceptors)
+    return f"{choice.value} was chosen in ballot {choice.ballot} by {who} at {choice.at / SECOND:.3f} s"
 
 
 def _told(ballot: Ballot) -> str:

@@ -2,6 +2,7 @@
 
 import ast
 import re
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,7 @@ from playground.session.events.lines import event, text_lines
 from playground.session.events.run_log import RunLog
 from playground.session.events.selection import Selection
 from playground.session.events.sentences import fault_sentence, is_routine, note_clause, sentence
+from playground.session.events.templates import Sentences
 from playground.session.plugin.registry import BUILT_IN
 
 TABLES = [*COMMON, *tables(BUILT_IN)]
@@ -60,7 +62,7 @@ def test_a_reason_is_reworded_and_agrees_too():
 def test_only_a_request_is_said_to_be_run_by_a_client():
     commands = ("raft: put x 1 on c1", "fire raft: election on n1", "raft: cut-next GET on counter")
     assert [sentence(line("", f"command: {each}", "", Sort.COMMAND)) for each in commands] == [
-        "The operator asks client c1 to run `put x 1` against raft.",
+        "The operator asks client c1 to send `put x 1` to the raft service.",
         "The operator runs `fire raft: election on n1`.",
         "The operator runs `raft: cut-next GET on counter`.",
     ]
@@ -68,12 +70,17 @@ def test_only_a_request_is_said_to_be_run_by_a_client():
 
 def test_a_noun_agrees_with_its_number():
     said = [note_sentence("broker", "n1", f"boots with {count} replicas on disk") for count in (1, 2)]
-    assert said == ["n1 starts with 1 replica on disk.", "n1 starts with 2 replicas on disk."]
+    assert said == [f"Broker n1 boots with {each} on disk." for each in ("1 partition replica", "2 partition replicas")]
+
+
+def test_a_noun_agrees_with_a_list_of_names():
+    said = [note_sentence("balancer", "n1", f"now sends jobs to {names}") for names in ("n2", "n2, n3")]
+    assert said == ["n1 now uses n2 as its worker.", "n1 now uses n2 and n3 as its workers."]
 
 
 def test_a_huge_value_is_cut():
     said = note_sentence("raft", "c1", f"put k {'v' * 5_000} failed: no server accepted it in 1 try")
-    assert said == f"c1 gives up its write of {'v' * 40}… to k: no server accepted it."
+    assert said == f"c1 gives up on its write of the value {'v' * 40}… to k: no server accepted it."
 
 
 def test_a_phrase_that_nests_without_end_stays_as_it_is():
@@ -133,7 +140,7 @@ def test_the_log_of_the_controllers_is_routine_and_that_of_raft_is_not():
         ),
         (
             faults.Partition((("n1", "n2"), ("n3",), ("n4",), ("n5",), ("n6",))),
-            "The network is partitioned into these groups: n1 n2 | n3 | n4 | n5 | n6.",
+            "The network is partitioned into more than three groups: n1 n2 | n3 | n4 | n5 | n6.",
         ),
         (faults.Skew("n1", -2_000_000), "The wall clock of n1 is set 2 s behind."),
         (
@@ -159,12 +166,35 @@ def test_each_template_is_chosen_for_its_own_example(name, table):
 
 
 def test_each_example_is_a_whole_sentence_without_signs():
-    heading = ""
-    for row in catalogue(TABLES):
-        if not row.startswith(" "):
-            heading = row
-        elif "parts of sentences" not in heading:
-            assert re.fullmatch(r"  ([A-Z]|n\d)[^][{}@]*\.", row), row
+    for row in (each for each in catalogue(TABLES) if each.startswith(" ")):
+        assert re.fullmatch(r"  ([A-Z]|[nc]\d)[^][{}@]*\.", row), row
+        assert not re.search(r"\b(\w+) \1\b", row), row
+
+
+@pytest.mark.parametrize(("name", "table"), TABLES, ids=[name for name, _ in TABLES])
+def test_each_phrase_is_shown_inside_a_sentence(name, table):
+    for part in table.tables():
+        for each in part.phrases:
+            said = part.sentence(each.within.replace("{}", each.example), "n5")
+            assert part.phrase(each.example, "n5") in said, each.short
+
+
+def test_each_heading_occurs_once_and_shared_events_have_their_own():
+    rows = list(catalogue(TABLES))
+    headings = [row for before, row in pairwise(rows) if not before and not row.startswith(" ")]
+    assert len(headings) == len(set(headings))
+    assert {*BUILT_IN, "real clients under `playground serve`"} <= set(headings)
+    assert "  Client c5 starts." in rows
+
+
+def test_a_plug_in_needs_neither_a_title_nor_an_event_for_its_phrases():
+    table = Sentences([("passes to {n2}", "@ pass[es] the token to {n2}.")], [("no token", "the token is lost")])
+    assert list(catalogue([("tokens", table)])) == [
+        "",
+        "tokens",
+        "  n5 passes the token to n2.",
+        "  (part of a sentence) the token is lost",
+    ]
 
 
 def texts(value, function, module):

@@ -75,7 +75,7 @@ def test_a_report_lists_topics_and_groups(brokers: Session) -> None:
     (topic,), (group,) = found.facts.topics, found.facts.groups
     assert (topic.partitions, topic.replicas, topic.offline, topic.under_replicated, topic.records) == (2, 3, 0, 0, 1)
     assert (group.state, group.generation, group.members) == ("Stable", 1, 1)
-    assert "group g: Stable, generation 1, 1 member," in found.lines[-1]
+    assert 'group "g" ends in generation 1 (Stable), with 1 member and' in found.lines[-1]
 
 
 def test_a_report_includes_the_time_without_a_leader(brokers: Session) -> None:

@@ -170,7 +170,7 @@ def test_a_report_counts_reigns_sessions_and_guarded_writes(keeper: Session) -> 
     lines, facts = section(keeper)
     assert (facts.epoch, facts.reigns, facts.sessions, facts.guarded_accepted) == (2, 2, 3, 1)
     assert 50_000 < facts.without_leader < SECOND
-    assert any(line.startswith("1 guarded write: 0 rejected for an old token") for line in lines)
+    assert any(line.startswith("1 write carried a fencing token") and "rejected 0" in line for line in lines)
 
 
 def test_a_keeper_without_servers_has_no_section(keeper: Session) -> None:

@@ -53,7 +53,7 @@ without = ["lying-disk", "members"]
 
 
 def found(check: str, seeds: range = range(8)) -> str:
-    """What the check says under a storm, with the first seed that breaks it."""
+    """What the check says under random faults, with the first seed that breaks it."""
     return first_finding(check, read_scenario(STORM, "t", "t.toml"), seeds)
 
 

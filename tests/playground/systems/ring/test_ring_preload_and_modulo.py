@@ -47,7 +47,9 @@ def test_a_preloaded_key_survives_a_power_loss_of_all_nodes():
 def test_the_checks_notice_when_preloaded_keys_are_lost():
     found = failing(ring_run("wait 10ms\nkill all\ndisk all wipe\nrestart all"))
     assert sorted(found) == ["acknowledged-writes", "durable-copies"]
-    assert found["acknowledged-writes"].startswith('40 lost: k1 = "v1......" was acknowledged to loader')
+    assert found["acknowledged-writes"].startswith(
+        '40 writes are lost. For example, k1 = "v1......" was acknowledged to loader'
+    )
 
 
 def test_bucket_i_lives_on_node_i_mod_n_and_the_next_ones():

@@ -78,8 +78,8 @@ def test_nothing_is_found_whatever_happens(seed: int) -> None:
 def test_two_values_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Proposer, "choice", lambda self: self.wanted)
     trial = two_majorities(Trial())
-    assert "red was chosen in ballot 1.n1 by n1, n2 at 1" in trial.failed["agreement"]
-    assert "; and blue was chosen in ballot 1.n3" in trial.failed["agreement"]
+    assert "red was chosen in ballot 1.n1 by n1 and n2 at 0.1" in trial.failed["agreement"]
+    assert ", and blue was chosen in ballot 1.n3" in trial.failed["agreement"]
     assert any(each.startswith("agreement: ") for each in trial.watcher.violations)
 
 

@@ -157,8 +157,8 @@ def test_a_report_says_what_was_chosen_by_which_ballot_and_when(story) -> None:
     section = story("paxos-happy-path").sections[0]
     assert isinstance(section.facts, SynodFacts)
     assert [(each.value, each.ballot) for each in section.facts.choices] == [("red", "1.n1")]
-    assert section.lines[0].startswith("red was chosen in ballot 1.n1, accepted by ")
-    assert "ballots started: 1 (n1 1), the highest 1.n1" in section.lines
+    assert section.lines[0].startswith("red was chosen in ballot 1.n1 by ")
+    assert "n1 started 1 ballot; the highest was ballot 1.n1" in section.lines
     assert "messages: 5 Prepare, 5 Promise, 5 Accept, 25 Accepted" in section.lines
 
 

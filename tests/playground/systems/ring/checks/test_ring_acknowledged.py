@@ -33,7 +33,7 @@ def test_a_write_that_no_replica_saved_is_lost(stage) -> None:
     play.put("k", "a", at=())
     homes = play.homes("k")
     assert play.failed()[CHECK] == (
-        f'1 lost: k = "a" was acknowledged to c1 by n1 at 0.026 s, but is not on its replicas '
+        f'1 write is lost: k = "a" was acknowledged to c1 by n1 at 0.026 s, but is not on its replicas '
         f"{homes[0]}, {homes[1]} and {homes[2]}, and neither is a newer write; "
         "1 acknowledged write: 0 stable, 0 stale, 0 never read [Dynamo 4.5: R + W > N]"
     )
@@ -43,7 +43,7 @@ def test_a_write_whose_place_was_overwritten_is_lost(stage) -> None:
     play = stage()
     play.put("k", "a")
     play.put("k", "b", at=())
-    assert play.failed()[CHECK].startswith('1 lost: k = "b"')
+    assert play.failed()[CHECK].startswith('1 write is lost: k = "b"')
 
 
 def test_a_write_that_was_replaced_by_an_acknowledged_one_is_not_missed(stage) -> None:
@@ -57,7 +57,7 @@ def test_a_write_that_was_replaced_by_a_lost_one_is_not_lost_twice(stage) -> Non
     play = stage()
     seen = play.put("k", "a", at=())
     play.put("k", "b", seen=seen, at=())
-    assert play.failed()[CHECK].startswith('1 lost: k = "b"')
+    assert play.failed()[CHECK].startswith('1 write is lost: k = "b"')
 
 
 def test_a_write_may_be_replaced_by_one_that_took_effect_though_nobody_was_told(stage) -> None:
@@ -74,7 +74,7 @@ def test_a_write_may_not_be_replaced_by_one_that_is_gone_itself(stage) -> None:
     for node in play.homes("k"):
         play.act(node, Erase("key/k"))
     play.run(0.1)
-    assert play.failed()[CHECK].startswith('1 lost: k = "a"')
+    assert play.failed()[CHECK].startswith('1 write is lost: k = "a"')
 
 
 def test_a_stand_in_is_no_home_and_when_its_hint_expires_the_write_is_lost(stage) -> None:
@@ -88,7 +88,7 @@ def test_a_stand_in_is_no_home_and_when_its_hint_expires_the_write_is_lost(stage
     play.run(0.1)
     waiting = play.verdict(CHECK)
     assert waiting.verdict == "unknown"
-    assert waiting.detail.startswith("1 still on its way")
+    assert waiting.detail.startswith("1 write is not yet delivered")
     assert f"; {outsider} as a hint for {homes[0]} has it" in waiting.detail
     play.inject(Calm())
     play.run(11)
@@ -96,7 +96,7 @@ def test_a_stand_in_is_no_home_and_when_its_hint_expires_the_write_is_lost(stage
     assert play.verdict("durable-copies").verdict == "pass"
     play.act(outsider, Erase(f"hint/{homes[0]}/k"))
     play.run(0.1)
-    assert play.failed()[CHECK].startswith('1 lost: k = "a"')
+    assert play.failed()[CHECK].startswith('1 write is lost: k = "a"')
     assert f"when {outsider} erases hint/{homes[0]}/k" in play.failed()["durable-copies"]
 
 
@@ -104,7 +104,7 @@ def test_last_write_wins_loses_the_write_with_the_earlier_clock(stage) -> None:
     play = stage(conflicts="last_write_wins")
     play.put("k", "a", written_at=2_000_000)
     play.put("k", "b", by="c2", written_at=1_000_000)
-    assert play.failed()[CHECK].startswith('1 lost: k = "b" was acknowledged to c2')
+    assert play.failed()[CHECK].startswith('1 write is lost: k = "b" was acknowledged to c2')
 
 
 def test_what_the_last_write_has_pushed_out_is_lost_though_a_later_write_seems_to_know_it(stage) -> None:
@@ -119,7 +119,7 @@ def test_what_the_last_write_has_pushed_out_is_lost_though_a_later_write_seems_t
         play.hold(node, "k", Versions(both, winner))
     play.put("k", "c", seen=both, written_at=3_000_000)
     assert play.failed()[CHECK].startswith(
-        f'1 lost: k = "b" was acknowledged to c2 by n1 at 0.066 s, but {homes[0]} overwrote it at'
+        f'1 write is lost: k = "b" was acknowledged to c2 by n1 at 0.066 s, but {homes[0]} overwrote it at'
     )
     assert 'with the concurrent write k = "a"' in play.failed()[CHECK]
 
@@ -135,7 +135,7 @@ def test_a_delete_is_a_write_too(stage) -> None:
     play = stage()
     seen = play.put("k", "a")
     play.delete("k", seen=seen, at=())
-    assert play.failed()[CHECK].startswith("1 lost: the delete of k was acknowledged to c1")
+    assert play.failed()[CHECK].startswith("1 write is lost: the delete of k was acknowledged to c1")
 
 
 @pytest.mark.parametrize(("grace", "verdict"), [(1_000_000, "pass"), (60_000_000, "fail")])
