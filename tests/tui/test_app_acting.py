@@ -16,6 +16,7 @@ from playground.session.spec import Spec
 from playground.systems.replicated.views import in_role
 from tui.app import PlaygroundApp
 from tui.dialogs.menu import Menu
+from tui.dialogs.modal import Lines
 from tui.live.pace import LADDER
 from tui.screens.help import Help
 from tui.screens.palette import Palette
@@ -259,3 +260,13 @@ async def test_a_disk_that_refuses_is_a_sentence(tmp_path: Path, monkeypatch: py
     async with opened() as (app, pilot):
         await pilot.press("S")
         assert "cannot be written" in app.main.status.plain
+
+
+async def test_a_list_that_gets_a_scrollbar_cuts_off_no_words() -> None:
+    async with opened((200, 60)) as (app, pilot):
+        await pilot.press("ctrl+p")
+        lines = app.screen.query_one(Lines)
+        assert lines.show_vertical_scrollbar
+        heights = dict(lines._heights)
+        lines._clear_caches()
+        assert lines._heights == heights

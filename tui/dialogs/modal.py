@@ -80,6 +80,10 @@ class Lines(OptionList):
         if place is not None and place >= self.option_count:
             event.prevent_default()
 
+    def watch_show_vertical_scrollbar(self) -> None:
+        """Wrap the lines again. Textual keeps their heights for the old width, and would cut off their last words."""
+        self.call_next(self._clear_caches)
+
     def turn(self, pages: int) -> None:
         """Scroll by whole pages, and mark the first line that begins in sight. At either end, mark that end."""
         rows, top = self.scrollable_content_region.height, int(self.scroll_y)
