@@ -32,6 +32,7 @@ from playground.session.recording import Recording
 from playground.session.spec import Spec
 from tui.config import USUAL, Config, load, over
 from tui.control.views import DASHBOARD
+from tui.drawing.stylesheet import QuickStylesheet
 from tui.drawing.theme import OWN, themes
 from tui.live.live import LiveRun
 from tui.live.pace import AUTOMATIC, Pace, gentle
@@ -70,6 +71,7 @@ class PlaygroundApp(App[int]):
 
     def __init__(self, main: MainScreen, saved_run: Sequence[str] = ()) -> None:
         super().__init__()
+        self.stylesheet = QuickStylesheet(variables=self.stylesheet._variables)
         self.main, self._saved_run = main, saved_run
         self.failure: BaseException | None = None
         """The exception that ended the program, if one did."""

@@ -13,6 +13,7 @@ from textual import events, on
 from textual.actions import SkipAction
 from textual.app import ComposeResult
 from textual.binding import BindingType
+from textual.geometry import Size
 from textual.message import Message
 from textual.widget import Widget
 
@@ -36,6 +37,11 @@ from tui.widgets.top_bar import TopPane
 NARROW = (100, 30)
 WIDE = (170, 45)
 """Columns and rows. Below `NARROW` the screen has the class `narrow`, from `WIDE` on the class `wide`."""
+
+
+def _layout_classes(size: Size) -> dict[str, bool]:
+    width, height = size
+    return {"narrow": width < NARROW[0] or height < NARROW[1], "wide": width >= WIDE[0] and height >= WIDE[1]}
 
 
 class MainScreen(SteadyScreen[None]):
@@ -97,6 +103,7 @@ class MainScreen(SteadyScreen[None]):
     # ------------------------------------------------------------ what is on it
 
     def compose(self) -> ComposeResult:
+        self.update_classes(_layout_classes(self.app.size), update=False)  # The first layout is then the right one.
         yield self._top
         yield from self.banners()
         yield self.views.root
@@ -117,8 +124,7 @@ class MainScreen(SteadyScreen[None]):
 
     def on_resize(self, event: events.Resize) -> None:
         """Choose one of three layouts; TCSS does the rest."""
-        narrow = event.size.width < NARROW[0] or event.size.height < NARROW[1]
-        self.update_classes({"narrow": narrow, "wide": event.size.width >= WIDE[0] and event.size.height >= WIDE[1]})
+        self.update_classes(_layout_classes(event.size))
         self.call_after_refresh(self.paint)
 
     # ------------------------------------------------------------ showing
