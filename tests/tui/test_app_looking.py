@@ -98,7 +98,7 @@ async def test_there_are_three_sizes(size: tuple[int, int], narrow: bool, wide: 
         text = shown(app)
         assert "cluster map" in text
         assert ("raft logs" in text) is not narrow
-        assert ("a command; tab" in text) is wide
+        assert ("Type a command. Tab completes it" in text) is wide
         assert "n5" in text
 
 

@@ -59,7 +59,7 @@ class Inspector(Modal[None]):
         self._opened: dict[Path, bool] = {}
         self._lines, self._foot = Lines(compact=True), Static()
         self._box = Vertical(self._lines, self._foot, id="machine")
-        self._box.border_subtitle = "enter opens  . next turn  tab node  v service  w why  y copies  esc leaves"
+        self._box.border_subtitle = "Enter: open  .: step  Tab: node  v: service  w: why  y: copy  Esc: close"
         self._said = ""
         self._last = self._follow()
         self._fill()

@@ -24,7 +24,7 @@ class Prompt(TypingLine):
     """The input line, with completion (tab) and history (up and down)."""
 
     def __init__(self, typed: TypedLines, offer: Offer) -> None:
-        super().__init__(placeholder="a command; tab completes, esc leaves", compact=True)
+        super().__init__(placeholder="Type a command. Tab completes it, and Esc closes the console.", compact=True)
         self.cursor_blink = False
         self._typed = typed
         self._offer = offer
