@@ -11,10 +11,13 @@ from inspect import iscoroutinefunction
 from pathlib import Path
 
 import pytest
-from textual.css.stylesheet import Stylesheet
+from helpers.screen.idle import draw_later, until_idle, until_messages_are_handled
+from textual.pilot import Pilot
+from textual.screen import Screen
 
 from tui.control.background import Background
 from tui.dialogs.waiting import Waiting
+from tui.drawing.stylesheet import QuickStylesheet
 from tui.screens.lesson_keys import LessonControl
 
 
@@ -33,22 +36,26 @@ def _nothing_depends_on_real_time(request: pytest.FixtureRequest, monkeypatch: p
         monkeypatch.setattr(Waiting, "after", 600.0)
         monkeypatch.setattr(Background, "patience", 600.0)
         monkeypatch.setattr(LessonControl, "reaction_time", 0.0)
+        monkeypatch.setattr("textual.constants.TEXTUAL_ANIMATIONS", "none")
+        monkeypatch.setattr("textual.app.wait_for_idle", until_idle)
+        monkeypatch.setattr("textual.pilot.wait_for_idle", until_idle)
+        monkeypatch.setattr(Pilot, "_wait_for_screen", until_messages_are_handled)
+        monkeypatch.setattr(Screen, "_compositor_refresh", draw_later)
 
 
-@pytest.fixture(autouse=True, scope="session")
-def _styles_are_parsed_once() -> Iterator[None]:
-    """Textual keeps parsed rules for one stylesheet only, and each app makes several from the same few texts."""
-    parse, parsed = Stylesheet._parse_rules, {}
+@pytest.fixture(autouse=True)
+def _small_apps_have_the_same_stylesheet(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("textual.app.Stylesheet", QuickStylesheet)
 
-    def parse_once(stylesheet: Stylesheet, *source: object, **options: object) -> object:
-        key = (source, tuple(options.items()), tuple(stylesheet._variables.items()))
-        if key not in parsed:
-            parsed[key] = parse(stylesheet, *source, **options)
-        return parsed[key]
 
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Stylesheet, "_parse_rules", parse_once)
-        yield
+@pytest.hookimpl(wrapper=True)
+def pytest_sessionfinish(session: pytest.Session) -> Iterator[None]:
+    """Syrupy compares each snapshot that was not used with every test of the run, so it gets only those with one."""
+    syrupy = session.config._syrupy
+    syrupy._collected_items = {each for each in syrupy._collected_items if "snapshot" in each.fixturenames}
+    names = {each.nodeid for each in syrupy._collected_items}
+    syrupy._selected_items = {name: status for name, status in syrupy._selected_items.items() if name in names}
+    return (yield)
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -9,6 +9,7 @@ from itertools import groupby, pairwise
 from typing import NamedTuple
 
 import pytest
+from helpers.screen.started import at_work, only_forwards
 
 from playground.runs.scenario import read_scenario
 from playground.runs.status.monitor import Monitor
@@ -40,10 +41,9 @@ def dashboard():
     runs = []
 
     def open_one(seed=1, watched=THREE, spec=None):
-        run = fresh(spec or showcase(), seed, AUTOMATIC)
+        run = only_forwards(at_work(spec or showcase(), seed, paused=False))
         runs.append(run)
         run.watched = watched
-        go_to_work(run)
         return run
 
     yield open_one

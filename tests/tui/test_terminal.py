@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from helpers.warm import run_python
 
 pytestmark = [
     pytest.mark.terminal,
@@ -143,7 +144,7 @@ def left(terminal: Terminal) -> str:
 def replayed(sentence: str) -> subprocess.CompletedProcess[str]:
     """Run the command that the program printed on the terminal, which has wrapped its lines."""
     [path] = re.findall(r"playgroundreplay(/\S+?\.json)", "".join(sentence.split()))
-    return subprocess.run([*PLAY[:3], "replay", path], capture_output=True, text=True)
+    return run_python("-m", "playground", "replay", path)
 
 
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129), (signal.SIGINT, 130)])

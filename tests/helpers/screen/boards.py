@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from textual.geometry import Size
 
+from helpers.screen.started import at_work, only_forwards
 from playground.session.default_cluster import showcase
 from playground.session.spec import Spec
 from tui.dashboard.board import Board, paint_board, paint_part
@@ -12,8 +13,6 @@ from tui.dashboard.picture import Viewpoint
 from tui.drawing.canvas import Canvas
 from tui.drawing.style import Look
 from tui.live.live import LiveRun
-from tui.live.pace import AUTOMATIC
-from tui.live.runs import fresh, go_to_work
 
 LOOK = Look()
 
@@ -22,9 +21,7 @@ class Watched:
     """A run with its dashboard. Close it."""
 
     def __init__(self, spec: Spec | None = None, run: LiveRun | None = None) -> None:
-        self.run = run or fresh(spec or showcase(), 1, AUTOMATIC, paused=True)
-        if run is None:
-            go_to_work(self.run)
+        self.run = only_forwards(run or at_work(spec or showcase()))
         services = tuple(each.name for each in self.run.session.spec.services)
         self.view = Viewpoint(services[:3], self.run.session.spec.nodes[0], services[0])
         self._board = Board()

@@ -9,6 +9,7 @@ from math import inf
 
 from textual.pilot import Pilot
 
+from helpers.screen.started import at_work
 from playground.session.default_cluster import showcase, working
 from playground.session.spec import Spec
 from tui.app import STEADY, PlaygroundApp, pace
@@ -51,7 +52,7 @@ def newcomer(spec: Spec | None = None, home: str = DASHBOARD) -> PlaygroundApp:
     """The app as `playground` opens it, but paused."""
     spec = spec or showcase()
     speed = AUTOMATIC if home == DASHBOARD else pace(spec, STEADY)
-    main = main_screen(fresh(spec, 1, speed, paused=True), STEADY, home=home)
+    main = main_screen(at_work(spec, 1, speed), STEADY, home=home)
     main.start_when_ready(coached=True)
     main.run.patience = inf
     return PlaygroundApp(main)

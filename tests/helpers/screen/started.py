@@ -1,0 +1,36 @@
+"""Clusters that have finished starting. Each starts once in a process, and every test gets a copy of its own."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from math import inf
+
+from playground.session.spec import Spec
+from tui.live.live import LiveRun
+from tui.live.pace import AUTOMATIC, Pace
+from tui.live.runs import fresh, go_to_work
+
+_KEYFRAMES = {}
+
+
+def at_work(spec: Spec, seed: int = 1, pace: Pace = AUTOMATIC, paused: bool = True) -> LiveRun:
+    """What `fresh` and `go_to_work` give."""
+    key = repr(spec), seed
+    if key not in _KEYFRAMES:
+        with closing(fresh(spec, seed, pace, defers_host=True)) as first:
+            go_to_work(first)
+            assert first.keep()
+            _KEYFRAMES[key] = first.branches.keyframes.kept[-1]
+    session, (log, judges, monitor) = _KEYFRAMES[key].restore()
+    session.kept = {}
+    session.world.add_observer(log)
+    monitor.attach()
+    run = LiveRun(session, log, pace, paused, judges, monitor)
+    go_to_work(run)
+    return run
+
+
+def only_forwards(run: LiveRun) -> LiveRun:
+    """The run, without the keyframes that it would keep for going back."""
+    run.put_off_keyframes(inf)
+    return run
