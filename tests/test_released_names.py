@@ -18,9 +18,6 @@ import playground  # noqa: F401 (it installs the old import paths)
 PACKAGES = ("algorithms", "nodes", "playground", "tui")
 LISTS = sorted((Path(__file__).parent / "surface").glob("*.names"))
 
-GONE = {"tui.live.coach:Coach"}
-"""The dashboard's tour has replaced the coach, and has none of its methods."""
-
 
 def public_names(root):
     for path in sorted(path for top in PACKAGES for path in (root / top).rglob("*.py")):
@@ -49,7 +46,7 @@ def missing(module, *names):
 def test_every_released_name_can_be_imported(path):
     lines = path.read_text(encoding="utf-8").splitlines()
     assert len(lines) > 100
-    lost = [each for line in lines for each in missing(*line.split()) if each not in GONE]
+    lost = [each for line in lines for each in missing(*line.split())]
     assert not lost, f"Add these to cluster_playground/moved.py: {' '.join(lost)}"
 
 

@@ -8,7 +8,10 @@ from helpers.screen.piloting import let_pass, opened, press, shown, zoomed_in
 
 from playground.session.default_cluster import working
 from playground.session.events.sentences import sentence
+from playground.session.spec import Spec
 from tui.drawing.glyphs import Kind
+from tui.input.keys import KEYS
+from tui.live.coach import Coach
 from tui.live.pace import Pace
 from tui.live.runs import fresh
 from tui.widgets.cluster_map import MapPane
@@ -61,3 +64,15 @@ async def test_a_selected_event_stays_is_shown_whole_and_can_be_copied() -> None
         assert [each in shown(app) for each in (picked.rule, "scrolled back", "killed")] == [True, True, False]
         await press(pilot, "end")
         assert [each in shown(app) for each in (picked.rule, "newest", "killed")] == [False, True, True]
+
+
+def test_the_released_coach_follows_the_crash_of_a_leader() -> None:
+    with closing(fresh(Spec(), 1, Pace(1.0), paused=True)) as run:
+        run.run_to(1_000_000)
+        coach, old = Coach(run, "raft", {key.action: key.shown for key in KEYS}), run.session.leader("raft")
+        assert coach.advice(old) == f"{old} leads Raft. Press x to kill it."
+        run.do(f"kill {old}")
+        assert "will ask for votes" in coach.advice(old)
+        run.run_to(1_800_000)
+        assert coach.is_at_last_step
+        assert coach.advice(old).startswith(f"{run.session.leader('raft')} leads term 2 after ")

@@ -2,6 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
+from algorithms.units import SECOND
+from playground.session.events.happening import Reign
+from playground.session.events.service_log import WAITS
 from tui.frame.frame import LEADERS, NodeFace
 from tui.live.live import LiveRun
 
@@ -36,3 +41,57 @@ def _running(run: LiveRun, service: str) -> tuple[list[str], int]:
 def _called(run: LiveRun, service: str) -> str:
     pane = run.log.panes[service]
     return pane.proper_name if pane.proper_name and service == pane.name else service
+
+
+class Coach:
+    """Advice in three steps through the crash of the present leader of `service`, which must have one.
+
+    `keys` are the keys' names by action. The screen has the dashboard's tour instead, but this was released.
+    """
+
+    def __init__(self, run: LiveRun, service: str, keys: Mapping[str, str]) -> None:
+        self._run, self._service, self._keys = run, service, keys
+        self._reigns = run.log.services[service].reigns
+        self._first = self._reigns[-1]
+
+    @property
+    def is_at_last_step(self) -> bool:
+        """Whether another leader has taken over."""
+        return self._reigns[-1].term > self._first.term
+
+    def advice(self, selected: str) -> str:
+        """What to read now; empty once the story is over or has taken another turn."""
+        old, reign = self._first.node, self._reigns[-1]
+        if self._run.closed:
+            return ""
+        if reign == self._first:
+            how = "Press" if selected == old else f"Select it with {self._keys['select_next']}, then press"
+            return f"{old} leads {_called(self._run, self._service)}. {how} {self._keys['kill']} to kill it."
+        if self._run.session.world.node(old).up:
+            return ""
+        return self._succession(reign, selected) if self.is_at_last_step else f"{old} is down. {self._election()}"
+
+    def _election(self) -> str:
+        run, service = self._run, self._service
+        world, (up, servers) = run.session.world, _running(run, service)
+        if 2 * len(up) <= servers:
+            return f"{len(up)} of {servers} are no majority, so nobody can win. {self._keys['kill']} restarts a node."
+        role = run.session.system(service).role
+        if asking := [name for name in up if "candidate" in (role(world, service, name) or "")]:
+            return f"The timer has run out on {' and '.join(asking)}. Whoever gets {servers // 2 + 1} votes will lead."
+        timers = ((world.timer(name, service, WAITS), name) for name in up if not world.node(name).paused)
+        due, name = min(((timer.due, name) for timer, name in timers if timer), default=(0, ""))
+        first = f" ({name}, {max(0, due - run.now) // 1_000} ms)" if name else ""
+        return f"Nobody sends heartbeats; the first timer to run out{first} will ask for votes."
+
+    def _succession(self, reign: Reign, selected: str) -> str:
+        """It stays until the next command, or for a second of virtual time."""
+        run, keys, old, gap = self._run, self._keys, self._first.node, self._reigns[-2]
+        acted = any(each.at >= reign.since for each in run.session.interventions[-1:])
+        if acted or gap.node or run.now > reign.since + SECOND:
+            return ""
+        back = f"{keys['kill']} brings {old} back; " if selected == old else ""
+        return (
+            f"{reign.node} leads term {reign.term} after {(reign.since - gap.since) // 1_000} ms without a leader. "
+            f"{keys['overview']}: what the same crash did to the others; {back}{keys['help']}: keys."
+        )
