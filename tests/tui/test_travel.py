@@ -11,6 +11,7 @@ from random import Random
 import pytest
 from helpers.screen.piloting import main_screen
 
+from playground.debug.travel.landmarks import landmark
 from playground.debug.travel.sharing import played
 from playground.runs.scenario import load
 from playground.session.digest import Digest
@@ -31,7 +32,8 @@ def keyframes_by_turns(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(live, "WORK_PER_KEYFRAME", 0)
     monkeypatch.setattr(live, "FEWEST_TURNS", 150)
     monkeypatch.setattr(live.LiveRun, "patience", 600.0)
-    monkeypatch.setattr(live, "LONGEST_STRIDE", 50_000)
+    monkeypatch.setattr(live, "LONGEST_STRIDE", 150_000)
+    monkeypatch.setattr(live, "JUMP_STRIDE_SECONDS", 600.0)
 
 
 def state(run: LiveRun) -> object:
@@ -41,6 +43,7 @@ def state(run: LiveRun) -> object:
     seen = world.turns, views, world.in_flight(), list(run.log.lines), list(run.log.buckets), run.verdict
     world.add_observer(digest.observe)
     run.run_to(run.now + 200_000)
+    world.remove_observer(digest.observe)
     return seen, digest.hexdigest()
 
 
@@ -119,3 +122,17 @@ async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path
         for complaint in ("exists already", "switch to another one", 'no bookmark "late"', "write go TIME"):
             assert complaint in main.console.plain
         assert pilot.app.clipboard.startswith("playground open playground1:")
+
+
+def test_the_previous_fault_is_found_however_many_keyframes_ago_it_was() -> None:
+    run = fresh(Spec(), 1, Pace(1.0))
+    for at, line in ((SECOND // 2, "kill n1"), (3 * SECOND, "kill n2")):
+        run.run_to(at)
+        run.do(line)
+        run.keep()
+    run.run_to(9 * SECOND)
+    run.note_branch()
+    run.close()
+    assert len(run.branches.keyframes.kept) > 4
+    found = [landmark(run.branches, 1, now, "fault", False, "raft") for now in (9 * SECOND, 4 * SECOND, 3 * SECOND)]
+    assert found == [3 * SECOND, 3 * SECOND, SECOND // 2]

@@ -38,9 +38,13 @@ if TYPE_CHECKING:
 
 SHORTEST_STRIDE = 100
 LONGEST_STRIDE = 10_000_000
-"""How far the horizon is raised at once, microseconds. The stride adapts so that it takes about half a millisecond."""
+"""How far the horizon is raised at once, microseconds. The stride adapts to the real time that it should take."""
 
 STRIDE_SECONDS = 0.0005
+JUMP_STRIDE_SECONDS = 0.01
+"""That time between two frames, and in a jump. Each stride costs some ticks of Trio's loop, and no key waits for it in
+a jump.
+"""
 
 MOMENT = 1.0
 """Real seconds that a user waits without noticing."""
@@ -298,7 +302,7 @@ class LiveRun:
                 self._keep_keyframe()
             if is_at_horizon and not self._go_on():
                 return True
-            self._learn(took)
+            self._learn(took, JUMP_STRIDE_SECONDS if seconds >= MOMENT else STRIDE_SECONDS)
         return True
 
     def _go_on(self) -> bool:
@@ -331,11 +335,11 @@ class LiveRun:
         limits = [at for at in (self._goal, self._due, next_at) if at is not None]
         return max(self.horizon, min([self.horizon + self._stride, *limits]))
 
-    def _learn(self, took: float) -> None:
+    def _learn(self, took: float, wanted: float) -> None:
         """Adapt the stride to the time that the last one took."""
-        if took < STRIDE_SECONDS / 2:
+        if took < wanted / 2:
             self._stride = min(self._stride * 2, LONGEST_STRIDE)
-        elif took > STRIDE_SECONDS:
+        elif took > wanted:
             self._stride = max(self._stride // 2, SHORTEST_STRIDE)
 
     def settle(self) -> None:

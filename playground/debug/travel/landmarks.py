@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
-from playground.debug.travel.branches import Branches
+from playground.debug.travel.branches import Branch, Branches
+from playground.debug.travel.keyframes import Keyframe
 
 if TYPE_CHECKING:
     from playground.debug.causes.graph import Point
@@ -41,13 +42,23 @@ def landmark(branches: Branches, seed: int | str, now: int, unit: str, forward: 
         next_step = branch.script.next_at() if branch.script is not None else None
         end = now if not forward else max(run.until, now) + NEAR if next_step is None else next_step
         found = []
-        for start in dict.fromkeys((branch.keyframes.before(now - NEAR, run.interventions), None)):
+        for start in _ever_earlier(branch, now):
             points = Graph(run.up_to(end), start).play()
             instants = (each.at for each in points if each.service in ("", service) and POINTS[unit](each))
             if forward:
                 return next((at for at in instants if at > now), next_step)
-            if found := [at for at in instants if at < now]:
+            if (found := [at for at in instants if at < now]) or start is None:
                 break
+            end = start.at
     if forward:
         return min((at for at in found if at > now), default=None)
     return max((at for at in found if at < now), default=None)
+
+
+def _ever_earlier(branch: Branch, now: int) -> Iterator[Keyframe | None]:
+    """Where a search starts, each time at least twice as far before `now`. The last is None, for time 0."""
+    distance = NEAR
+    while (start := branch.keyframes.before(now - distance, branch.interventions)) is not None:
+        yield start
+        distance = 2 * (now - start.at)
+    yield None
