@@ -86,6 +86,11 @@ class Server:
 
         self.chores.append(begin)
 
+    @property
+    def is_disturbed(self) -> bool:
+        """Whether the random faults of `disturb` have begun."""
+        return self._drawn is not None
+
     def step(self, speed: float = 1.0) -> None:
         """Run the world for as long as has really passed, times `speed`, and exchange bytes with the clients."""
         if self.is_held():

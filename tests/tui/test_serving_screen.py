@@ -5,18 +5,21 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from contextlib import closing
+from socket import create_connection
 
 from helpers.dialing import complaints, replayed_digest
-from helpers.screen.boards import LOOK
+from helpers.screen.boards import LOOK, Watched
 from helpers.screen.piloting import serving_screen
 from helpers.zookeeper_frames import hello
 from textual.geometry import Size
 
+from playground.serving.chaos import chaos_for
 from playground.serving.cluster import served_scenario
 from playground.serving.ports import Binding
 from tui.app import PlaygroundApp
 from tui.config import Config
 from tui.dashboard.board import Board, paint_board
+from tui.dashboard.narrative import actor_of
 from tui.dashboard.picture import Viewpoint
 from tui.live.served import ServedRun
 from tui.screens.serving import ServingScreen
@@ -101,3 +104,18 @@ async def test_a_real_client_is_on_its_tile_under_its_name_and_its_bytes_are_not
             writer.close()
     assert "⇄ billing n2" in page
     assert "socket-" not in page
+
+
+def test_random_faults_are_not_called_the_users() -> None:
+    live = ServedRun(served_scenario(["raft"], None, (), print), Binding())
+    with closing(live.ports), create_connection(live.ports.of("raft")[0].address):
+        live.server.disturb(live.judged, chaos_for(live.session.spec, "leaders"))
+        while not live.server.is_disturbed:
+            live.serve()
+        while not any(not line.service for line in live.monitor.story):
+            live.run_to(live.now + 100_000)
+        live.run_to(live.now + 1)
+        live.do("mute n1")
+        actors = [actor_of(live, line) for line in live.monitor.story if not line.service]
+        assert (set(actors[:-1]), actors[-1]) == ({"chaos"}, "you")
+        assert " s chaos " in Watched(run=live).text("story", (120, 30))

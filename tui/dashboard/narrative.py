@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
 from heapq import merge
 from itertools import islice
+from operator import attrgetter
 
 from playground.runs.status.values import Line
 from playground.session.language.sockets import is_socket_line
@@ -50,3 +52,14 @@ def _sentence(command: str, client: str) -> str:
             return f"Set the load to {factor} times the usual rate."
         case _:
             return f'{RAN}{command}".'
+
+
+def actor_of(run: LiveRun, line: Line) -> str:
+    """Who did what a line without a service tells of: "you", a scenario's "step", or "chaos"."""
+    done, by_time = run.session.interventions, attrgetter("at")
+    places = range(bisect_left(done, line.at, key=by_time), bisect_right(done, line.at, key=by_time))
+    if any(place in run.branches.current.typed for place in places):
+        return "you"
+    if run.branches.scenario is not None:
+        return "step"
+    return run.actor if run.actor and any(not done[place].is_request for place in places) else "you"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import islice
 
 from playground.runs.status.values import Line
-from tui.dashboard.narrative import is_request, lines_of
+from tui.dashboard.narrative import actor_of, is_request, lines_of
 from tui.dashboard.picture import Picture, Viewpoint, draw_box, health_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
@@ -29,7 +29,7 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
         row.text(0, 0, f" {clip(view.message, row.width - 2)} ", colors.gold if view.is_refusal else colors.sky, True)
     servers = tuple(name for name, each in picture.machines.items() if each.hue is not None)
     lines = _window(picture, inner.height)
-    who = max(3, *(len(picture.called(each)) for each in view.tiles))
+    who = max(3, *map(len, (*map(picture.called, view.tiles), *(_subject(picture, line) for line in lines))))
     when = len(f"{picture.run.now / 1e6:.2f} s")
     for y, line in enumerate(lines):
         _line(inner.part(0, y, inner.width, 1), picture, line, when, who)
@@ -67,6 +67,10 @@ def _window(picture: Picture, rows: int) -> list[Line]:
     return [latest[place] for place in sorted(islice(wanted, rows), reverse=True)]
 
 
+def _subject(picture: Picture, line: Line) -> str:
+    return picture.called(line.service) if line.service else actor_of(picture.run, line)
+
+
 def _line(row: Canvas, picture: Picture, line: Line, when: int, who: int) -> None:
     colors, is_selected = row.colors, line == picture.view.line
     if is_selected:
@@ -74,10 +78,9 @@ def _line(row: Canvas, picture: Picture, line: Line, when: int, who: int) -> Non
         row.text(0, 0, " " * row.width)
     x = row.text(0, 0, f"{line.at / 1e6:.2f} s".rjust(when), colors.bright if is_selected else colors.dim, is_selected)
     row.text(x, 0, row.look.glyphs.pointer if is_selected else "", colors.bright)
-    actor = "you" if picture.run.branches.scenario is None else "step"
     is_fault = not line.service and not is_request(line)
     color = health_color(row, line.health) if line.service else colors.bright
-    x = row.text(x + 1, 0, (picture.called(line.service) if line.service else actor).ljust(who), color, True) + 1
+    x = row.text(x + 1, 0, _subject(picture, line).ljust(who), color, True) + 1
     text, is_new = clip(line.text, row.width - x), picture.age(line.at) < NEW
     row.text(x, 0, text, colors.bright if is_new or is_fault else colors.text, bold=is_fault)
     row.target(0, 0, row.width, "line", f"{line.at} {line.text}")

@@ -85,6 +85,8 @@ class LiveRun:
         self.monitor = monitor or Monitor(session.world, session.spec)
         self.watched = tuple(each.name for each in session.spec.services)
         """The services on the screen. The automatic pace slows down for no others."""
+        self.actor = ""
+        """Who gives the commands that the user does not, in a run whose scenario is not in `branches`."""
         self._pacer = Pacer(self.monitor, session.world)
         self.story: Story | None = None
         self.branches = Branches(session.spec)

@@ -132,7 +132,7 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
         near = min(at, branch.end) - NEAR
         other = _restored(keyframe, branch, near if NEAR < near - keyframe.at < DIRECT else keyframe.at, run.pace)
     other.branches, other.story = branches, Remembered(other.session, branch)
-    other.patience, other.watched = run.patience, run.watched
+    other.patience, other.watched, other.actor = run.patience, run.watched, run.actor
     if keyframe is not None and other.now > keyframe.at:
         other.keep()
     other.rush_to(at)

@@ -50,6 +50,7 @@ class ServedRun(LiveRun):
         warm_up(self.judged)
         self.catch_up()
         self.home = self.branches.current
+        self.actor = "chaos" if scenario.chaos is not None else "step" if scenario.lines else ""
         self.is_shown = True
         self.ports = Ports(self.session, binding, Limits(), self._notice)
         self.server = Server(self.ports, self._serve_to)
@@ -70,6 +71,8 @@ class ServedRun(LiveRun):
             self.server.idle()
         if self.ports.peers and not had_clients:
             self.pace = REAL_TIME
+        if self.server.is_disturbed:
+            self.actor = "chaos"
 
     def _serve_to(self, at: int) -> None:
         self._goal, self._hurrying = at, False

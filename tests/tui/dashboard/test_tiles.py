@@ -8,7 +8,7 @@ from helpers.screen.boards import LOOK, Watched
 from rich.cells import cell_len
 
 from algorithms.ring.machine import RingMachine
-from playground.runs.scenario import built_in, load
+from playground.runs.scenario import built_in, load, read_scenario
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.input.actions import add_machine
@@ -212,3 +212,11 @@ def test_with_acks_1_the_tile_shows_more_acknowledged_records_than_the_new_leade
         board.do(then=2_000 * MS)
         counts = [re.search(r"(\d+) acknowledged, (\d+) in", board.text(each)).groups() for each in board.view.tiles]
     assert [int(told) > int(kept) for told, kept in counts] == [False, True]
+
+
+def test_in_a_scenario_the_users_command_is_told_apart_from_a_step():
+    scenario = read_scenario('title = "t"\nsteps = """at 10ms kill n1\nwait 1s"""', "t", "t.toml")
+    with closing(Watched(run=staged(scenario, 1, AUTOMATIC, paused=True))) as board:
+        board.do(then=20 * MS)
+        board.do("kill n2")
+        assert re.findall(r"(\w+) +Killed (n\d)", board.text("story", (120, 8))) == [("step", "n1"), ("you", "n2")]
