@@ -148,8 +148,10 @@ class Agenda:
     @property
     def next_at(self) -> int | None:
         """The instant of the next item; None if nothing is planned."""
-        firsts = self.heap[:1] + self.timers[:1]
-        return min(firsts)[0] if firsts else None
+        if self.heap and self.timers:
+            return min(self.heap[0][0], self.timers[0][0])
+        either = self.heap or self.timers
+        return either[0][0] if either else None
 
     def arrivals(self) -> list[tuple[int, Arrival]]:
         """The packets under way, in the order in which they arrive, each with its time of arrival."""

@@ -51,8 +51,9 @@ class Acceptor:
 
     def forget(self, slot: int) -> int:
         """Drop all slots up to `slot`. Returns the first number of the journal that is still needed."""
-        for old in range(self.base_slot + 1, slot + 1):
-            self.accepted.pop(old, None)
+        # The range of slots can be far longer than the log: a forced recovery skips a million.
+        for old in [each for each in self.accepted if self.base_slot < each <= slot]:
+            del self.accepted[old]
             self.places.pop(old, None)
         self.base_slot = max(self.base_slot, slot)
         self.last_slot = max(self.last_slot, slot)

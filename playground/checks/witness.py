@@ -128,6 +128,9 @@ class _Shrinking:
         """Operations that may be removable."""
         self.sure = True
         """Whether every attempt of the last pass was decided."""
+        self._indexed: list[Operation] | None = None
+        self._writers: dict[Atom, list[Operation]] = {}
+        """The operations of `_indexed` that may change the state, by the value that they write."""
 
     def narrow(self) -> None:
         """Keep a small part that is illegal, if one is found."""
@@ -203,13 +206,16 @@ class _Shrinking:
         if any(each.outcome == "refused" for each in observers):
             return [each for each in self.kept if changes(each)]
         asked = {expected(each) for each in observers if observes(each)}
-        return [each for each in self.kept if changes(each) and self._may_have_made(each, asked)]
+        if self.appends:
+            return [each for each in self.kept if changes(each) and self._made(asked, [each])]
+        return [each for value in asked for each in self._writers_of(value)]
 
-    def _may_have_made(self, changer: Operation, asked: set[Atom]) -> bool:
-        value = arguments(changer)[1]
-        if not self.appends:
-            return value in asked
-        return bool(self._made(asked, [changer]))
+    def _writers_of(self, value: Atom) -> list[Operation]:
+        if self._indexed is not self.kept:
+            self._indexed, self._writers = self.kept, {}
+            for each in filter(changes, self.kept):
+                self._writers.setdefault(arguments(each)[1], []).append(each)
+        return self._writers.get(value, [])
 
     # ------------------------------------------------------------ from above
 

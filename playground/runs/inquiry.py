@@ -21,6 +21,7 @@ from playground.session.plugin.registry import all_forms, cached_per_language, s
 from playground.session.requests import comparable, reason_of
 
 if TYPE_CHECKING:
+    from playground.session.plugin.forms import Question
     from playground.session.plugin.system import System
     from playground.session.session import Session
 
@@ -47,13 +48,9 @@ Raises BadInput if they name something that does not exist.
 
 def tell(value: Value) -> str:
     """A value as text for display."""
-    match value:
-        case None:
-            return "nothing"
-        case bool():
-            return "true" if value else "false"
-        case _:
-            return str(value)
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    return "nothing" if value is None else str(value)
 
 
 class Inquiry:
@@ -76,7 +73,7 @@ class Inquiry:
         question = question_for(function, words)
         if question is None:
             return self._of_service(function, *words)
-        if question not in language().of_systems:
+        if not _is_of_a_system(question):
             return (ANSWERS.get(function) or _measured(function))(self, *words)
         names_one = len(words) > question.most or (len(words) > question.least and words[-1] in self._kinds)
         inquiry = Inquiry(self.session, self.service(words.pop())) if names_one else self
@@ -93,7 +90,7 @@ class Inquiry:
 
     def node(self, name: str) -> str:
         """`name`, if there is a node of this name. Raises BadInput."""
-        if name not in self.world.names:
+        if name not in self.world.nodes:
             raise BadInput(no_such("node", name, self.world.names, self.world.names))
         return name
 
@@ -114,14 +111,19 @@ class Inquiry:
 
     def subject(self, name: str) -> str:
         """`name`, if it is the name of a service or a node. Raises BadInput."""
-        known = (*self._kinds, *self.world.names)
-        if name not in known:
+        if name not in self._kinds and name not in self.world.nodes:
+            known = (*self._kinds, *self.world.names)
             raise BadInput(no_such("service or node", name, known, known))
         return name
 
     def system(self, service: str) -> System:
         """The system that this service runs."""
         return system_of(self._kinds[service])
+
+
+@cached_per_language
+def _is_of_a_system(question: Question) -> bool:
+    return question in language().of_systems
 
 
 @cached_per_language

@@ -29,7 +29,7 @@ from playground.session.language.write import write_term
 if TYPE_CHECKING:
     from playground.session.session import Session
 
-__all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "look_up", "tell"]
+__all__ = ["Bound", "Nodes", "Value", "evaluate", "explain", "holds", "look_up", "tell"]
 
 Bound = Mapping[str, tuple[str, ...]]
 """Names given by a scenario, with the nodes that they denote."""
@@ -37,34 +37,37 @@ Bound = Mapping[str, tuple[str, ...]]
 
 def evaluate(condition: Condition, session: Session, bound: Bound | None = None) -> bool:
     """Whether the condition holds now. Raises BadInput if it names a node that does not exist."""
-    match condition:
-        case Either(parts):
-            return any(evaluate(part, session, bound) for part in parts)
-        case Both(parts):
-            return all(evaluate(part, session, bound) for part in parts)
-        case Negation(part):
-            return not evaluate(part, session, bound)
-        case ValueComparison(operator, left, right):
-            return _compare(operator, look_up(left, session, bound), look_up(right, session, bound))
-        case Word() | Constant() | Call() | Sum():
-            return _is_there(look_up(condition, session, bound))
-        case _:
-            assert_never(condition)
+    return holds(condition, Inquiry(session), bound or {})
+
+
+def holds(condition: Condition, inquiry: Inquiry, bound: Bound) -> bool:
+    """`evaluate`, for a caller that asks about one session again and again."""
+    # A waiting step comes here a thousand times in a virtual second, and `match` would take several times as long.
+    if isinstance(condition, ValueComparison):
+        left, right = _value(condition.left, inquiry, bound), _value(condition.right, inquiry, bound)
+        return _compare(condition.operator, left, right)
+    if isinstance(condition, Either):
+        return any(holds(part, inquiry, bound) for part in condition.conditions)
+    if isinstance(condition, Both):
+        return all(holds(part, inquiry, bound) for part in condition.conditions)
+    if isinstance(condition, Negation):
+        return not holds(condition.condition, inquiry, bound)
+    return _is_there(_value(condition, inquiry, bound))
 
 
 def look_up(term: Term, session: Session, bound: Bound | None = None) -> Value:
     """The current value of the term; None if it has none at the moment."""
-    match term:
-        case Word(text):
-            return _word(text, bound or {})
-        case Constant(value):
-            return value
-        case Call(function, arguments):
-            return _ask(function, arguments, session, bound)
-        case Sum(left, sign, right):
-            return _sum(look_up(left, session, bound), sign, look_up(right, session, bound))
-        case _:
-            assert_never(term)
+    return _value(term, Inquiry(session), bound or {})
+
+
+def _value(term: Term, inquiry: Inquiry, bound: Bound) -> Value:
+    if isinstance(term, Word):
+        return _word(term.text, bound)
+    if isinstance(term, Call):
+        return inquiry.answer(term.function, [_value(each, inquiry, bound) for each in term.arguments])
+    if isinstance(term, Constant):
+        return term.value
+    return _sum(_value(term.left, inquiry, bound), term.sign, _value(term.right, inquiry, bound))
 
 
 def _sum(left: Value, sign: int, right: Value) -> Value:
@@ -80,11 +83,6 @@ def explain(condition: Condition, session: Session, bound: Bound | None = None) 
     """The current values of everything that the condition asks for: `role(n1) is follower, up(n2) is false`."""
     calls = dict.fromkeys(calls_in(condition))
     return ", ".join(f"{write_term(call)} is {visible(tell(look_up(call, session, bound)))}" for call in calls)
-
-
-def _ask(function: str, arguments: tuple[Term, ...], session: Session, bound: Bound | None) -> Value:
-    """Answer a question. Arguments are words, quoted strings or, for `count`, another call."""
-    return Inquiry(session).answer(function, [look_up(each, session, bound) for each in arguments])
 
 
 def calls_in(condition: Condition) -> Iterator[Call]:

@@ -22,7 +22,8 @@ from nodes.faults import When
 from playground.checks.histories.history import NotDone
 from playground.checks.verdict import Finding
 from playground.io.errors import BadInput
-from playground.runs.predicates import evaluate, explain
+from playground.runs.inquiry import Inquiry
+from playground.runs.predicates import explain, holds
 from playground.runs.scenario_requests import StepRequest, complaint, not_done
 from playground.runs.shown import ReportBlock, Showing
 from playground.session.language import faults_of, parse, write_duration, write_step
@@ -119,7 +120,7 @@ class Script:
         """The number of storm commands that were impossible when they were due."""
         self.shown: list[ReportBlock] = []
         """The results of `show` steps."""
-        self._showing = Showing(session)
+        self._showing, self._inquiry = Showing(session), Inquiry(session)
         self._names: dict[str, Group] = {} if names is None else names
         """The names given by `let`, and `it`. A caller that passes a dict finds the names in it afterwards."""
         self._threads: list[tuple[int, int, Thread]] = []
@@ -164,6 +165,7 @@ class Script:
         """Continue in another session, which has replayed everything that happened in this script's own."""
         session.choose_like(self.session)
         self.session = self._showing.session = self.storm.session = session
+        self._inquiry = Inquiry(session)
 
     def play(self) -> None:
         """Run the session to the end of the script at full speed."""
@@ -352,8 +354,11 @@ class Script:
         return self._claim(line, False, f"not after {write_duration(self.now - begin)}: {self._explain(condition)}")
 
     def _next_look(self, latest: int) -> int:
-        changes = [at for at in (self.session.world.next_at(), self.next_at()) if at is not None]
-        return min(latest, max(self.now + GRID, min(changes, default=latest)))
+        world = self.session.world
+        change = world.next_at()
+        if self._threads and (change is None or self._threads[0][0] < change):
+            change = self._threads[0][0]
+        return latest if change is None else min(latest, max(world.now + GRID, change))
 
     # ------------------------------------------------------------ claims
 
@@ -397,7 +402,7 @@ class Script:
         return named(self._names)
 
     def _holds(self, condition: Condition) -> bool:
-        return evaluate(condition, self.session, self._bound)
+        return holds(condition, self._inquiry, self._bound)
 
     def _explain(self, condition: Condition) -> str:
         return explain(condition, self.session, self._bound)
@@ -424,4 +429,4 @@ def _instant(claim: Claim) -> int:
 
 def named(names: dict[str, Group]) -> dict[str, tuple[str, ...]]:
     """The nodes that each name denotes, in the form that conditions use."""
-    return {name: tuple(who.name for who in group if isinstance(who, Named)) for name, group in names.items()}
+    return {name: tuple([who.name for who in group if isinstance(who, Named)]) for name, group in names.items()}

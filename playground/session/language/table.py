@@ -330,6 +330,9 @@ class Language:
         """The questions about one system. Each takes the name of a service as a further argument."""
         self.questions: tuple[Question, ...] = (*_QUESTIONS, *self.of_systems)
         """The functions of conditions, apart from `ROLE(SERVICE)`. A comparison with a missing value is never true."""
+        self.questions_by_name: dict[str, list[Question]] = {}
+        for each in self.questions:
+            self.questions_by_name.setdefault(each.name, []).append(each)
 
 
 _ROLES = ("leader", "follower", "candidate", "pre_candidate")
@@ -348,8 +351,10 @@ COMMANDS, SELECTORS, QUESTIONS = BUILT_IN.commands, BUILT_IN.selectors, BUILT_IN
 
 def question_for(name: str, words: Sequence[str]) -> Question | None:
     """The question that is meant by this name with these arguments; None if there is none."""
-    named = (each for each in language().questions if each.name == name)
-    return next((each for each in named if not each.only or ", ".join(words) in each.only), None)
+    for each in language().questions_by_name.get(name, ()):
+        if not each.only or ", ".join(words) in each.only:
+            return each
+    return None
 
 
 def roles() -> tuple[str, ...]:

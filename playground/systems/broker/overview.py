@@ -50,12 +50,12 @@ def client_of(world: World, name: str, service: str) -> BrokerClient | None:
 
 def broker_services(world: World) -> tuple[str, ...]:
     """The services that have at least one running broker."""
-    found = (
+    found = [
         service
-        for name in world.names
-        for service, machine in world.node(name).machines.items()
+        for node in world.nodes.values()
+        for service, machine in node.machines.items()
         if isinstance(machine, BrokerMachine)
-    )
+    ]
     return tuple(dict.fromkeys(found))
 
 

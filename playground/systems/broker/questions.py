@@ -56,8 +56,8 @@ def _records(inquiry: Inquiry, topic: str) -> int | None:
 
 def _held(replica: Replica) -> int:
     """The number of records below the high watermark, without control batches."""
-    batches = (each for each in replica.log.batches if not each.control and each.next_offset <= replica.high_watermark)
-    return sum(len(each.records) for each in batches)
+    below = replica.log.batches[: replica.log.place_of(replica.high_watermark)]
+    return sum([len(each.records) for each in below if not each.control])
 
 
 def _of_ledger(read: Callable[[BrokerLedger, str], int | None], inquiry: Inquiry, name: str) -> int | None:
