@@ -68,15 +68,17 @@ def pages_with(kind: str) -> list[str]:
 PATH = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
 
 
+IS_PYTHON = re.compile(r"(playground|pytest) |python \w")
 NEEDS_A_SHELL = re.compile(r"[|&;<>$`*?~#]")
 
 
 def run(command: str, folder: Path, warm: bool = True, **variables: str) -> subprocess.CompletedProcess[str]:
     """As in a shell whose `playground` and `python` are this environment's. `warm` saves the playground's imports."""
     environment = {**os.environ, "PATH": PATH, "NO_COLOR": "1", "COLUMNS": "120", **variables}
-    if warm and sys.platform != "win32" and command.startswith("playground ") and not NEEDS_A_SHELL.search(command):
-        script = shutil.which("playground", path=PATH)
-        return run_python(script, *shlex.split(command)[1:], cwd=folder, env=environment)
+    if warm and sys.platform != "win32" and IS_PYTHON.match(command) and not NEEDS_A_SHELL.search(command):
+        program, *arguments = shlex.split(command)
+        script = [] if program == "python" else [shutil.which(program, path=PATH)]
+        return run_python(*script, *arguments, cwd=folder, env=environment)
     return subprocess.run(
         command, shell=True, cwd=folder, env=environment, capture_output=True, text=True, stdin=subprocess.DEVNULL
     )

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import pytest
+from digests import DIGITS, TABLE
 from packaging.requirements import Requirement
 
 from playground.session.plugin.registry import BUILT_IN
@@ -316,12 +317,11 @@ def test_no_assert_has_a_side_effect() -> None:
 
 
 def test_python_without_asserts_gives_the_same_history() -> None:
-    arguments = ["-m", "playground", "run", "broker-transaction", "--json", "-"]
-    commands = [[sys.executable, *arguments], [sys.executable, "-O", *arguments]]
-    runs = [subprocess.run(command, cwd=ROOT, capture_output=True, text=True) for command in commands]
-    reports = [json.loads(ran.stdout) for ran in runs]
-    assert [report["verdict"] for report in reports] == ["pass", "pass"]
-    assert reports[0]["digest"] == reports[1]["digest"]
+    """The tests of the built-in scenarios compare the run with asserts with the same table."""
+    command = [sys.executable, "-O", "-m", "playground", "run", "broker-transaction", "--json", "-"]
+    report = json.loads(subprocess.run(command, cwd=ROOT, capture_output=True, text=True).stdout)
+    digests = json.loads(TABLE.read_text(encoding="utf-8"))["broker-transaction"]
+    assert (report["verdict"], report["digest"][:DIGITS]) == ("pass", digests[str(report["seed"])])
 
 
 # ---------------------------------------------------------------- what is shipped

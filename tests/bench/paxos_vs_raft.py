@@ -10,6 +10,7 @@ Run alone: python tests/bench/paxos_vs_raft.py [--seconds 20]
 from __future__ import annotations
 
 import argparse
+import pickle
 from functools import partial
 from time import process_time
 from typing import NamedTuple
@@ -69,23 +70,22 @@ def busy(cluster: Cluster) -> Cluster:
     return {**cluster, **{name: partial(BusyClient, name) for name in CLIENTS}}
 
 
-def measured(cluster: Cluster, seconds: int) -> Cost:
+def measured(cluster: Cluster, seconds: float) -> Cost:
     """Run the cluster twice: once for the counts, once for the time."""
     counted = Counted()
     world = in_world(cluster, SEED)
     world.run_until(SECOND)
+    again, end = pickle.loads(pickle.dumps(world)), round((1 + seconds) * SECOND)
     world.add_observer(counted.observe)
-    world.run_until((1 + seconds) * SECOND)
-    again = in_world(cluster, SEED)
-    again.run_until(SECOND)
+    world.run_until(end)
     began = process_time()
-    again.run_until((1 + seconds) * SECOND)
+    again.run_until(end)
     return Cost(counted.messages, counted.bytes, counted.turns, counted.commands, process_time() - began)
 
 
 def main() -> int:
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    options.add_argument("--seconds", type=int, default=20, help="virtual seconds of each run")
+    options.add_argument("--seconds", type=float, default=20, help="virtual seconds of each run")
     chosen = options.parse_args()
     print("per committed command, five servers, four clients with four commands under way each")
     print(f"{'':7}{'commands/s':>11}{'messages':>10}{'bytes':>8}{'turns':>7}{'wall us':>9}   idle: messages/s, turns/s")

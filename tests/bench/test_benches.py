@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -39,7 +37,7 @@ SMALL = {
     "serving.py": (["--connections", "4", "--rate", "20", "--seconds", "0.5"], "requests a second"),
     "programs.py": (["--rounds", "5", "--rows", "echo"], "round trips a second"),
     "five_systems.py": (["--seconds", "1", "--nodes", "3", "--systems", "raft", "ring"], "side by side"),
-    "paxos_vs_raft.py": (["--seconds", "1"], "per committed command"),
+    "paxos_vs_raft.py": (["--seconds", "0.1"], "per committed command"),
     "ring_idle.py": (["--nodes", "10", "--seconds", "1"], "an idle ring of 10 nodes"),
     "ring_join.py": (["--nodes", "10", "--keys", "1000"], "keys taken over"),
 }
@@ -61,7 +59,7 @@ def test_every_benchmark_is_among_them() -> None:
 
 def test_the_table_has_the_figures_of_the_chosen_benchmarks_and_marks_one_that_fails(tmp_path: Path) -> None:
     chosen = ["broker_checker --operations 400", "startup --no-such-option"]
-    ran = subprocess.run([sys.executable, HERE / "all.py", *chosen, "--out", tmp_path], capture_output=True)
+    ran = run_python(HERE / "all.py", *chosen, "--out", tmp_path)
     checker, startup = json.loads((tmp_path / "bench.json").read_bytes())["results"]
     assert (ran.returncode, checker["has_failed"], startup["has_failed"]) == (1, False, True)
     assert [(each["unit"], each["at_most"]) for each in checker["figures"]] == [("s", 30)]

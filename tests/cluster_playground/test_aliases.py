@@ -99,7 +99,8 @@ def test_a_module_and_a_package_run_under_their_old_paths(shop):
 
 
 EVERY_ENTRY = """
-import sys
+import gc, sys
+gc.disable()  # It would visit two thousand modules again and again.
 from importlib import import_module
 from cluster_playground.moved import MOVED
 
@@ -120,6 +121,7 @@ from playground.run import run
 from playground.scenario import load
 assert before.items() <= ours().items(), "an old path has replaced something"
 print(run(load("raft-leader-crash")).verdict)
+gc.freeze()
 """
 
 

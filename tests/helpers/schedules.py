@@ -91,15 +91,16 @@ class ScheduledWorld(ABC):
         return effects
 
     def perform(self, server: Server, effect: Effect) -> None:
-        match effect:
-            case Send(target, message, at_once) if at_once or not server.waiting:
-                self.send(server, target, message)
-            case Send() | Save() | Append() | Trim():
-                server.waiting.append(effect)
-            case SetTimer(name):
-                server.timers = [*[each for each in server.timers if each != name], name]
-            case CancelTimer(name):
-                server.timers = [each for each in server.timers if each != name]
+        kind = type(effect)
+        if kind is Send and (effect.at_once or not server.waiting):
+            self.send(server, effect.target, effect.message)
+        elif kind is SetTimer or kind is CancelTimer:
+            if effect.name in server.timers:
+                server.timers.remove(effect.name)
+            if kind is SetTimer:
+                server.timers.append(effect.name)
+        elif kind in (Send, Save, Append, Trim):
+            server.waiting.append(effect)
 
     # ------------------------------------------------------------ the network
 
@@ -110,8 +111,9 @@ class ScheduledWorld(ABC):
 
     def deliver(self, choice: int, keep: bool) -> None:
         """Deliver a message, more likely an old one. With `keep`, a copy stays and arrives again."""
-        apart = self.apart
-        near = [place for place, packet in enumerate(self.packets) if (packet[0] in apart) == (packet[1] in apart)]
+        apart, near = self.apart, range(len(self.packets))
+        if apart:
+            near = [place for place, packet in enumerate(self.packets) if (packet[0] in apart) == (packet[1] in apart)]
         if near:
             place = near[choice * choice * len(near) // 65_536]
             source, target, message = self.packets[place]

@@ -22,8 +22,8 @@ from importlib import import_module
 from pathlib import Path
 
 PRELOADED = ("algorithms", "nodes", "playground")
-LEFT_OUT = ("__main__", "guests", "kafka", "labs", "testing")
-"""Parts of the names of modules that are programs themselves, or that import large libraries which few commands use."""
+LEFT_OUT = (".__main__", ".dask_workers", ".export.server", ".guests", ".kafka", ".labs", ".testing")
+"""How the names of modules end that are programs themselves, or that import large libraries for few commands."""
 
 
 def run_python(*arguments, cwd=None, env=None):
@@ -74,8 +74,8 @@ def _serve():
 
 def _import_all(name):
     for module in pkgutil.iter_modules(getattr(import_module(name), "__path__", [])):
-        if module.name not in LEFT_OUT:
-            _import_all(f"{name}.{module.name}")
+        if not (inner := f"{name}.{module.name}").endswith(LEFT_OUT):
+            _import_all(inner)
 
 
 def _become(arguments, folder, environment, outputs):

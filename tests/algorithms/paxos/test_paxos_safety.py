@@ -5,6 +5,7 @@ with a rule removed, some schedule breaks a law.
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import cache
 from random import Random
 from typing import Any
 
@@ -61,6 +62,7 @@ def test_two_values_are_chosen_where_two_quorums_need_not_meet() -> None:
     assert breaks(lambda: world(NAMES, **PLAIN, **broken)) == "Agreement"
 
 
+@cache
 def schedule_of(seed: int, length: int = 6_000) -> bytes:
     dice = Random(f"{seed}:schedule")
     return bytes(int(dice.random() * 256) for _ in range(length))

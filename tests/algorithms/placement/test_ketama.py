@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import Counter
+from functools import lru_cache
 from hashlib import md5
 
 import pytest
 from helpers.placements import members, names
 
+from algorithms.placement import ketama
 from algorithms.placement.ketama import DIGESTS, KetamaRing, digests_of, ketama_hash
 from algorithms.placement.members import Member
 
@@ -20,14 +22,15 @@ def servers(port: str = "") -> KetamaRing:
     return KetamaRing(tuple(Member(f"10.0.1.{i}{port}", weight) for i, weight in enumerate(WEIGHTS, 1)))
 
 
-def test_a_million_keys_have_the_points_and_owners_of_libketama() -> None:
+def test_a_million_keys_have_the_points_and_owners_of_libketama(monkeypatch: pytest.MonkeyPatch) -> None:
     """libketama/test.sh of RJ/ketama: the MD5 of what ketama_test.c prints, an empty line and a million keys."""
     ring = servers(":11211")
-    printed = md5(b"\n")
-    for number in range(1_000_000):
-        place = ketama_hash(str(number))
-        point = ring.bounds[bisect_left(ring.bounds, place) % len(ring.bounds)]
-        printed.update(b"%d %d %s\n" % (place, point, ring.owner(str(number)).encode()))
+    hashed = lru_cache(maxsize=1)(ketama_hash)  # The ring asks for each hash again.
+    monkeypatch.setattr(ketama, "ketama_hash", hashed)
+    printed, points = md5(b"\n"), [*map(str, ring.bounds), str(ring.bounds[0])]
+    for key in map(str, range(1_000_000)):
+        place = hashed(key)
+        printed.update(f"{place} {points[bisect_left(ring.bounds, place)]} {ring.owner(key)}\n".encode())
     assert printed.hexdigest() == "5672b131391f5aa2b280936aec1eea74"
 
 

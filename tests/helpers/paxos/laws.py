@@ -6,6 +6,8 @@ whether any server knows that or not.
 
 from __future__ import annotations
 
+from msgspec import msgpack
+
 from algorithms.ballots import NO_BALLOT, Ballot, quorums_of
 from algorithms.machine import Record, Saved
 from algorithms.paxos.machine import PaxosMachine
@@ -38,7 +40,7 @@ class Laws:
         self.promises: dict[str, Ballot] = {}
         self.makers: dict[Ballot, int] = {}
         self.commit_index = 0
-        self.stores: dict[int, str] = {}
+        self.stores: dict[int, bytes] = {}
 
     # ------------------------------------------------------------ what is said
 
@@ -136,8 +138,8 @@ class Laws:
 
     def _same_store(self, machine: PaxosMachine) -> None:
         state = machine.state
-        text = str(state.store.snapshot())
-        if self.stores.setdefault(state.last_applied, text) != text:
+        encoded = msgpack.encode(state.store.snapshot())  # Unlike `==`, this tells 1 from true.
+        if self.stores.setdefault(state.last_applied, encoded) != encoded:
             raise Broken(f"State machine: {state.name}'s store differs after slot {state.last_applied}")
 
 

@@ -10,8 +10,10 @@ from algorithms.ring.versions import Dot, Value, VectorClock, Version, Versions,
 ACTORS = ("a", "b", "c")
 MOST = 4
 """The most dots of one actor in drawn histories."""
-DOTS = st.builds(Dot, st.sampled_from(ACTORS), st.integers(1, MOST))
 EVERY_DOT = tuple(Dot(actor, counter) for actor in ACTORS for counter in range(1, MOST + 1))
+DOTS = st.sampled_from(EVERY_DOT)
+SEEN, KNOWN = (st.lists(DOTS, unique=True, max_size=most) for most in (8, 5))
+IS_LIVE = st.booleans()
 
 
 def clock(*dots: tuple[str, int]) -> VectorClock:
@@ -31,8 +33,8 @@ def version(dot: Dot) -> Version:
 @st.composite
 def replica_states(draw: st.DrawFn) -> Versions:
     """Possible states of a key: some dots were seen, and some of these are not replaced."""
-    seen = draw(st.lists(DOTS, unique=True, max_size=8))
-    live = [dot for dot in seen if draw(st.booleans())]
+    seen = draw(SEEN)
+    live = [dot for dot in seen if draw(IS_LIVE)]
     held = tuple(version(dot) for dot in sorted(live, key=lambda dot: (dot.actor, dot.counter)))
     return Versions(clock(*((dot.actor, dot.counter) for dot in seen)), held)
 
@@ -41,7 +43,7 @@ def replica_states(draw: st.DrawFn) -> Versions:
 def deltas(draw: st.DrawFn) -> Versions:
     """The delta of one write. Its context cannot contain its own dot."""
     dot = draw(DOTS)
-    known = [each for each in draw(st.lists(DOTS, unique=True, max_size=5)) if each != dot]
+    known = [each for each in draw(KNOWN) if each != dot]
     return delta(clock(*((each.actor, each.counter) for each in known)), version(dot))
 
 

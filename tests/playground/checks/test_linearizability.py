@@ -60,31 +60,34 @@ def every_key_is_explained(operations: list[Operation]) -> bool:
 NUMBERS = st.sampled_from([None, 0, 1, 2])
 TEXTS = st.sampled_from([None, "", "a", "b", "ab", "ba", "aa"])
 LETTERS = st.sampled_from(["a", "b", ""])
+OUTCOMES = st.sampled_from(["ok", "ok", "ok", "info", "info", "fail"])
+OUTCOMES_OF_CAS = st.sampled_from(["ok", "ok", "refused", "fail", "info"])
+COUNTS = st.integers(1, 7)
+ORDERS = [st.permutations([place for place in range(count) for _ in range(2)]) for count in range(8)]
+"""By the number of operations: the order of their beginnings and ends."""
 
 
-@st.composite
-def histories(draw: st.DrawFn, fs: tuple[str, ...], values: st.SearchStrategy[Value], most: int = 7) -> list[Operation]:
+def histories(fs: tuple[str, ...], values: st.SearchStrategy[Value]) -> st.SearchStrategy[list[Operation]]:
     """Operations with random overlaps, outcomes and results; most are not linearizable, many are nearly so."""
-    count = draw(st.integers(1, most))
-    order = draw(st.permutations([place for place in range(count) for _ in range(2)]))
-    places: dict[int, list[int]] = {}
-    for position, place in enumerate(order, 1):
-        places.setdefault(place, []).append(position)
-    operations = []
-    for process, (began, ended) in places.items():
-        f = draw(st.sampled_from(fs))
-        outcomes = {"cas": ["ok", "ok", "refused", "fail", "info"]}.get(f, ["ok", "ok", "ok", "info", "info", "fail"])
-        outcome = draw(st.sampled_from(outcomes))
-        argument = {
-            "get": st.none(),
-            "put": values,
-            "cas": st.tuples(values, values),
-            "append": LETTERS,
-        }[f]
-        result = draw(values) if f == "get" and outcome == "ok" else None
-        end = None if outcome == "info" else ended
-        operations.append(Operation(process, f, "x", draw(argument), outcome, result, began, end))
-    return sorted(operations, key=lambda each: each.began)
+    # Hypothesis validates every new strategy, so none is made while drawing.
+    functions = st.sampled_from(fs)
+    arguments = {"get": st.none(), "put": values, "cas": st.tuples(values, values), "append": LETTERS}
+
+    @st.composite
+    def history(draw: st.DrawFn) -> list[Operation]:
+        places: dict[int, list[int]] = {}
+        for position, place in enumerate(draw(ORDERS[draw(COUNTS)]), 1):
+            places.setdefault(place, []).append(position)
+        operations = []
+        for process, (began, ended) in places.items():
+            f = draw(functions)
+            outcome = draw(OUTCOMES_OF_CAS if f == "cas" else OUTCOMES)
+            result = draw(values) if f == "get" and outcome == "ok" else None
+            end = None if outcome == "info" else ended
+            operations.append(Operation(process, f, "x", draw(arguments[f]), outcome, result, began, end))
+        return sorted(operations, key=lambda each: each.began)
+
+    return history()
 
 
 REGISTERS = histories(("get", "get", "put"), NUMBERS)

@@ -77,18 +77,23 @@ def test_the_report_says_why_there_is_no_leader(service: str) -> None:
     assert "n1 is down, n3 is down, and 2 of the voters n1 n2 n3 are needed" in told
 
 
-def test_the_same_seed_gives_the_same_result_and_another_one_another() -> None:
-    assert run(BUSY, 4) == run(BUSY, 4)
-    assert run(BUSY, 4).digest != run(BUSY, 5).digest
+@pytest.fixture(scope="module")
+def busy_result() -> RunResult:
+    return run(BUSY, 4)
 
 
-def test_looking_while_it_goes_on_changes_nothing() -> None:
+def test_the_same_seed_gives_the_same_result_and_another_one_another(busy_result: RunResult) -> None:
+    assert busy_result == run(BUSY, 4)
+    assert busy_result.digest != run(BUSY, 5).digest
+
+
+def test_looking_while_it_goes_on_changes_nothing(busy_result: RunResult) -> None:
     """A progress bar reads the state at arbitrary times."""
     watched = Run(BUSY, 4)
     for _ in watched.go_on():
         watched.result()
         watched.session.world.in_flight()
-    assert watched.result() == run(BUSY, 4)
+    assert watched.result() == busy_result
 
 
 def test_the_recording_of_a_run_replays_to_its_digest() -> None:
