@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from random import Random
 
@@ -199,21 +199,22 @@ def test_another_seed_gives_another_digest() -> None:
 
 def test_a_machine_that_asks_a_set_is_found_out() -> None:
     """The check can fail: the planted machine sends its messages in the order of a set."""
-    first = elsewhere("1", "planted")
-    assert any(elsewhere(seed, "planted") != first for seed in ("2", "3", "4"))
+    first = elsewhere("1")["planted"]
+    assert any(elsewhere(seed)["planted"] != first for seed in ("2", "3", "4"))
 
 
 def test_other_processes_and_hash_seeds_give_the_same_digest() -> None:
-    assert {elsewhere(seed, "plain") for seed in ("0", "1", "2")} == {plain()}
+    assert {elsewhere(seed)["plain"] for seed in ("0", "1", "2")} == {plain()}
 
 
-def elsewhere(hash_seed: str, function: str) -> str:
-    """The result of a function of this file in another process."""
+@cache
+def elsewhere(hash_seed: str) -> dict[str, str]:
+    """The results of `plain` and `planted` in another process."""
     paths = [str(ROOT), str(ROOT / "tests"), str(Path(__file__).parent)]
-    script = f"import sys; sys.path[:0] = {paths!r}; import test_digest; print(test_digest.{function}())"
+    script = f"import sys; sys.path[:0] = {paths!r}; from test_digest import *; print(plain(), planted())"
     environment = {**os.environ, "PYTHONHASHSEED": hash_seed}
     ran = subprocess.run([sys.executable, "-c", script], env=environment, capture_output=True, text=True, check=True)
-    return ran.stdout.strip()
+    return dict(zip(("plain", "planted"), ran.stdout.split(), strict=True))
 
 
 def test_it_has_been_the_same_ever_since() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from functools import cache
 
 import pytest
 from hypothesis import given
@@ -241,6 +242,12 @@ def test_a_new_member_gets_at_most_its_share_and_with_cooperative_nothing_that_i
 # ---------------------------------------------------------------- sticky, whoever had what before
 
 
+@cache
+def one_or_none_of(*readers: str) -> st.SearchStrategy[str]:
+    """Hypothesis validates every new strategy, which takes longer than a draw."""
+    return st.sampled_from(["", *readers])
+
+
 def before(
     wanted: dict[str, list[str]], counts: dict[str, int], data: st.DataObject
 ) -> tuple[tuple[JoinedMember, ...], dict[TopicPartition, str]]:
@@ -249,7 +256,7 @@ def before(
     for topic, count in counts.items():
         readers = [name for name, names in wanted.items() if topic in names]
         for number in range(count):
-            owner = data.draw(st.sampled_from(["", *readers]))
+            owner = data.draw(one_or_none_of(*readers))
             if owner:
                 owners[TopicPartition(topic, number)] = owner
     had = {name: tuple(part for part, owner in owners.items() if owner == name) for name in wanted}
