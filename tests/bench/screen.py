@@ -41,8 +41,6 @@ from tui.screens.main import MainScreen
 
 SIZE = (120, 36)
 RELEASE = "0be8155"
-FIRST_FRAMES = 15
-"""These fill the caches, and are not measured."""
 ONE_LABEL = """
 from textual.app import App
 from textual.widgets import Label
@@ -91,20 +89,20 @@ class Measured(PlaygroundApp):
 
 
 @asynccontextmanager
-async def opened(speed: float | None, *keys: str, frames: int = FIRST_FRAMES) -> AsyncIterator[Measured]:
-    """The app, this many frames after these keys."""
+async def opened(speed: float | None, *keys: str) -> AsyncIterator[Measured]:
+    """The app, a moment after these keys."""
     app = Measured(speed)
     async with app.run_test(size=SIZE):
         for key in keys:
             app.simulate_key(key)
-        while app.main.playback.frames < frames and not app.main.run.paused:
+        while app.main.playback.frames < 15 and not app.main.run.paused:
             await asyncio.sleep(0.1)
         yield app
 
 
 async def frame(speed: float | None, key: str, frames: int) -> float:
     """Milliseconds of processor time a frame."""
-    async with opened(speed, *key, frames=min(frames, FIRST_FRAMES)) as app:
+    async with opened(speed, *key) as app:
         for line in BREAKPOINTS if key in ("o", "B") else ():
             app.main.console.answer(line)
         before, began = app.main.playback.frames, process_time() - app.worked
