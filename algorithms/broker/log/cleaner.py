@@ -54,6 +54,8 @@ def compacted(
     Tombstones above the offset `replicated` stay however old they are: some replica does not have them yet.
     """
     end = min(upto, log.segments[-1].base_offset)
+    if not log.batches or log.batches[0].next_offset > end:
+        return None
     aborted, landmarks = _aborted(log), _landmarks(log)
     last = _last_of_keys(log, end, aborted)
     kept: list[RecordBatch] = []

@@ -98,7 +98,8 @@ class BrokerLedger:
                 self._sent.append((each.topic, each.value or "", -1))
 
     def _end(self, turn: Turn, request_id: int, result: Record) -> None:
-        command = self._asked.pop((turn.node, request_id), None)
+        if (command := self._asked.pop((turn.node, request_id), None)) is None:
+            return
         match command, result:
             case ProduceRecord(), Produced():
                 self._acknowledge(turn, command, result)

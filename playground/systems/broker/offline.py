@@ -40,7 +40,7 @@ class BrokerOffline:
         if self._disturbed_at is not None:
             self._count(self._disturbed_at)
             self._disturbed_at = None
-        machine = self._world.machine(node, self._service)
+        machine = self._world.nodes[node].machines.get(self._service)
         if isinstance(machine, BrokerMachine) and machine.state.image.offset > self._known:
             self._take(machine.state.image)
             self._count(at)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from algorithms.broker.settings import BrokerSettings
-from nodes.observation import Observation
+from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks import log_anomalies
 from playground.checks.findings import Findings
@@ -57,11 +57,14 @@ class BrokerChecker:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        self.joiners.observe(observation)
-        self.replication.observe(observation)
+        is_of_client = type(observation) is Turn and observation.node in self._clients
+        if not is_of_client:
+            self.joiners.observe(observation)
+            self.replication.observe(observation)
         self.groups.observe(observation)
-        self.collector.observe(observation)
-        self.real.observe(observation)
+        if is_of_client or type(observation) is not Turn:
+            self.collector.observe(observation)
+            self.real.observe(observation)
 
     def look(self, world: World) -> None:
         """Compare logs and groups, at most every `LOOK`."""

@@ -190,6 +190,8 @@ class Collector:
 
     def _end(self, client: str, request_id: int, result: Record) -> None:
         command, sends = self._open.pop((client, request_id), (None, []))
+        if command is None and type(result) is not Polled:  # Such as the bytes that a gateway writes.
+            return
         began_at = self._began_at.pop((client, request_id), 0)
         for send in sends:
             send.at = self._world.now

@@ -20,7 +20,7 @@ from algorithms.broker.messages import (
     TxnOffsetCommitRequest,
 )
 from algorithms.broker.messages.external import CONSUMER, ExternalOffset, ExternalSubscription
-from algorithms.broker.messages.group import NO_GENERATION
+from algorithms.broker.messages.group import NO_GENERATION, CommittedOffset
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Answer, Asked, Invoke, Received
 from algorithms.units import SECOND
@@ -63,6 +63,8 @@ class GroupRules:
         """By group, generation and partition: the time since which it has had no owner (true us)."""
         self._offsets: dict[tuple[str, Log], tuple[int, int]] = {}
         """The committed offset of each group, and the time since which it has been known (true us)."""
+        self._compared: dict[str, list[CommittedOffset]] = {}
+        """By group: its offsets when they were last compared with `_offsets`. Few turns change either."""
         self._late: dict[tuple[str, Log], str] = {}
         """A sentence about the last member that tried to commit a lower offset than the group has."""
         self._confirmed: dict[tuple[str, Log], tuple[int, int]] = {}
@@ -85,7 +87,7 @@ class GroupRules:
         if observation.node in self._clients:
             self._client_turn(observation)
         else:
-            machine = self._world.machine(observation.node, self._service)
+            machine = self._world.nodes[observation.node].machines.get(self._service)
             if isinstance(machine, BrokerMachine) and machine.state.groups.coordinated:
                 if type(observation.event) is Received:
                     self._hear(observation.event)
@@ -129,6 +131,7 @@ class GroupRules:
         for group, log in tuple(self._offsets):
             if group == request.group and (isinstance(request, DeleteGroupsRequest) or log[0] in request.partitions):
                 del self._offsets[group, log]
+                self._compared.pop(group, None)
                 self._confirmed.pop((group, log), None)
 
     def _infer_seeks(self, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> None:
@@ -147,7 +150,7 @@ class GroupRules:
 
     def _forget_unconfirmed(self) -> None:
         """A coordinator that was the only in-sync replica may lose commits that it had neither synced nor confirmed."""
-        self._offsets = dict(self._confirmed)
+        self._offsets, self._compared = dict(self._confirmed), {}
 
     def _answered(self, client: str, answer: Answer) -> None:
         result = answer.result
@@ -240,8 +243,10 @@ class GroupRules:
             for name, group in groups.items():
                 if not group.offsets:
                     self._forget_expired(name, state.settings.offsets_retention)
-                for each in group.offsets.values():
-                    self._committed(state.name, name, (each.partition, each.topic_id), each.offset)
+                if (offsets := [*group.offsets.values()]) != self._compared.get(name):
+                    self._compared[name] = offsets
+                    for each in group.offsets.values():
+                        self._committed(state.name, name, (each.partition, each.topic_id), each.offset)
 
     def _forget_expired(self, group: str, retention: int) -> None:
         """A group without offsets may begin anew, if those that it had were old enough to expire."""

@@ -77,7 +77,7 @@ class Replication:
         """Take one observation."""
         if observation.__class__ is Turn:
             if observation.service == self._service:
-                machine = self._world.machine(observation.node, self._service)
+                machine = self._world.nodes[observation.node].machines.get(self._service)
                 if isinstance(machine, BrokerMachine):
                     self._held.observe(observation, machine.state)
                     self._turn(observation, machine.state)

@@ -11,16 +11,18 @@ hostile bytes make it abort the process.
 from __future__ import annotations
 
 import dataclasses
+import struct
 from collections.abc import Callable, Mapping
-from functools import cache
+from functools import cache, partial
 from io import BytesIO
+from itertools import groupby
 from types import NoneType, SimpleNamespace, UnionType
-from typing import Any, NamedTuple, Union, cast, get_args, get_origin
+from typing import Any, NamedTuple, Union, get_args, get_origin
 
 from kio.schema.errors import ErrorCode
 from kio.serial import readers, writers
 from kio.serial.errors import SerialError
-from kio.static.primitive import i32, uvarint
+from kio.static.primitive import uvarint
 
 from algorithms.broker.errors import Error
 from playground.serving.gateway import ProtocolError
@@ -36,6 +38,10 @@ LONGEST_NAME = 4_096
 """Characters of a string. Names are repeated in the answers to other clients, and shown on the screen."""
 FREE_TEXT = ("client_id", "committed_metadata", "reason")
 """The fields whose strings are not names."""
+INT16, INT32 = struct.Struct(">h"), struct.Struct(">i")
+NUMBERS = {"int8": "b", "int16": "h", "int32": "i", "timedelta_i32": "i"}
+NUMBERS |= dict.fromkeys(("int64", "timedelta_i64", "datetime_i64"), "q")
+"""By type of a fixed size: its letter in the formats of `struct`."""
 
 
 @cache
@@ -53,6 +59,11 @@ def _write_varint(buffer: BytesIO, number: int) -> None:
         buffer.write(number.to_bytes())
     else:
         writers.write_unsigned_varint(buffer, uvarint(number))
+
+
+def _write_sized(length: struct.Struct, buffer: BytesIO, value: str | bytes | None) -> None:
+    data = value.encode() if isinstance(value, str) else value
+    buffer.write(length.pack(-1) if data is None else length.pack(len(data)) + data)
 
 
 def _write_compact(buffer: BytesIO, value: str | bytes | None) -> None:
@@ -78,8 +89,8 @@ PRIMITIVES: dict[str, tuple[Read, Write]] = {
     **dict.fromkeys(("int32", "timedelta_i32"), (readers.read_int32, writers.write_int32)),
     **dict.fromkeys(("int64", "timedelta_i64", "datetime_i64"), (readers.read_int64, writers.write_int64)),
     "uuid": (readers.read_uuid, writers.write_uuid),
-    "string": (readers.read_nullable_legacy_string, writers.write_nullable_legacy_string),
-    **dict.fromkeys(("bytes", "records"), (readers.read_nullable_legacy_bytes, writers.write_nullable_legacy_bytes)),
+    "string": (readers.read_nullable_legacy_string, partial(_write_sized, INT16)),
+    **dict.fromkeys(("bytes", "records"), (readers.read_nullable_legacy_bytes, partial(_write_sized, INT32))),
 }
 COMPACT: dict[str, tuple[Read, Write]] = PRIMITIVES | {
     "string": (readers.read_compact_string_nullable, _write_compact),
@@ -99,12 +110,34 @@ class _Field(NamedTuple):
     inner: Any
     primitive: tuple[Read, Write] | None
     default: object
+    letter: str = ""
+    """From `NUMBERS`, if it holds a single number."""
+
+
+class _Numbers(NamedTuple):
+    """Fields that follow each other and hold one number each. Most fields do, and they are translated together."""
+
+    names: tuple[str, ...]
+    defaults: tuple[object, ...]
+    format: struct.Struct
 
 
 @cache
 def _fields(schema: Any) -> dict[str, _Field]:
     """The fields in their order, without the tagged ones, which are all optional."""
     return {each.name: _field(schema, each) for each in dataclasses.fields(schema) if "tag" not in each.metadata}
+
+
+@cache
+def _parts(schema: Any) -> tuple[_Field | _Numbers, ...]:
+    parts: list[_Field | _Numbers] = []
+    for are_numbers, group in groupby(_fields(schema).values(), lambda each: bool(each.letter)):
+        if are_numbers:
+            names, defaults, letters = zip(*((each.name, each.default, each.letter) for each in group), strict=True)
+            parts.append(_Numbers(names, defaults, struct.Struct(">" + "".join(letters))))
+        else:
+            parts += group
+    return tuple(parts)
 
 
 @cache
@@ -132,7 +165,7 @@ def _field(schema: Any, field: dataclasses.Field[Any]) -> _Field:
     default = UNSAID.get(kind, 0 if field.default is dataclasses.MISSING else field.default)
     if is_nullable and kind != "datetime_i64":
         default = None
-    return _Field(field.name, False, is_nullable, None, primitives[kind], default)
+    return _Field(field.name, False, is_nullable, None, primitives[kind], default, NUMBERS.get(kind, ""))
 
 
 class Reader:
@@ -147,18 +180,22 @@ class Reader:
         """The next structure, with the further fields of the schema `newest`. Raises ProtocolError."""
         try:
             return self._structure(schema, newest or schema)
-        except (SerialError, ValueError, OverflowError) as error:
+        except (SerialError, struct.error, ValueError, OverflowError) as error:
             what = f"{schema.__name__} of version {schema.__version__}"
             raise ProtocolError(f"{what} is cut off or malformed at byte {self._at}") from error
 
     def _structure(self, schema: Any, newest: Any) -> SimpleNamespace:
-        structure = SimpleNamespace(**_defaults(newest))
-        values = vars(structure)
-        for name, field in _fields(schema).items():
-            value = (
-                self._array(schema, field, _fields(newest).get(name, field)) if field.is_array else self._value(field)
-            )
-            if value is None and not field.is_nullable:
+        structure = SimpleNamespace()
+        values = structure.__dict__
+        values.update(_defaults(newest))
+        for part in _parts(schema):
+            if isinstance(part, _Numbers):
+                values.update(zip(part.names, part.format.unpack_from(self._data, self._at)))  # noqa: B905
+                self._at += part.format.size
+                continue
+            name = part.name
+            value = self._array(schema, part, _fields(newest).get(name, part)) if part.is_array else self._value(part)
+            if value is None and not part.is_nullable:
                 raise ProtocolError(f"{name} of {schema.__name__} is null")
             values[name] = value
         if schema.__flexible__:
@@ -222,12 +259,13 @@ def encode(schema: Any, values: Fields) -> bytes:
 
 def _write(buffer: BytesIO, schema: Any, values: Fields) -> None:
     is_flexible = schema.__flexible__
-    for field in _fields(schema).values():
-        value = values.get(field.name, field.default)
-        if field.primitive is None or field.is_array:
-            _write_field(buffer, field, value, is_flexible)
+    for each in _parts(schema):
+        if isinstance(each, _Numbers):
+            buffer.write(each.format.pack(*map(values.get, each.names, each.defaults)))
+        elif each.primitive is None or each.is_array:
+            _write_field(buffer, each, values.get(each.name, each.default), is_flexible)
         else:
-            field.primitive[1](buffer, value)
+            each.primitive[1](buffer, values.get(each.name, each.default))
     if is_flexible:
         tagged = _tagged(schema)
         given = [(tag, field) for tag, field in tagged.items() if values.get(field.name)] if tagged else ()
@@ -246,7 +284,7 @@ def _write_field(buffer: BytesIO, field: _Field, value: Any, is_flexible: bool) 
         if is_flexible:
             _write_varint(buffer, length + 1)
         else:
-            writers.write_int32(buffer, cast("i32", length))
+            buffer.write(INT32.pack(length))
         for each in value or ():
             if field.primitive is None:
                 _write(buffer, field.inner, each)
