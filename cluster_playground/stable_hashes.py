@@ -12,6 +12,7 @@ import ctypes
 import gc
 import sys
 from _weakref import ref
+from functools import partial
 from itertools import count
 
 HASH_OF_NONE = 0xFCA86420
@@ -29,14 +30,14 @@ def pin() -> None:
     numbers: dict[int, tuple[int, object]] = {}
 
     def by_number(self: object) -> int:
-        address = id(self)
+        address = by_address(self)  # `id` would call the audit hook, which is written in Python.
         if (known := numbers.get(address)) is not None:
             return known[0]
-        if id(type(self)) in earlier or not type(self).__weakrefoffset__:
+        if by_address(type(self)) in earlier or not type(self).__weakrefoffset__:
             # It may be a key already, or nothing would tell us when its address is given to another object.
-            return by_address(self)
-        numbers[address] = next(_counter), ref(self, lambda _: numbers.pop(address, None))
-        return numbers[address][0]
+            return address
+        numbers[address] = known = next(_counter), ref(self, partial(numbers.pop, address))
+        return known[0]
 
     _set_hash(object, by_number)
     if sys.version_info < (3, 12):
@@ -50,12 +51,13 @@ def count_anew() -> None:
 
 
 def _all_classes() -> dict[int, type]:
+    """By their hashes as plain objects, which differ just as their addresses do."""
     found: dict[int, type] = {}
     waiting: list[type] = [object]
     while waiting:
         each = waiting.pop()
-        if id(each) not in found:
-            found[id(each)] = each
+        if object.__hash__(each) not in found:
+            found[object.__hash__(each)] = each
             waiting += type.__subclasses__(each)
     return found
 

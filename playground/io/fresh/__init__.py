@@ -17,6 +17,7 @@ import atexit
 import gc
 import json
 import os
+import pickle
 import socket
 import subprocess
 import sys
@@ -95,11 +96,16 @@ class Child:
 
     def ask(self, question: object) -> Any:
         """Send a question and wait for its answer. Raises Ended or Stuck."""
-        if not self._close.alive:
+        return pickle.loads(self.ask_bytes(pickle.dumps(question, pickle.HIGHEST_PROTOCOL)))
+
+    def ask_bytes(self, question: bytes) -> bytes:
+        """The same for a child that uses `receive_bytes` and `send_bytes`."""
+        line = self._line
+        if line.writing < 0:
             raise Ended("")
         try:
-            self._line.send(question)
-            return self._line.receive()
+            line.send_bytes(question)
+            return line.receive_bytes()
         except (EOFError, OSError):
             self._errors.seek(0)
             output = self._errors.read().decode(errors="replace")
@@ -119,6 +125,7 @@ def _hang_up(line: Line, errors: IO[bytes], process: subprocess.Popen[bytes] | N
     """A child ends when it finds its pipe closed. That needs no process id, which may be another process's by now."""
     os.close(line.reading)
     os.close(line.writing)
+    line.reading = line.writing = -1
     errors.close()
     if process is not None:
         process.kill()

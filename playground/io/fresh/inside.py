@@ -12,13 +12,14 @@ import traceback
 from collections.abc import Callable
 from contextlib import suppress
 from importlib import import_module
-from typing import Any, NamedTuple, NoReturn
+from typing import NamedTuple, NoReturn
 
 from cluster_playground.stable_hashes import count_anew
 from playground.io.fresh.line import Line
 
 WALL_PATIENCE = 120.0
 """Real seconds for one answer. This limit is for a child that is blocked, and so uses no processor time."""
+ITIMER_REAL, ITIMER_PROF = (getattr(signal, name, 0) for name in ("ITIMER_REAL", "ITIMER_PROF"))
 
 # `prepare` may replace these for the code that runs in the children.
 _exit, _close, _dup2, _chdir, _environ = os._exit, os.close, os.dup2, os.chdir, os.environ
@@ -44,30 +45,29 @@ class ChildLine(Line):
     patience = 0.0
     """Seconds of processor time for one answer."""
 
-    def send(self, value: object) -> None:
-        self._limit(0)
+    def send_bytes(self, content: bytes) -> None:
+        if _setitimer is not None:
+            _setitimer(ITIMER_REAL, 0)  # The timer of processor time stands still by itself.
+        else:
+            faulthandler.cancel_dump_traceback_later()
         try:
-            super().send(value)
+            Line.send_bytes(self, content)
         except OSError:
             _exit(0)
 
-    def receive(self) -> Any:
+    def receive_bytes(self) -> bytes:
         """Wait for the next question. The process ends here, without any cleanup, when the other end is closed."""
         try:
-            value = super().receive()
+            content = Line.receive_bytes(self)
         except (EOFError, OSError):
             _exit(0)
-        self._limit(self.patience)
-        return value
-
-    def _limit(self, seconds: float) -> None:
-        if _setitimer is not None:
-            _setitimer(signal.ITIMER_PROF, seconds)
-            _setitimer(signal.ITIMER_REAL, seconds and max(seconds, WALL_PATIENCE))
+        seconds = self.patience
+        if seconds and _setitimer is not None:
+            _setitimer(ITIMER_PROF, seconds)
+            _setitimer(ITIMER_REAL, seconds if seconds > WALL_PATIENCE else WALL_PATIENCE)
         elif seconds:  # Windows has no timer of processor time.
             faulthandler.dump_traceback_later(3 * seconds, exit=True, file=2)
-        else:
-            faulthandler.cancel_dump_traceback_later()
+        return content
 
 
 def serve(control: int, prepare: str, preload: list[str]) -> None:

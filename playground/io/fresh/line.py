@@ -22,16 +22,27 @@ class Line:
 
     def send(self, value: object) -> None:
         """Raises OSError if the other end is closed."""
-        content = pickle.dumps(value, pickle.HIGHEST_PROTOCOL)
-        rest = memoryview(len(content).to_bytes(HEAD, "big") + content)
-        while rest:
-            rest = rest[_write(self.writing, rest) :]
+        self.send_bytes(pickle.dumps(value, pickle.HIGHEST_PROTOCOL))
 
     def receive(self) -> Any:
         """Wait for the next value. Raises EOFError if the other end is closed."""
-        content = bytearray()
-        while len(content) < HEAD or len(content) < HEAD + int.from_bytes(content[:HEAD], "big"):
+        return pickle.loads(self.receive_bytes())
+
+    def send_bytes(self, content: bytes) -> None:
+        """Like `send`, for a value that is encoded already."""
+        whole = len(content).to_bytes(HEAD) + content
+        sent = _write(self.writing, whole)
+        while sent < len(whole):
+            sent += _write(self.writing, memoryview(whole)[sent:])
+
+    def receive_bytes(self) -> bytes:
+        """Like `receive`, for what `send_bytes` has sent."""
+        first = _read(self.reading, CHUNK)
+        if len(first) == HEAD + int.from_bytes(first[:HEAD]):
+            return first[HEAD:]
+        content = bytearray(first)
+        while len(content) < HEAD or len(content) < HEAD + int.from_bytes(content[:HEAD]):
             if not (chunk := _read(self.reading, CHUNK)):
                 raise EOFError
             content += chunk
-        return pickle.loads(memoryview(content)[HEAD:])
+        return bytes(memoryview(content)[HEAD:])

@@ -79,7 +79,9 @@ class ProgramMachine(WallClock):
 
     def handle(self, event: Event, now: int) -> Sequence[Effect]:
         """Take one turn. Raises Refused."""
-        self._now, self._wall = max(self._now, self._uptime.read(now)), EPOCH + now + self.wall_offset
+        self._wall = EPOCH + now + self.wall_offset
+        if (uptime := self._uptime.read(now)) > self._now:
+            self._now = uptime
         if type(event) is Received:
             self._receive(event.source, event.message)
         elif type(event) is TimerFired:

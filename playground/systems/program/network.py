@@ -8,7 +8,7 @@ from __future__ import annotations
 import errno
 from collections import deque
 
-from algorithms.machine import Answer, Effect, Note, Record, Send
+from algorithms.machine import Answer, Effect, Note, Record
 from nodes.dice import Dice
 from playground.serving.gateway import OUTSIDE, HungUp, Written
 from playground.session.language.sockets import SocketData, SocketEnded, SocketReset
@@ -29,7 +29,7 @@ from playground.systems.program.calls import (
     Port,
     Room,
 )
-from playground.systems.program.packets import Datagram, Dial, Dialled, Segment, ServerAdded
+from playground.systems.program.packets import Datagram, Dial, Dialled, Segment, ServerAdded, Syn
 from playground.systems.program.transport import Connection, Endpoint, Transport
 
 
@@ -77,7 +77,7 @@ class Network:
     """It adds to the lists `news` and `effects`, which the machine empties. Times are microseconds since the boot."""
 
     def __init__(self, launch: Launch, dice: Dice, news: list[News], effects: list[Effect]) -> None:
-        self.transport = Transport(dice)
+        self.transport = Transport(dice, at_once=not launch.is_for_trio)
         self._launch, self._news, self._effects = launch, news, effects
         self._servers = dict.fromkeys(launch.servers)
         self._ports: dict[tuple[bool, int], None] = {}
@@ -181,8 +181,16 @@ class Network:
     def receive(self, source: str, segment: Segment, now: int) -> None:
         """Take a segment from another node."""
         transport, port = self.transport, segment.target_port
+        key = source, port, segment.connection
+        connection = transport.connections.get(key)
+        stream = self._by_connection.get(connection) if connection is not None and connection.is_established else None
+        if stream is not None and type(segment) is not Syn:
+            stream.connection.receive(segment, now)  # Most segments need nothing else of the transport.
+            self._touched[stream.connection] = None
+            stream.report(self._news)
+            return
         transport.receive(source, segment, now)
-        if (connection := transport.connections.get((source, port, segment.connection))) is None:
+        if (connection := transport.connections.get(key)) is None:
             if port in self._hidden and port not in transport.backlogs:
                 self._hidden.remove(port)
                 self._effects.append(Note(f"refuses {source}: {_hint(port)}"))
@@ -239,8 +247,7 @@ class Network:
     def flush(self, now: int) -> int | None:
         """Send what can be sent. Returns the first time at which something of that may have to be sent again."""
         touched, self._touched, retry_at = self._touched, {}, None
-        for each in self.transport.output(now, touched):
-            self._effects.append(each if self._launch.is_for_trio else Send(each.target, each.message, at_once=True))
+        self._effects += self.transport.output(now, touched)
         for connection in touched:
             if (stream := self._by_connection.get(connection)) is not None:
                 before = len(connection.unread)

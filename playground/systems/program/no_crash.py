@@ -40,7 +40,7 @@ class NoCrash:
 
     def observe(self, observation: Observation) -> None:
         if type(observation) is Turn and observation.service == self._service:
-            machine = self._world.machine(observation.node, self._service)
+            machine = self._world.nodes[observation.node].machines.get(self._service)
             if getattr(machine, "failure", True):  # Making a view at each turn would take long.
                 self._examine(observation.node)
 

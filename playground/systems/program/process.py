@@ -42,7 +42,7 @@ class Process:
         try:
             self._child = child = self._child or self.start(self._launch)
             self._questions.append(encoded := encode(question))
-            result: Result = decode_result(child.ask(encoded))
+            result: Result = decode_result(child.ask_bytes(encoded))
         except fresh.Stuck as stuck:
             raise self.refusal(self._why_stuck(stuck)) from None
         except fresh.Ended as ended:
@@ -59,7 +59,7 @@ class Process:
         argument, patience = (launch, self._seed, self._files), launch.compute_limit / 1e6
         child = fresh.start(f"{START}:main", argument, f"{START}:{self.prepare}", launch.libraries, patience)
         for each in self._questions:
-            child.ask(each)
+            child.ask_bytes(each)
         return child
 
     def _why_stuck(self, stuck: fresh.Stuck) -> str:

@@ -167,8 +167,10 @@ class Switchboard:
                 self._wires.pop(wire.number, None)
 
     def _tell(self, wire: Wire, service: str, message: Record, delay: int = 0) -> None:
+        """The node has mostly just had a turn. A message that arrived before its end would only wait in the inbox."""
         now = self._world.now
-        self._world.agenda.push(now + delay, Arrival(wire.client, wire.client, service, message, now))
+        at = max(now + delay, self._world.nodes[wire.client].busy_until)
+        self._world.agenda.push(at, Arrival(wire.client, wire.client, service, message, now))
 
 
 def connect(world: World, service: ServiceSpec, spec: Spec) -> None:

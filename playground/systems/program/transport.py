@@ -12,6 +12,8 @@ from collections import deque
 from collections.abc import Iterable
 from typing import NamedTuple
 
+import msgspec
+
 from algorithms.machine import Send
 from nodes.dice import Dice
 from playground.systems.program.packets import Ack, Data, Datagram, Fin, Reset, Segment, Syn
@@ -35,7 +37,7 @@ class Endpoint(NamedTuple):
     port: int
 
 
-class Piece(NamedTuple):
+class Piece(msgspec.Struct, gc=False):
     """A part of a stream that is under way."""
 
     kind: type[Segment]
@@ -81,42 +83,43 @@ class Connection:
         if type(segment) is Reset:
             self.error = errno.ECONNRESET if self.is_established else errno.ECONNREFUSED
             return
-        self._offer = self._offer or segment.offer
-        if segment.offer not in (0, self._offer):
-            self.error = errno.ECONNABORTED if self.is_offered else errno.ECONNRESET
-            return
+        if segment.offer and segment.offer != self._offer:
+            if self._offer:
+                self.error = errno.ECONNABORTED if self.is_offered else errno.ECONNRESET
+                return
+            self._offer = segment.offer
         self._heard_at = now
         self._take_acknowledgement(segment, now)
         if type(segment) is not Ack:
             self._take_piece(segment)
-        self.is_established |= self._expected > 0 and segment.acknowledged > 0
+        if not self.is_established:
+            self.is_established = self._expected > 0 and segment.acknowledged > 0
 
     def _take_acknowledgement(self, segment: Segment, now: int) -> None:
-        before = len(self._under_way)
-        while self._under_way and self._under_way[0].place < segment.acknowledged:
-            self._under_way.popleft()
-        if len(self._under_way) < before:
+        under_way = self._under_way
+        while under_way and under_way[0].place < segment.acknowledged:
+            under_way.popleft()
             self._retry = RETRY
-            self.retry_at = now + RETRY if self._under_way else None
+            self.retry_at = now + RETRY if under_way else None
             self._must_repeat = segment.acknowledged < self._doubtful  # The next one is lost too (RFC 6582).
-        if self._under_way and 0 < self._limit <= self._under_way[0].place < segment.limit:
-            self._must_repeat = True  # There was no room for it, and now there is.
-        self._limit = max(self._limit, segment.limit)
+        if segment.limit > self._limit:
+            if under_way and 0 < self._limit <= under_way[0].place < segment.limit:
+                self._must_repeat = True  # There was no room for it, and now there is.
+            self._limit = segment.limit
 
     def _take_piece(self, segment: Segment) -> None:
         self._owes = True
-        if self._expected <= segment.place < self._room:
-            self._early[segment.place] = segment
-        while found := self._early.pop(self._expected, None):
+        early = self._early
+        if 0 <= segment.place - self._expected < BUFFER - len(self.unread):
+            early[segment.place] = segment
+        while self._expected in early:
+            found = early.pop(self._expected)
             self._expected += len(found.data) or 1
             self.unread += found.data
-            self.has_peer_ended |= type(found) is Fin
+            if type(found) is Fin:
+                self.has_peer_ended = True
         if self.is_closed and self.unread:
             self.error = errno.ECONNABORTED
-
-    @property
-    def _room(self) -> int:
-        return self._expected + BUFFER - len(self.unread)
 
     # ------------------------------------------------------------ sending
 
@@ -133,19 +136,25 @@ class Connection:
         """The segments to send now."""
         if self.error:
             return [Reset(self.port, self.peer.port, self.number)] if self.error == errno.ECONNABORTED else []
-        pieces = [self._under_way[0]] if self._must_repeat and self._under_way else []
-        while piece := self._next_piece():
-            if not self._under_way:
+        under_way, expected, room = self._under_way, self._expected, self._expected + BUFFER - len(self.unread)
+        pieces = [under_way[0]] if self._must_repeat and under_way else []
+        while (self.unsent or self.is_ending or not self._sent) and (piece := self._next_piece()):
+            if not under_way:
                 self._heard_at, self.retry_at = now, now + self._retry
             self._sent += len(piece.data) or 1
-            self._under_way.append(piece)
+            under_way.append(piece)
             pieces.append(piece)
-        if not pieces and (self._owes or self._room - self._offered >= BUFFER // 2):
+        if not pieces:
+            if not self._owes and room - self._offered < BUFFER // 2:
+                return []
             pieces.append(Piece(Ack, self._sent, b""))
-        if pieces:
-            self._owes, self._must_repeat, self._offered = False, False, self._room
-        ends = self.port, self.peer.port, self.number
-        return [kind(*ends, place, self._expected, self._room, data, self._offer) for kind, place, data in pieces]
+        self._owes, self._must_repeat, self._offered = False, False, room
+        segments, peer_port = [], self.peer.port
+        for each in pieces:
+            segments.append(
+                each.kind(self.port, peer_port, self.number, each.place, expected, room, each.data, self._offer)
+            )
+        return segments
 
     def _next_piece(self) -> Piece | None:
         """One piece may exceed the peer's limit. It is repeated until there is room, in case that news gets lost."""
@@ -163,8 +172,9 @@ class Connection:
 class Transport:
     """All connections and open ports of a node."""
 
-    def __init__(self, dice: Dice) -> None:
-        self._dice = dice
+    def __init__(self, dice: Dice, at_once: bool = False) -> None:
+        """`at_once` says whether its packets leave without waiting for the node's disk."""
+        self._dice, self._at_once = dice, at_once
         self.connections: dict[tuple[str, int, int], Connection] = {}
         """By the peer's node, the own port and the number."""
         self.backlogs: dict[int, deque[Connection]] = {}
@@ -185,7 +195,7 @@ class Transport:
 
     def post(self, port: int, peer: Endpoint, data: bytes) -> None:
         """Send a datagram."""
-        self._outbox.append(Send(peer.node, Datagram(port, peer.port, data)))
+        self._outbox.append(Send(peer.node, Datagram(port, peer.port, data), self._at_once))
 
     def receive(self, source: str, packet: Segment | Datagram, now: int) -> None:
         """Take a packet from the node `source`."""
@@ -200,7 +210,7 @@ class Transport:
         if key in self.connections:
             self._deliver(self.connections[key], packet, now)
         elif type(packet) not in (Reset, Ack):
-            self._outbox.append(Send(source, Reset(port, peer.port, packet.connection)))
+            self._outbox.append(Send(source, Reset(port, peer.port, packet.connection), self._at_once))
 
     def _deliver(self, connection: Connection, segment: Segment, now: int) -> None:
         was_established = connection.is_established
@@ -221,7 +231,7 @@ class Transport:
         sends, self._outbox = self._outbox, []
         for connection in list(self.connections.values()) if only is None else only:
             for segment in connection.output(now):
-                sends.append(Send(connection.peer.node, segment))
-            if connection.is_over:
+                sends.append(Send(connection.peer.node, segment, self._at_once))
+            if (connection.error or connection.has_peer_ended) and connection.is_over:
                 self.connections.pop((connection.peer.node, connection.port, connection.number), None)
         return sends

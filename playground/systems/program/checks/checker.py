@@ -80,7 +80,10 @@ class PromiseChecker:
 
     def attach(self) -> PromiseChecker:
         """Observe the clients of the other services too, and be the one that `checker_of` finds. Returns itself."""
-        self._world.add_observer(Watch(self.observe_client, nodes=self._clients))
+        services = (service for each in self._clients for service in self._world.node(each).factories)
+        for service in dict.fromkeys(services):
+            if service != self._service:
+                self._world.add_observer(Watch(self.observe_client, service, self._clients))
         _CHECKERS[id(self._world), self._service] = self
         return self
 

@@ -21,7 +21,10 @@ NON_BLOCKING = getattr(os, "O_NONBLOCK", 0)
 
 
 class Description:
-    """What one or more descriptors refer to. `events` says at all times what would not block."""
+    """What one or more descriptors refer to. `events` says at all times what would not block.
+
+    Whatever adds to `events` must also count up `SCHEDULER.gains`.
+    """
 
     kind = stat.S_IFIFO
 

@@ -132,6 +132,7 @@ class Stream(Endpoint):
 
     def refresh(self) -> None:
         """Bring `events` up to date."""
+        SCHEDULER.gains += 1
         if self.error:
             self.events = READABLE | WRITABLE | FAILED | HUNG_UP
         elif self.is_established:
@@ -223,7 +224,8 @@ class Stream(Endpoint):
             self._taken += len(data)
             if self._taken >= WINDOW // 4:
                 self._make_room()
-            self.refresh()
+            if not (unread or self.has_peer_ended or self.error):
+                self.events &= ~READABLE
         return data
 
     def _make_room(self) -> None:
@@ -351,6 +353,7 @@ class Mailbox(Endpoint):
         if self.peer in (None, source) and len(self._waiting) < MOST_DATAGRAMS:
             self._waiting.append((data, source))
             self.events |= READABLE
+            SCHEDULER.gains += 1
 
     def collect(self, size: int, timeout: float | None, peeks: bool) -> tuple[bytes, Any]:
         self.until(READABLE, timeout)
@@ -389,6 +392,7 @@ def _on_bytes(news: Bytes) -> None:
     if (stream := _streams.get(news.stream)) is not None:
         stream.unread += news.data
         stream.events |= READABLE
+        SCHEDULER.gains += 1
 
 
 def _on_change(news: Connected | End | Room | Broken) -> None:

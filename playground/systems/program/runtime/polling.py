@@ -140,12 +140,14 @@ class Selector(selectors.SelectSelector):
     def __init__(self) -> None:
         super().__init__()
         self._wanted: dict[int, tuple[Description, int, selectors.SelectorKey]] = {}
+        self._quiet_at = -1
+        """The scheduler's `gains` when nothing was found to be ready."""
 
     def register(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
         description = descriptors.find(number_of(fileobj))
         key = super().register(fileobj, events, data)
         mask = (events & selectors.EVENT_READ and READABLE) | (events & selectors.EVENT_WRITE and WRITABLE)
-        self._wanted[key.fd] = description, mask, key
+        self._wanted[key.fd], self._quiet_at = (description, mask, key), -1
         return key
 
     def unregister(self, fileobj: Any) -> selectors.SelectorKey:
@@ -157,17 +159,20 @@ class Selector(selectors.SelectSelector):
         self.unregister(fileobj)
         return self.register(fileobj, events, data)
 
-    def _ready(self) -> list[tuple[selectors.SelectorKey, int]]:
+    def ready(self) -> list[tuple[selectors.SelectorKey, int]]:
+        """What `select` would return now."""
+        if self._quiet_at == SCHEDULER.gains:
+            return []
         ready = []
         for description, mask, key in self._wanted.values():
             if found := description.events & mask:
                 ready.append((key, found & READABLE | (found & WRITABLE and selectors.EVENT_WRITE)))
+        if not ready:
+            self._quiet_at = SCHEDULER.gains
         return ready
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        if timeout is not None and timeout <= 0:
-            return SCHEDULER.poll(self._ready)
-        return SCHEDULER.wait(self._ready, timeout)
+        return _wait(self.ready, timeout)
 
 
 def install() -> None:

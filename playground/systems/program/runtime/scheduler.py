@@ -79,6 +79,8 @@ class Scheduler:
         """Signal handlers that the main thread has yet to run."""
         self.before_rest: list[Callable[[], None]] = []
         """Each of these is called once, when all threads wait the next time."""
+        self.gains = 0
+        """How often a descriptor may have become ready. While this stays the same, a selector need not look again."""
         self.dice = Random(0)
         self.line: Line | None = None
         """None in the warm parent, where no program runs."""
@@ -148,6 +150,14 @@ class Scheduler:
         self._steps += 1
         if self._steps > self._pause_at:
             self._take_pause()
+        strands = self._strands
+        while len(strands) == 1 and me is not None and not self.interrupts:  # There is nothing to choose.
+            me.found = me.is_ready()
+            if me.found or (me.due is not None and me.due <= self.now):
+                self._is_busy = False
+                return
+            self._rest(me.due)
+            self._pause_at, self._pause = self._steps + FREE_STEPS, SHORTEST_PAUSE
         while not (able := self._able()):
             self._rest(self._next_due())
             self._pause_at, self._pause = self._steps + FREE_STEPS, SHORTEST_PAUSE
@@ -190,12 +200,12 @@ class Scheduler:
             raise RuntimeError("a library that waits while it is imported cannot be imported ahead of a program")
         while self.before_rest:
             self.before_rest.pop()()
-        self.line.send(encode((due, self.calls)))
+        self.line.send_bytes(encode((due, self.calls)))
         self.calls.clear()
         self._listen(self.line)
 
     def _listen(self, line: Line) -> None:
-        self.now, self.wall, news = decode_question(line.receive())
+        self.now, self.wall, news = decode_question(line.receive_bytes())
         for each in news:
             self.handlers[type(each)](each)
 

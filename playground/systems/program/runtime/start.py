@@ -24,6 +24,7 @@ from playground.systems.program.runtime import (
     descriptors,
     endpoints,
     entropy,
+    event_loop,
     files,
     guards,
     loops,
@@ -56,6 +57,7 @@ def prepare_with_real_files() -> None:
     os.environ["AIOKAFKA_NO_EXTENSIONS"] = "1"  # Its extension in C stamps records with the real time.
     for each in (clocks, entropy, threads, descriptors, polling, names, sockets, output, signals, guards, loops):
         each.install()
+    event_loop.install()
     stand_ins.rebind()
 
 

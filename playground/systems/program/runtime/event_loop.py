@@ -1,0 +1,107 @@
+"""Shorter ways through asyncio's usual event loop. Callbacks run in exactly the order in which asyncio would run them.
+
+A program wakes up for a few callbacks at a time, and finds the processor's caches filled by other processes. The number
+of functions on its way then counts for more than what they do. Whatever is unusual is left to asyncio's own code: debug
+mode, a subclass of the loop, another selector, or a version of Python whose loop has not been compared with this one.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from asyncio import Handle, TimerHandle
+from collections.abc import Callable
+from contextvars import Context, copy_context
+from heapq import heappop, heappush
+from selectors import EVENT_READ
+from typing import Any
+
+from playground.systems.program.runtime.clocks import UPTIME
+from playground.systems.program.runtime.polling import Selector
+from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.stand_ins import replace
+
+NEWEST_PYTHON = (3, 13)
+MANY_TIMERS = 100
+"""Above this number, asyncio rebuilds its heap of timers when most of them are cancelled."""
+LONGEST_SELECT = 24 * 3_600
+"""Seconds after which an idle loop looks at its timers again."""
+
+_USUAL: type[Any] = asyncio.SelectorEventLoop
+_real = dict(vars(asyncio.BaseEventLoop))
+_allocate = object.__new__
+
+
+def _call_soon(loop: Any, callback: Callable[..., object], *args: object, context: Context | None = None) -> Any:
+    if loop._debug or loop._closed or type(loop) is not _USUAL:
+        return _of_caller(_real["call_soon"](loop, callback, *args, context=context))
+    handle: Any = _allocate(Handle)
+    handle._callback, handle._args, handle._loop = callback, args, loop
+    handle._context = copy_context() if context is None else context
+    handle._cancelled, handle._repr, handle._source_traceback = False, None, None
+    loop._ready.append(handle)
+    return handle
+
+
+def _call_at(
+    loop: Any, when: float | None, callback: Callable[..., object], *args: object, context: Context | None = None
+) -> Any:
+    if loop._debug or loop._closed or type(loop) is not _USUAL or when is None:
+        return _of_caller(_real["call_at"](loop, when, callback, *args, context=context))
+    timer: Any = _allocate(TimerHandle)
+    timer._callback, timer._args, timer._loop = callback, args, loop
+    timer._context = copy_context() if context is None else context
+    timer._cancelled, timer._repr, timer._source_traceback = False, None, None
+    timer._when, timer._scheduled = when, True
+    heappush(loop._scheduled, timer)
+    return timer
+
+
+def _of_caller(handle: Any) -> Any:
+    """In debug mode a handle tells who has made it, which is not this module."""
+    if handle._source_traceback:
+        del handle._source_traceback[-1]
+    return handle
+
+
+def _run_once(loop: Any) -> None:
+    timers, ready = loop._scheduled, loop._ready
+    is_usual = type(loop) is _USUAL and type(loop._selector) is Selector
+    if not is_usual or loop._debug or 2 * loop._timer_cancelled_count > len(timers) > MANY_TIMERS:
+        _real["_run_once"](loop)
+        return
+    while timers and timers[0]._cancelled:
+        loop._timer_cancelled_count -= 1
+        heappop(timers)._scheduled = False
+
+    if ready or loop._stopping or (timers and (timeout := timers[0]._when - (UPTIME + SCHEDULER.now) / 1e6) <= 0):
+        found = SCHEDULER.poll(loop._selector.ready)
+    else:
+        found = SCHEDULER.wait(loop._selector.ready, min(timeout, LONGEST_SELECT) if timers else None)
+    for key, events in found:
+        if events == EVENT_READ and (reader := key.data[0]) is not None and not reader._cancelled:
+            ready.append(reader)
+        else:
+            loop._process_events([(key, events)])
+
+    if timers:
+        end = (UPTIME + SCHEDULER.now) / 1e6 + loop._clock_resolution
+        while timers and timers[0]._when < end:
+            ready.append(heappop(timers))
+            ready[-1]._scheduled = False
+
+    found = key = reader = None  # They would keep a transport alive after its callback has closed it.
+    for _ in range(len(ready)):
+        handle = ready.popleft()
+        if not handle._cancelled:
+            handle._run()
+    handle = None  # The traceback of an exception has this frame.
+
+
+def install() -> None:
+    # Each step of a task looks up its loop in a dictionary, and the stable hash of a plain object is written in Python.
+    replace(asyncio.BaseEventLoop, "__hash__", (1).__int__)
+    if sys.version_info[:2] <= NEWEST_PYTHON:
+        replace(asyncio.BaseEventLoop, "call_soon", _call_soon)
+        replace(asyncio.BaseEventLoop, "call_at", _call_at)
+        replace(asyncio.BaseEventLoop, "_run_once", _run_once)
