@@ -19,7 +19,7 @@ from playground.io.escaping import visible, visible_sentence
 from playground.io.wording import listed
 
 LINEARIZABLE = "linearizable"
-ONE_COPY = "all answers are possible with a single copy of the data (Herlihy and Wing 1990)"
+ONE_COPY = "the clients' results could all have come from a single copy of the data (Herlihy and Wing 1990)"
 """What that check promises."""
 MOST = 3
 """The most findings in a result."""

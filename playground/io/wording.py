@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import json
 import re
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from enum import Enum
 from typing import Any, NamedTuple
@@ -102,6 +103,35 @@ class Difference(NamedTuple):
 
 def difference(one: object, other: object) -> Difference:
     """Where two unequal values differ first. Of long texts, the part around the first unequal character is shown."""
+    path, one, other = _first_unequal(one, other)
+    first, second = value_words(one), value_words(other)
+    unequal = (place for place, (a, b) in enumerate(zip(first, second, strict=False)) if a != b)
+    skipped = next(unequal, min(len(first), len(second))) - CONTEXT
+    if max(len(first), len(second)) > LONGEST and skipped > len("..."):
+        first, second = f"...{first[skipped:]}", f"...{second[skipped:]}"
+    return Difference(brief(".".join(path), LONGEST), brief(first, LONGEST), brief(second, LONGEST))
+
+
+def disagreement(first: str, one: object, second: str, other: object) -> str:
+    """A clause about the unequal stores of two nodes. Of two lists of words, it names a word that sets them apart."""
+    path, ours, theirs = _first_unequal(one, other)
+    place, had, has = difference(one, other)
+    opening = f"{first} and {second} disagree{f' on the key {place}' if path else ''}"
+    if isinstance(ours, str) and isinstance(theirs, str):
+        here, there = Counter(ours.split()), Counter(theirs.split())
+        word = next((each for each in here + there if here[each] != there[each]), None)
+        if word is not None and here & there:
+            if here[word] < there[word]:
+                first, second, here, there = second, first, there, here
+            part = brief(value_words(word), LONGEST)
+            if there[word]:
+                return f"{opening}: the value contains {part} more often on {first} than on {second}"
+            return f"{opening}: the value contains {part} on {first}, but not on {second}"
+    return f"{opening}: {first} has {had}, but {second} has {has}"
+
+
+def _first_unequal(one: object, other: object) -> tuple[list[str], object, object]:
+    """The path to the first parts that differ, and these parts."""
     path: list[str] = []
     while (ours := _parts(one)) is not None and (theirs := _parts(other)) is not None and type(one) is type(other):
         names = [name for name in ours | theirs if ours.get(name, _MISSING) != theirs.get(name, _MISSING)]
@@ -109,12 +139,7 @@ def difference(one: object, other: object) -> Difference:
             break
         path.append(names[0])
         one, other = ours.get(names[0]), theirs.get(names[0])
-    first, second = value_words(one), value_words(other)
-    unequal = (place for place, (a, b) in enumerate(zip(first, second, strict=False)) if a != b)
-    skipped = next(unequal, min(len(first), len(second))) - CONTEXT
-    if max(len(first), len(second)) > LONGEST and skipped > len("..."):
-        first, second = f"...{first[skipped:]}", f"...{second[skipped:]}"
-    return Difference(brief(".".join(path), LONGEST), brief(first, LONGEST), brief(second, LONGEST))
+    return path, one, other
 
 
 def _parts(value: object) -> dict[str, Any] | None:

@@ -5,6 +5,7 @@ Scripts rely on the first line, on the digest and on the `repeat:` line. `summar
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
@@ -25,7 +26,7 @@ from playground.runs.summary import (
     summary_lines,
     verdict_line,
 )
-from playground.session.events.notation import notation_in
+from playground.session.events.notation import Notations
 
 if TYPE_CHECKING:
     from rich.table import Table  # Slow to import, and most reports that go to a file have no table.
@@ -51,17 +52,17 @@ def print_report(
     heading = Text.assemble((f"{mark} {result.scenario}", colour), f": {result.title}{ended}")
     console.print(heading, soft_wrap=not console.is_terminal)
     _print_line(verdict_line(result, verbose), console)
-    _print_checks(result, verbose, console)
+    notations = Notations()
+    _print_checks(result, verbose, console, notations)
     for line in story:
         _print_line(line, console)
+        _print_notation(notations.new_in([line]), console)
     for shown in result.shown:
         _print_shown(shown, verbose, console)
     lines = (*summary_lines(result), size_line(result, wall_seconds)) if verbose else brief_lines(result)
     for line in lines:
         _print_line(visible(line), console)
-    found = (line for each in result.checks if each.holds is False for line in check_lines(each, verbose))
-    for line in notation_in((*found, *story, *lines)):
-        _print_line(Text(f"notation: {line}", "dim"), console)
+        _print_notation(notations.new_in([line]), console)
     # Commands are never broken into lines, so that they can be copied.
     if advice := next_command(result):
         console.print(Text(f"  next: {advice}", "bold"), soft_wrap=True)
@@ -79,27 +80,38 @@ def _print_line(line: str | Text, console: Console, indent: int = 2) -> None:
         console.print(Text.assemble(" " * (indent + HANG * bool(number)), part), soft_wrap=True)
 
 
-def _print_checks(result: RunResult, verbose: bool, console: Console) -> None:
+def _print_notation(clauses: Sequence[str], console: Console) -> None:
+    for clause in clauses:
+        _print_line(Text(f"notation: {clause}", "dim"), console, 4)
+
+
+def _print_checks(result: RunResult, verbose: bool, console: Console, notations: Notations) -> None:
     """The checks that pass come first, so that a failure is next to the events that explain it."""
     passing = [each for each in result.checks if verbose and each.verdict == "pass" and not each.is_expected_failure]
     if passing:
         _print_passing(passing, console)
+    are_several = len({each.service for each in result.checks if each.service}) > 1
     expected = [each for each in result.checks if each.verdict == "pass" and each.is_expected_failure]
     for check in expected:
-        _print_check(check, verbose, console)
+        _print_check(check, are_several, verbose, console, notations)
     if expected and result.because:
         _print_line(f"why the scenario expects this: {visible(result.because)}", console)
     for check in result.checks:
         if check.verdict != "pass":
-            _print_check(check, verbose, console)
+            _print_check(check, are_several, verbose, console, notations)
 
 
-def _print_check(check: CheckResult, verbose: bool, console: Console) -> None:
+def _print_check(check: CheckResult, are_several: bool, verbose: bool, console: Console, notations: Notations) -> None:
+    """Among several services, a check names its own, unless its id begins with that name."""
     mark, colour = MARKS[check.verdict]
     first, *others = check_lines(check, verbose)
-    _print_line(Text.assemble((f"{mark} {check.name}", colour), f": {first}"), console)
+    is_named = not are_several or not check.service or check.name.startswith(f"{check.service}:")
+    where = "" if is_named else f" (in the {check.service} service)"
+    _print_line(Text.assemble((f"{mark} {check.name}", colour), f"{where}: {first}"), console)
     for line in others:
         _print_line(line, console, 4 if line else 0)
+    if check.holds is False:
+        _print_notation(notations.new_in([first, *others]), console)
 
 
 def _print_passing(checks: list[CheckResult], console: Console) -> None:
@@ -118,12 +130,13 @@ def _print_passing(checks: list[CheckResult], console: Console) -> None:
 
 
 def _print_shown(shown: ReportBlock, verbose: bool, console: Console) -> None:
-    """A table with its label and time, followed by its lines. A single value shares a line with its label."""
-    label = f"{visible(shown.label)}, as of {seconds(shown.at)}:"
+    """A table with its label and time, followed by its lines. A single value is one sentence."""
     if not shown.columns:
         for line in shown.lines:
-            _print_line(f"{label} {visible(line.removeprefix(f'{shown.label}: '))}", console)
+            value = line.removeprefix(f"{shown.label}: ")
+            _print_line(visible(f"at {seconds(shown.at)}, {_as_subject(shown.label)} is {value}"), console)
         return
+    label = f"{visible(shown.label)}, as of {seconds(shown.at)}:"
     compares = shown.columns == COLUMNS
     _print_line("how each service did under the same faults:" if compares else label, console)
     table = _table(shown, HEADINGS if compares else shown.columns, 2)
@@ -135,6 +148,13 @@ def _print_shown(shown: ReportBlock, verbose: bool, console: Console) -> None:
     console.print(table, crop=console.is_terminal)
     for line in shown.lines if verbose or not compares else ():
         _print_line(visible(line), console)
+
+
+def _as_subject(label: str) -> str:
+    """A label is the scenario's own text, so it is quoted unless it is known to fit into a sentence."""
+    if label.startswith("number of "):
+        return f"the {label}"
+    return f"`{label}`" if re.fullmatch(r"[\w-]+\(.*\)", label) else f'the value of "{label}"'
 
 
 def _table(shown: ReportBlock, headings: Sequence[str], gap: int) -> Table:

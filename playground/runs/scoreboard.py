@@ -22,12 +22,12 @@ COLUMNS = (
     "service", "no ok for", "reigns", "messages", "kB moved", "ok", "refused", "unknown", "p50", "p99",
 )  # fmt: skip
 HEADINGS = (
-    "service", "longest\noutage", "leaders\nelected", "messages\nsent", "kB between\nservers", "requests\nsucceeded",
-    "requests\nfailed", "outcome\nunknown", "median\nlatency", "p99\nlatency",
+    "service", "longest outage", "leaders", "messages", "inter-server kB", "requests ok", "failed", "unknown",
+    "median latency", "p99",
 )  # fmt: skip
 """What people read in place of the names of the columns, which programs know from the JSON."""
 NARROW_HEADINGS = (
-    "service", "longest\noutage", "leaders", "messages", "server\nkB", "ok", "failed", "unknown", "p50", "p99",
+    "service", "outage", "leaders", "messages", "server kB", "ok", "failed", "unknown", "p50", "p99",
 )  # fmt: skip
 """The same for a terminal in which `HEADINGS` do not fit."""
 KILO = 1_000

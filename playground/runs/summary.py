@@ -21,10 +21,18 @@ from playground.session.recording import Intervention
 MOST_LEADERS = 6
 FEW = 3
 """How many leaders, and how many commands that did not succeed, a report names without -v."""
+MOST_KINDS = 6
+"""How many kinds of faults are counted by name."""
 LONGEST_FAULTS = 130
 """Characters up to which faults are listed one by one. More of them are counted by kind."""
 
 _REQUEST = re.compile(r"(\S+): (.+) on (c\d+)")
+_OUTCOMES = {
+    "pass": ("this check fails", "It"),
+    "fail": ("the expected violation was found", "This check"),
+    "either": ("the scenario allows the violation that was found", "This check"),
+}
+"""By what the scenario expects. An expected failure has a tick, so its sentence avoids the word "fails"."""
 
 
 def seconds(at: int) -> str:
@@ -64,9 +72,9 @@ def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
         return [f"this check is undecided: {own_detail(check)}"]
     if check.holds:
         return ["this check passes, but the scenario expects it to fail"]
-    outcome = {"pass": "fails", "fail": "fails as expected", "either": "fails, which the scenario allows"}
-    purpose = f" It verifies that {promise}." if (promise := promise_words(check)) else ""
-    return [f"this check {outcome[check.expected]}.{purpose}", *violation_lines(check, verbose)]
+    outcome, subject = _OUTCOMES[check.expected]
+    purpose = f" {subject} verifies that {promise}." if (promise := promise_words(check)) else ""
+    return [f"{outcome}.{purpose}", *violation_lines(check, verbose)]
 
 
 def promise_words(check: CheckResult) -> str:
@@ -168,7 +176,8 @@ def _one_by_one(faults: Sequence[Intervention]) -> str:
     typed = ", ".join(f"{each.text} at {seconds(each.at)}" for each in faults[:LONGEST_FAULTS])
     if len(typed) > LONGEST_FAULTS:
         return ""
-    return ", ".join(f"{_in_words(each.text)} at {seconds(each.at)}" for each in faults)
+    said = [f"{_in_words(each.text)} at {seconds(each.at)}" for each in faults]
+    return ("; " if any(", " in each for each in said) else ", ").join(said)
 
 
 def _in_words(command: str) -> str:
@@ -186,7 +195,9 @@ def _in_words(command: str) -> str:
 
 def _by_kind(faults: Sequence[Intervention]) -> str:
     kinds = Counter(each.text.split()[each.is_request] for each in faults)  # The verb may follow a service.
-    counts = [f"{times:,} `{kind}`" for kind, times in kinds.most_common()]
+    counts = [f"{times:,} `{kind}`" for kind, times in kinds.most_common(MOST_KINDS)]
+    if others := sum(times for _, times in kinds.most_common()[MOST_KINDS:]):
+        counts.append(f"{others:,} of other kinds")
     return f"{counted(len(faults), 'command')} in total ({', '.join(counts)})" if faults else ""
 
 

@@ -8,7 +8,8 @@ FAULTS = Sentences(
     title="faults and commands",
     terms=(
         "The operator is whoever types commands, or the scenario's script. A service is one system, such as raft, "
-        "that runs on the nodes. Messages are numbered in the order in which they are sent."
+        "that runs on the nodes. Messages are numbered in the order in which they are sent. A trigger is a fault that "
+        "waits for a certain message."
     ),
     events=(
         ("command: {heal}", "The operator runs `{heal}`."),
@@ -59,7 +60,7 @@ FAULTS = Sentences(
         ("disk: the next write fails", "The next disk write on @ will fail."),
         (
             "disk lies about syncs",
-            "The disk[|s] of @ start[s] to report syncs as done without making the data durable.",
+            "The disk[|s] of @ start[s] to fake syncs: a sync reports success, but the data is not durable.",
         ),
         ("disk is honest", "Syncs on the disk[|s] of @ work normally again."),
         ("disk: a bit of a record is flipped", "A bit flips in a record on the disk[|s] of @."),
@@ -74,7 +75,10 @@ FAULTS = Sentences(
         ("disk is well again", "The disk[|s] of @ work[s] normally again."),
         ("disk wiped", "The disk[|s] of @ [is|are] wiped."),
         # The network
-        ("partitioned: {n1 n2}", "The network partition has no effect, because it has only one side ({n1 n2})."),
+        (
+            "partitioned: {n1 n2}",
+            "The network partition has no effect: all the nodes that it names ({n1 n2}) are on the same side.",
+        ),
         ("partitioned: {n1 n2} | {n3 n4}", "The network is partitioned: one side has {n1 n2}, the other {n3 n4}."),
         (
             "partitioned: {n1 n2} | {n3 n4} | {n6 n7}",
@@ -82,12 +86,12 @@ FAULTS = Sentences(
         ),
         (
             "partitioned: {n1,n2} | {n3,n4} | {n6,n7} | {n8,n9}",
-            "The network is partitioned into more than three groups: {n1,n2} | {n3,n4} | {n6,n7} | {n8,n9}.",
+            "The network is partitioned into these groups: {n1,n2} | {n3,n4} | {n6,n7} | {n8,n9}.",
         ),
         ("every link is healed", "All links are healed."),
         ("mute: it hears, and nothing that it sends arrives", "@ can receive messages but no longer send any."),
         ("deaf: it sends, and nothing arrives", "@ can send messages but no longer receive any."),
-        ("{n1 ⇄ n2} cut", "Traffic {n1 ⇄ n2} is cut off."),
+        ("{n1 ⇄ n2} cut", "Traffic is cut off {n1 ⇄ n2}."),
         ("{n1 ⇄ n2} healed", "Traffic {n1 ⇄ n2} flows normally again."),
         ("{n1 ⇄ n2} takes {20 ms}", "Traffic {n1 ⇄ n2} now has a latency of {20 ms}."),
         ("{n1 ⇄ n2} takes its usual time", "Traffic {n1 ⇄ n2} has its usual latency again."),
@@ -111,14 +115,14 @@ FAULTS = Sentences(
     ),
     phrases=(
         ("{n1} ⇄ {n2}", "between {n1} and {n2}", "{} cut"),
-        ("{n1} ⇄ {n2 n3}", "between {n1} and the nodes {n2 n3}", "{} cut"),
+        ("{n1} ⇄ {n2 n3}", "between {n1} and each of {n2 n3}", "{} cut"),
         ("{n1 n2} → {n3 n4}", "from {n1 n2} to {n3 n4}", "{} cut"),
-        ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2} as well as {n3 → n4}", "{} cut"),
+        ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2}, and also {n3 → n4}", "{} cut"),
         ("{n1} killed", "{n1} will be killed", "when it sends AppendEntries: {}"),
         ("{n1} restarted", "{n1} will restart", "when it sends AppendEntries: {}"),
         ("{n1} process paused", "{n1} will be paused", "when it sends AppendEntries: {}"),
         ("{n1} lost power: what was not synced is gone", "{n1} will lose power", "when it sends AppendEntries: {}"),
-        ("{n1 ⇄ n2} cut", "traffic {n1 ⇄ n2} will be cut off", "when it sends AppendEntries: {}"),
+        ("{n1 ⇄ n2} cut", "traffic will be cut off {n1 ⇄ n2}", "when it sends AppendEntries: {}"),
         ("{n1 killed}, {n2 killed}", "{n1 killed}, and {n2 killed}", "when it sends AppendEntries: {}"),
         ("reading the disk failed", "a disk read failed", "crashed itself: {}"),
         (

@@ -8,7 +8,8 @@ BALANCER = Sentences(
     title="balancer",
     terms=(
         "A load balancer passes each request to one of its workers, and probes the workers to see which are healthy. "
-        "A request is named by its key, such as k1. The retry budget limits how many retries a balancer may send."
+        "A request is named by its key, such as k1, and waits in a worker's queue as a job. The retry budget limits "
+        "how many retries a balancer may send."
     ),
     events=(
         (
@@ -26,20 +27,20 @@ BALANCER = Sentences(
         ),
         (
             "sheds {k1}: it has {8 jobs} already",
-            "@ reject[s] the request for {k1}: [it is|they are] already overloaded, with {8 jobs}.",
+            "Worker[|s] @ reject[s] the request for {k1}: [its queue is|their queues are] full ({8 jobs}).",
         ),
         ("now sends jobs to {n2, n3}", "@ now use[s] {n2, n3} as [its|their] worker(s)."),
         (
             "keeps its pool: {c1} has sent a newer one than {n2, n3}",
-            "@ ignore[s] {c1}'s command to use {n2, n3} as the worker(s): {c1} has already sent a newer command.",
+            "@ ignore[s] an outdated command from {c1} to use {n2, n3} as worker(s): a newer one arrived first.",
         ),
         (
             "takes {n2} out of rotation: it has missed {3 probes}",
-            "@ take[s] {n2} out of rotation: {n2} has missed {3 probes}.",
+            "@ stop[s] sending requests to {n2}, which has missed {3 probes}.",
         ),
         (
             "takes {n2} back into rotation: it has answered a probe",
-            "@ put[s] {n2} back into rotation: {n2} has answered a probe.",
+            "@ resume[s] sending requests to {n2}, which has answered a probe.",
         ),
     ),
     client_events=(

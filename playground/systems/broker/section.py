@@ -121,12 +121,12 @@ def _lines(facts: BrokerFacts, names: tuple[str, ...], now: int) -> tuple[str, .
 
 
 def _topic_in_brief(topic: TopicFacts) -> str:
-    offline = f", and {counted(topic.offline, 'partition')} ended up offline" if topic.offline else ""
+    offline = f", {topic.offline:,} offline" if topic.offline else ""
     changes = counted(topic.leader_changes, "leader change") if topic.leader_changes else "no leader change"
     return (
-        f'the topic "{topic.topic}" ends with {counted(topic.records, "record")}, and {topic.acknowledged:,} '
-        f"{'was' if topic.acknowledged == 1 else 'were'} acknowledged to producers; it has "
-        f"{counted(topic.partitions, 'partition')} and had {changes}{offline}"
+        f"{counted(topic.acknowledged, 'record')} {'was' if topic.acknowledged == 1 else 'were'} acknowledged, and "
+        f'the topic "{topic.topic}" holds {counted(topic.records, "record")} at the end '
+        f"({counted(topic.partitions, 'partition')}{offline}, {changes})"
     )
 
 

@@ -27,7 +27,7 @@ BROKER = Sentences(
             "admits {n4}, which is new in the cluster, as a learner of the metadata",
             "Controller[|s] @ start[s] to replicate the metadata log to the new broker {n4}.",
         ),
-        ("registers {n2}, life {3}", "Controller[|s] @ register[s] broker {n2}, which has booted {3} time(s)."),
+        ("registers {n2}, life {3}", "Controller[|s] @ register[s] broker {n2} (boot number {3} of that broker)."),
         (
             "fences {n2}: no heartbeat for a session timeout",
             "Controller[|s] @ fence[s] broker {n2}, which sent no heartbeat within the session timeout.",
@@ -47,12 +47,12 @@ BROKER = Sentences(
         ),
         (
             "{orders-0}: nobody leads instead of {n1}",
-            "Controller[|s] @ mark[s] {orders-0} offline: no replica can replace its leader {n1}.",
+            "Controller[|s] @ mark[s] {orders-0} offline: no replica can take over from the leader {n1}.",
         ),
         (
             "{orders-0}: elects {n2}, an eligible leader that has every committed record",
-            "Controller[|s] @ elect[s] {n2} as the leader of {orders-0}: {n2} is an eligible leader replica (ELR), so "
-            "it has every committed record.",
+            "Controller[|s] @ elect[s] {n2} to lead {orders-0}. As an eligible leader replica (ELR), {n2} has every "
+            "committed record.",
         ),
         (
             "{orders-0}: elects {n2}, its last known leader",
@@ -70,7 +70,7 @@ BROKER = Sentences(
         ("deletes {orders}", "Controller[|s] @ delete[s] the topic {orders}."),
         (
             "moves {orders-0} from {n1 n2} to {n3 n4}",
-            "Controller[|s] @ start[s] to reassign {orders-0} from {n1 n2} to {n3 n4}.",
+            "Controller[|s] @ start[s] to reassign {orders-0}: the replicas on {n1 n2} move to {n3 n4}.",
         ),
         ("cancels the move of {orders-0}", "Controller[|s] @ cancel[s] the reassignment of {orders-0}."),
         ("has moved {orders-0} to {n3 n4}", "Controller[|s] @ complete[s] the reassignment of {orders-0} to {n3 n4}."),
@@ -98,15 +98,15 @@ BROKER = Sentences(
         # Replicas
         (
             "leads {orders-0} in epoch {2}, from offset {40} on",
-            "@ become[s] the leader of {orders-0} in leader epoch {2}, which starts at offset {40}.",
+            "@ start[s] to lead {orders-0} at offset {40} (leader epoch {2}).",
         ),
         (
             "no longer leads {orders-0}: {n2} does, in epoch {2}",
-            "@ stop[s] leading {orders-0}: {n2} leads it in leader epoch {2}.",
+            "@ stop[s] leading {orders-0}, because {n2} has taken over (leader epoch {2}).",
         ),
         (
             "no longer leads {orders-0}: nobody does, in epoch {2}",
-            "@ stop[s] leading {orders-0}, which has no leader in leader epoch {2}.",
+            "@ stop[s] leading {orders-0}, which is now offline (leader epoch {2}).",
         ),
         (
             "{n2} has caught up with {orders-0}: back in sync",
@@ -123,12 +123,12 @@ BROKER = Sentences(
         ),
         (
             "truncates {orders-0} from {45} to {40}: {it trusts only its high watermark}",
-            "@ truncate[s] {orders-0} to end at offset {40} instead of {45}: {it trusts only its high watermark}.",
+            "@ truncate[s] {orders-0} from offset {45} back to {40}: {it trusts only its high watermark}.",
         ),
         (
             "truncates {orders-0} from {45} to {40}, below its high watermark!: {the leader's epoch 2 ends at 40}",
-            "@ truncate[s] {orders-0} below the high watermark, to end at offset {40} instead of {45}: "
-            "{the leader's epoch 2 ends at 40}.",
+            "@ truncate[s] {orders-0} from offset {45} back to {40}: {the leader's epoch 2 ends at 40}. This removes "
+            "records below the high watermark.",
         ),
         (
             "restarts {orders-0} at offset {40}: {the leader's log begins at 40}",
@@ -146,11 +146,11 @@ BROKER = Sentences(
         ),
         (
             "{orders-0} already has this batch of producer {7}, at offset {40}",
-            "@ skip[s] a duplicate batch from producer {7}: {orders-0} already has it at offset {40}.",
+            "@ skip[s] a duplicate batch from producer {7}: the batch is already in {orders-0} at offset {40}.",
         ),
         (
             "drops the last batch of {orders-0}, which is torn",
-            "@ discard[s] the last batch of {orders-0}, which was only partly written.",
+            "@ discard[s] a partly written batch at the end of {orders-0}.",
         ),
         (
             "deletes the records of {orders-0} before offset {40}",
@@ -190,8 +190,8 @@ BROKER = Sentences(
         ),
         (
             "group {billing}: {host-a} is back as {c1-2}, its old member id is fenced",
-            'Coordinator[|s] @ readmit[s] the static member "{host-a}" to group {billing} under the new member id '
-            "{c1-2}, and fence[s] its old id.",
+            'Coordinator[|s] @ readmit[s] the static member "{host-a}" to group {billing}. The member\'s old id is '
+            "fenced, and its new id is {c1-2}.",
         ),
         ("group {billing} is empty", "Coordinator[|s] @ mark[s] group {billing} as empty."),
         (
@@ -246,7 +246,7 @@ BROKER = Sentences(
         (
             "refuses {c1}, producer {7} epoch {1} of {app}: "
             "{a newer producer with the same transactional.id has taken over}",
-            'Coordinator[|s] @ reject[s] a request from {c1} (transactional id "{app}", producer {7}, epoch {1}): '
+            'Coordinator[|s] @ reject[s] a request from {c1} (transactional id "{app}"): '
             "{a newer producer with the same transactional.id has taken over}.",
         ),
     ),
@@ -271,7 +271,7 @@ BROKER = Sentences(
         ),
         (
             "aborted transaction of {2} records failed: {the coordinator did not answer in time}",
-            "@ meant to abort a transaction of {2} record(s), but get[s] an error: "
+            "@ [tries|try] to abort a transaction of {2} record(s). The abort fails: "
             "{the coordinator did not answer in time}.",
         ),
         (
@@ -291,7 +291,10 @@ BROKER = Sentences(
             "begins a new epoch: the old one has a gap in its sequences",
             "@ bump[s] [its|their] producer epoch after a gap in the sequence numbers.",
         ),
-        ("gives up {orders-0 orders-1}", "@ give[s] up {orders-0 orders-1} because the group is rebalancing."),
+        (
+            "gives up {orders-0 orders-1}",
+            "@ give[s] up {orders-0 orders-1}, because [its|their] consumer group is rebalancing.",
+        ),
         (
             "is no longer a member of {billing}: {the group has no such member}",
             "@ [has|have] lost [its|their] membership in group {billing}: {the group has no such member}.",
@@ -334,12 +337,12 @@ BROKER = Sentences(
         ),
         (
             "the leader's epoch {2} ends at {40}",
-            "leader epoch {2} ends at offset {40} in the leader's log",
+            "on the leader, epoch {2} ends at offset {40}",
             "truncates orders-0 from 45 to 40: {}",
         ),
         (
             "the leader says that epoch {2} ends at {40}",
-            "the leader reports that leader epoch {2} ends at offset {40}",
+            "on the leader, epoch {2} ends at offset {40}",
             "truncates orders-0 from 45 to 40: {}",
         ),
         (

@@ -9,17 +9,16 @@ KEEPER = Sentences(
     title="keeper",
     terms=(
         "A coordination service like ZooKeeper, which replicates with the Zab protocol. A znode is a node in its tree "
-        "of data. A zxid is the id of a transaction, written as epoch_counter in hexadecimal. A tick is the servers' "
-        "unit of time. DIFF, TRUNC, SNAP and UPTODATE are the messages with which a leader brings a follower up to "
-        "date."
+        "of data. A zxid is the id of a transaction, written in hexadecimal: 0x1_0000000c is transaction 12 of epoch "
+        "1. An epoch is like a Raft term. A tick is the servers' unit of time. DIFF, TRUNC, SNAP and UPTODATE are the "
+        "messages with which a leader brings a follower up to date."
     ),
     shared=(GATEWAYS,),
     events=(
         # Election and discovery
         (
             "votes for {n3} in round {2}: its history ends at {0x1_0000000c}, epoch {1}",
-            "@ vote[s] for {n3} in election round {2}: {n3} is in epoch {1} and has the transactions up to zxid "
-            "{0x1_0000000c}.",
+            "@ vote[s] for {n3} in election round {2}. That candidate's log ends at zxid {0x1_0000000c} (epoch {1}).",
         ),
         (
             "is elected in round {2}: asks a quorum for its epochs",
@@ -29,8 +28,7 @@ KEEPER = Sentences(
         ("proposes epoch {2}", "@ propose[s] epoch {2}."),
         (
             "a quorum has promised epoch {2}: it begins with the history up to {0x1_0000000c}",
-            "A quorum accepts epoch {2}, which @ proposed. The epoch inherits the transactions up to zxid "
-            "{0x1_0000000c}.",
+            "A quorum accepts @'s epoch {2}, which starts from the log up to zxid {0x1_0000000c}.",
         ),
         (
             "is established: epoch {2} begins, committed up to {0x1_0000000c}",
@@ -46,17 +44,17 @@ KEEPER = Sentences(
         ),
         (
             "sends {n2} a DIFF after {0x1_0000000c}: 0 transactions",
-            "@ send[s] {n2} an empty DIFF: there are no transactions after zxid {0x1_0000000c}.",
+            "@ send[s] {n2} an empty DIFF: {n2} already has everything, up to zxid {0x1_0000000c}.",
         ),
         (
             "{n2} is at {0x1_0000000f}, which is not in our history: TRUNC to {0x1_0000000c}",
-            "@ tell[s] {n2} to truncate its log to zxid {0x1_0000000c} (TRUNC): {n2} has zxid {0x1_0000000f}, which "
-            "the leader lacks.",
+            "@ tell[s] {n2} to drop the transactions after zxid {0x1_0000000c} (TRUNC), because they are not in @'s "
+            "own log.",
         ),
         (
             "{n2} is at {0x1_00000003}, our log begins after {0x1_00000009}: SNAP at {0x1_0000000c}",
-            "@ send[s] {n2} a snapshot at zxid {0x1_0000000c} (SNAP): {n2}'s log ends at {0x1_00000003}, and the "
-            "leader's log only starts after {0x1_00000009}.",
+            "@ send[s] {n2} a snapshot at zxid {0x1_0000000c} (SNAP), because {n2} is too far behind to catch up from "
+            "the log.",
         ),
         (
             "truncates its log after {0x1_0000000c}: the rest is not in the leader's history",
@@ -67,7 +65,7 @@ KEEPER = Sentences(
             "installs the leader's snapshot at {0x1_0000000c}",
             "@ install[s] the leader's snapshot at zxid {0x1_0000000c}.",
         ),
-        ("{n2} is synchronised: UPTODATE", "@ allow[s] {n2} to serve clients, now that {n2} is up to date (UPTODATE)."),
+        ("{n2} is synchronised: UPTODATE", "@ tell[s] {n2}, which has caught up, to start serving clients (UPTODATE)."),
         (
             "is synchronised with {n3}, committed up to {0x1_0000000c}",
             "@ [is|are] in sync with {n3} and [has|have] committed everything up to zxid {0x1_0000000c}.",
@@ -83,17 +81,16 @@ KEEPER = Sentences(
         # Sessions
         (
             "refuses {c1}: {n1} has applied {0x1_00000009}, and the client has seen {0x1_0000000c}",
-            "@ refuse[s] {c1}'s connection: {c1} has seen zxid {0x1_0000000c}, but the server is still at "
-            "{0x1_00000009}.",
+            "@ refuse[s] {c1}'s connection: the client has seen newer data (zxid {0x1_0000000c}) than this server has.",
         ),
         (
             "the session {0x7} has moved from {n1} to {n2}",
             "@ record[s] that session {0x7} has moved from {n1} to {n2}.",
         ),
-        ("the session {0x7} of {c1} has expired", "@ end[s] session {0x7} of {c1}, which has expired."),
+        ("the session {0x7} of {c1} has expired", "@ end[s] {c1}'s expired session {0x7}."),
         (
             "removes {/locks}, which is no longer used",
-            "@ delete[s] the znode {/locks} automatically: it is an empty container, or its TTL has expired.",
+            "@ delete[s] the unused znode {/locks} (an empty container, or a znode whose TTL has expired).",
         ),
         (
             "shuts down: closes its connections, so that nobody has to wait for it",
@@ -125,8 +122,8 @@ KEEPER = Sentences(
         ),
         (
             "has {/lock}: its znode {lock-0000000003} is {the lowest}, token {0x10000000c}",
-            "@ acquire[s] the lock {/lock} with fencing token {0x10000000c}: [its|their] znode {lock-0000000003} is "
-            "{the lowest} in the sequence.",
+            "@ acquire[s] the lock {/lock}, because [its|their] znode {lock-0000000003} is {the lowest} in the "
+            "sequence. The fencing token is {0x10000000c}.",
         ),
         (
             "loses the {lock} {/lock} with its session",
@@ -151,12 +148,12 @@ KEEPER = Sentences(
         ("it does not answer", "that server does not answer", "has lost n1: {}"),
         (
             "it is read-only, and {n2} has a quorum",
-            "that server is read-only, while {n2} has a quorum",
+            "that server is read-only, and {n2} can take writes",
             "has lost n1: {}",
         ),
         ("it was asked to connect elsewhere", "a command told the client to reconnect", "has lost n1: {}"),
         ("{n1} says quorum", "{n1} has no quorum", "has lost n1: {}"),
-        ("{n1} says quorum is back", "{n1} has a quorum again and leaves read-only mode", "has lost n1: {}"),
+        ("{n1} says quorum is back", "that server has a quorum again and leaves read-only mode", "has lost n1: {}"),
         ("{n1} says it shuts down", "{n1} is shutting down", "has lost n1: {}"),
         ("{n1} says moved", "the session has moved to another server", "has lost n1: {}"),
         ("{n1} does not know the connection", "{n1} has reset the connection", "has lost n1: {}"),
@@ -182,12 +179,12 @@ KEEPER = Sentences(
         ),
         (
             "its epoch {2} is older than {3}, which is accepted",
-            "that leader proposes epoch {2}, but @ [has|have] already accepted epoch {3}",
+            "that leader's epoch {2} is outdated, since epoch {3} has already been accepted",
             "leaves n3: {}",
         ),
         (
             "it cannot truncate its log to {0x1_0000000c} and needs a snapshot",
-            "@ cannot truncate [its log|their logs] to zxid {0x1_0000000c} and need[s] a snapshot",
+            "@ need[s] a snapshot, being unable to truncate [its log|their logs] to zxid {0x1_0000000c}",
             "leaves n3: {}",
         ),
     ),

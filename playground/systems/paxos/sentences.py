@@ -10,7 +10,8 @@ PAXOS = Sentences(
     terms=(
         "Multi-Paxos. A ballot is like a Raft term, and is written as round.proposer: 2.n1 is round 2, started by n1. "
         "A slot is a position in the log, and an acceptor is a voting server. An acceptor that promises a ballot "
-        "rejects all lower ones. A value is chosen (committed) once a quorum has accepted it."
+        "rejects all lower ones. A value is chosen (committed) once a quorum has accepted it. A new configuration (a "
+        "new set of acceptors) takes effect some slots after the one in which it is chosen."
     ),
     shared=(REPLICATED,),
     events=(
@@ -21,8 +22,8 @@ PAXOS = Sentences(
         ),
         (
             "hears no leader, and is no acceptor: asks whether that is still so",
-            "@ hear[s] from no leader and [is not an acceptor|are not acceptors], so [it asks|they ask] the others "
-            "whether the configuration has changed.",
+            "@ time[s] out waiting for a leader. Only acceptors can lead, so [it asks|they ask] whether "
+            "[it has become one|they have become acceptors].",
         ),
         (
             "advises {n2} to make no new ballot: it hears {n1}",
@@ -30,11 +31,11 @@ PAXOS = Sentences(
         ),
         (
             "advises {n2} to make no new ballot: it hears a leader",
-            "@ tell[s] {n2} not to start a ballot: a leader may still be active.",
+            "@ tell[s] {n2} not to start a ballot: the current leader may still be active.",
         ),
         (
             "advises {n2} to make no new ballot: it has just promised {2.n1}",
-            "@ tell[s] {n2} not to start a ballot: ballot {2.n1} has only just started.",
+            "@ tell[s] {n2} not to start a ballot: another one ({2.n1}) has only just started.",
         ),
         (
             "prepares ballot {2.n5} for all slots from {12} on",
@@ -46,11 +47,12 @@ PAXOS = Sentences(
         ),
         (
             "refuses to prepare {2.n1}: it has promised {3.n2}",
-            "@ refuse[s] to promise ballot {2.n1}, having already promised ballot {3.n2}.",
+            "@ refuse[s] to promise ballot {2.n1}, having already promised the higher ballot {3.n2}.",
         ),
         (
             "ignores {n1}'s ballot {2.n1}: it was wiped, and knows nothing of these slots",
-            "@ ignore[s] {n1}'s ballot {2.n1}: a disk wipe has erased the record of what @ accepted.",
+            "@ ignore[s] {n1}'s ballot {2.n1}: after a disk wipe, @ no longer know[s] which values [it|they] had "
+            "accepted.",
         ),
         (
             "ignores {n1}'s ballot {2.n1}: it has just heard {n2}",
@@ -63,7 +65,7 @@ PAXOS = Sentences(
         ("follows {n1} in ballot {2.n1}", "@ follow[s] {n1} in ballot {2.n1}."),
         (
             "stops leading in ballot {2.n5}: {n2 prepares 3.n2}",
-            "@ step[s] down as the leader of ballot {2.n5}: {n2 prepares 3.n2}.",
+            "@ stop[s] leading in ballot {2.n5}: {n2 prepares 3.n2}.",
         ),
         (
             "gives up in ballot {2.n5}: {too few have promised in time}",
@@ -81,15 +83,16 @@ PAXOS = Sentences(
         ),
         (
             "refuses {n1}'s ballot {2.n1}: it has promised {3.n2}",
-            "@ reject[s] {n1}'s ballot {2.n1}, having already promised ballot {3.n2}.",
+            "@ refuse[s] to accept {n1}'s values in ballot {2.n1}, having already promised the higher ballot {3.n2}.",
         ),
         (
             "{n1} proposes in this server's own ballot {2.n5}: a disk was lost",
-            "@ find[s] that {n1} is using ballot {2.n5}, which belongs to @. Some server must have lost its disk.",
+            "@ see[s] {n1} use ballot {2.n5}, which {n1} had no right to start. Some server must have lost its disk.",
         ),
         (
             "{no-op} is chosen in slot {12}, not {Write}!",
-            '@ find[s] a conflict in slot {12}: "{Write}" is proposed, but "{no-op}" is already chosen.',
+            '@ find[s] a conflict in slot {12}: the value "{Write}" is proposed there, but the value "{no-op}" has '
+            "already been chosen.",
         ),
         (
             "slot {12} is chosen, and waits for slot {11}",
@@ -108,7 +111,7 @@ PAXOS = Sentences(
         ),
         (
             "boots: has promised -, has accepted up to slot {12}",
-            "@ boot[s], having accepted values up to slot {12} but promised no ballot.",
+            "@ boot[s] with accepted values up to slot {12}, and with no promise on record.",
         ),
         (
             "boots: has promised {2.n1}, has accepted up to slot {12}, and a snapshot up to {9}",
@@ -121,8 +124,7 @@ PAXOS = Sentences(
         ),
         (
             "sends {n2} the snapshot up to {12}: it needs slot {3}, the log begins at {9}",
-            "@ send[s] {n2} a snapshot up to slot {12}: {n2} needs slot {3}, but the log before slot {9} has been "
-            "discarded.",
+            "@ send[s] {n2} a snapshot up to slot {12}, because {n2} needs slot {3}, which is no longer in the log.",
         ),
         ("begins to receive {n1}'s snapshot up to slot {12}", "@ start[s] to receive {n1}'s snapshot up to slot {12}."),
         ("installs the snapshot up to slot {12}", "@ install[s] the snapshot up to slot {12}."),
@@ -141,7 +143,7 @@ PAXOS = Sentences(
         ),
         (
             "gives up making {n1 n2 n5} the acceptors: {n2 could not be reached}",
-            "@ give[s] up changing the members to {n1 n2 n5}: {n2 could not be reached}.",
+            "@ abandon[s] the change of members to {n1 n2 n5}, because {n2 could not be reached}.",
         ),
         (
             "proposes acceptors {n1 n2 n5} in slot {12}, to count from {20}",
@@ -192,13 +194,23 @@ PAXOS = Sentences(
         ),
         (
             "{n3 n4} could not be reached, or did not catch up",
-            "{n3 n4} could not be reached or did not catch up",
+            "{n3 n4} did not catch up or could not be reached",
             "gives up making n3 n4 n5 the acceptors: {}",
         ),
         (
             "{n1 n2} could not be reached, and {1} of {3} acceptors is not a quorum",
-            "{n1 n2} could not be reached, which leaves only {1} of {3} acceptors",
+            "{n1 n2} could not be reached. That leaves only {1} of {3} acceptors",
             "gives up making n1 n2 n5 the acceptors: {}",
+        ),
+        (
+            "a phase 1 quorum of {3} is impossible with {2} acceptors",
+            "a leader is configured to need {3} promises, but there would be only {2} acceptor(s)",
+            "refuses to make n1 n2 the acceptors: {}",
+        ),
+        (
+            "a phase 2 quorum of {3} is impossible with {2} acceptors",
+            "a value is configured to need {3} votes, but there would be only {2} acceptor(s)",
+            "refuses to make n1 n2 the acceptors: {}",
         ),
     ),
 )

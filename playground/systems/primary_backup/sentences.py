@@ -7,7 +7,10 @@ from playground.systems.replicated.sentences import REPLICATED
 
 PRIMARY_BACKUP = Sentences(
     title="primary_backup",
-    terms=("One primary copies each write to its backups, without any majority. Each takeover starts a new epoch."),
+    terms=(
+        "One primary copies each write to its backups. There is no voting: a backup takes over when the primary goes "
+        "silent. Each takeover starts a new epoch."
+    ),
     shared=(REPLICATED,),
     events=(
         (
@@ -24,7 +27,7 @@ PRIMARY_BACKUP = Sentences(
         ),
         (
             "gives way to {n1}, the primary of epoch {2}, and drops whatever {n2} does not have",
-            "@ find[s] that {n1} is the primary of epoch {2}, and discard[s] all writes that {n1} lacks.",
+            "@ find[s] that {n1} is the primary of epoch {2}, and keep[s] only the writes that {n1} has too.",
         ),
     ),
 )

@@ -10,7 +10,7 @@ from algorithms import kv
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
-from playground.io.wording import difference
+from playground.io.wording import disagreement
 from playground.systems.replicated.views import log_states
 
 SAME_STORE = "same-store"
@@ -40,8 +40,7 @@ class Agreement:
             first, store = self._first.setdefault(applied, (name, ours))
             self._compared += first != name
             if store != ours:
-                key, had, has = difference(store, ours)
-                sentence = f"after applying entry {applied}, the key {key} held {had} on {first}, but {has} on {name}"
+                sentence = f"after applying entry {applied}, {disagreement(first, store, name, ours)}"
                 self._findings.add(SAME_STORE, sentence, (first, name), at=world.now)
 
     def result(self) -> CheckResult:

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 from algorithms.machine import Received, Record, SetTimer, TimerFired
 from algorithms.replicated.view import LogView
+from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.session.language import write_duration
+from playground.io.wording import listed
 from playground.session.plugin.system import Section
 from playground.systems.replicated.views import log_states
 
@@ -65,11 +66,10 @@ class Vacancies:
     def lines(self) -> tuple[str, ...]:
         """Lines for the report; empty if there was always a leader soon."""
         longest = self.longest
-        lasted = longest.ended - longest.began
-        if lasted < LONG:
+        if longest.ended - longest.began < LONG:
             return ()
         why = longest.why or "no candidate won an election"
-        return (f"there was no leader for {write_duration(lasted)} from {write_duration(longest.began)} on: {why}",)
+        return (f"there was no leader from {longest.began / SECOND:.3f} s to {longest.ended / SECOND:.3f} s: {why}",)
 
     def section(self) -> Section | None:
         """A section with these lines and their facts, for a service that has nothing else to report."""
@@ -91,8 +91,8 @@ def why_nobody_leads(world: World, service: str, candidate: str) -> str:
     for voters, needed in view.electorates:
         missing = [name for name in voters if name != candidate and not _is_reached(world, candidate, name)]
         if len(voters) - len(missing) < needed:
-            gone = ", ".join(f"{name} is {_what_is_wrong(world, name)}" for name in missing)
-            return f"{gone}, and {needed} of the voters {' '.join(voters)} are needed"
+            gone = listed([f"{name} is {_what_is_wrong(world, name)}" for name in missing])
+            return f"{gone}, but an election needs {needed} of the voters ({', '.join(voters)})"
     return ""
 
 

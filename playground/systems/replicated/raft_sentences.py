@@ -10,7 +10,8 @@ RAFT = Sentences(
     terms=(
         "Raft, as in etcd. A voter is a member that counts towards a majority, and a learner only receives the log. A "
         "pre-vote asks whether a server could win an election, before it raises its term. In joint consensus, a "
-        "decision needs a majority of both the old and the new voters."
+        "decision needs a majority of both the old and the new voters. A configuration is the list of voters and "
+        "learners: the leader appends it to the log, and the followers adopt it."
     ),
     shared=(REPLICATED,),
     events=(
@@ -21,7 +22,7 @@ RAFT = Sentences(
         ),
         (
             "hears no leader, but has no vote: waits",
-            "@ hear[s] from no leader, but cannot start an election: [it is not a voter|they are not voters].",
+            "@ time[s] out waiting for a leader, but keep[s] waiting: only voters can start an election.",
         ),
         ("candidate of term {2}, votes for itself", "@ start[s] an election for term {2}."),
         ("votes for {n3} in term {2}", "@ vote[s] for {n3} in term {2}."),
@@ -39,7 +40,7 @@ RAFT = Sentences(
         ),
         (
             "ignores {n3}'s campaign for term {2}: it has just heard a leader",
-            "@ ignore[s] {n3}'s vote request for term {2}, because a leader may still be active.",
+            "@ ignore[s] {n3}'s vote request for term {2}, because the current leader may still be active.",
         ),
         (
             "ignores {n3}'s campaign for term {2}: it has just heard itself",
@@ -47,8 +48,7 @@ RAFT = Sentences(
         ),
         (
             "wins term {8} with {3} of {5} and {4} of {7} votes",
-            "@ win[s] the election for term {8} with votes from {3} of the {5} old voters and {4} of the {7} new "
-            "voters.",
+            "@ win[s] the election for term {8}, backed by {3} of {5} old voters and {4} of {7} new voters.",
         ),
         ("wins term {2} with {3 of 5} votes", "@ win[s] the election for term {2} with {3 of 5} votes."),
         ("follows {n1} in term {2}", "@ follow[s] {n1} in term {2}."),
@@ -81,12 +81,12 @@ RAFT = Sentences(
         ),
         (
             "refuses {n1}'s entries after index {12} of term {2}: its own log has term {1} there",
-            "@ reject[s] {n1}'s entries after index {12}: the entry at that index has term {1} on @, but term {2} on "
-            "{n1}.",
+            "@ reject[s] {n1}'s entries after index {12}: the logs disagree on the term at that index ({1} on the "
+            "follower, {2} on the leader).",
         ),
         (
             "{n2}'s log does not agree at {12}: goes back to {9}",
-            "{n2} has no matching entry at index {12}, so @ resend[s] the log from index {9}.",
+            "@ find[s] that {n2}'s log does not match [its|their] own, and resend[s] the entries from index {9} on.",
         ),
         (
             "truncates its log from index {12} on: {n1} has other entries there",
@@ -108,8 +108,7 @@ RAFT = Sentences(
         ),
         (
             "sends {n2} the snapshot up to {12}: it needs entry {3}, the log begins at {9}",
-            "@ send[s] {n2} a snapshot up to index {12}: {n2} needs entry {3}, but the log before index {9} has been "
-            "discarded.",
+            "@ send[s] {n2} a snapshot up to index {12}, because {n2} needs entry {3}, which is no longer in the log.",
         ),
         (
             "begins to receive {n1}'s snapshot up to index {12}",
@@ -143,8 +142,8 @@ RAFT = Sentences(
         (
             "appends the configuration {n1 n2 n5} and {n2 n3 n5} together, with {n4 n7} learning; it is in effect "
             "from now on",
-            "@ enter[s] joint consensus: the old voters are {n1 n2 n5}, and the new voters are {n2 n3 n5}, with "
-            "{n4 n7} as learner(s).",
+            "@ enter[s] joint consensus: the old voters are {n1 n2 n5}, and the new voters are {n2 n3 n5}. The "
+            "cluster also has {n4 n7} as learner(s).",
         ),
         ("the configuration is now {n1 n2 n5}", "@ adopt[s] a new configuration: the voters are {n1 n2 n5}."),
         (
@@ -157,8 +156,8 @@ RAFT = Sentences(
         ),
         (
             "the configuration is now {n1 n2 n5} and {n2 n3 n5} together, with {n4 n7} learning",
-            "@ adopt[s] a joint configuration: the old voters are {n1 n2 n5}, and the new voters are {n2 n3 n5}, with "
-            "{n4 n7} as learner(s).",
+            "@ adopt[s] a joint configuration: the old voters are {n1 n2 n5}, and the new voters are {n2 n3 n5}. The "
+            "cluster also has {n4 n7} as learner(s).",
         ),
         (
             "does not make {n1 n2 n5} the voters yet: {another change is under way}",
@@ -171,7 +170,7 @@ RAFT = Sentences(
         ("{n4} has caught up, up to index {12}", "@ see[s] that the new member {n4} has caught up to index {12}."),
         (
             "gives up making {n1 n2 n5} the voters: {n2 could not be reached}",
-            "@ give[s] up changing the members to {n1 n2 n5}: {n2 could not be reached}.",
+            "@ abandon[s] the change of members to {n1 n2 n5}, because {n2 could not be reached}.",
         ),
         (
             "the leader that wanted {n3 n4} as voters is gone: they stop learning",
@@ -189,20 +188,24 @@ RAFT = Sentences(
         ),
     ),
     phrases=(
-        ("it has voted for {n1}", "@ [has|have] already voted for {n1}", "refuses n3 its vote in term 3: {}"),
+        (
+            "it has voted for {n1}",
+            "[its vote has|their votes have] already gone to {n1}",
+            "refuses n3 its vote in term 3: {}",
+        ),
         (
             "its log ends in term {1}, ours in {2}",
-            "the candidate's log ends in term {1}, but the voter's ends in term {2}",
+            "the candidate's log is outdated (its last term is {1}, not {2})",
             "refuses n3 its vote in term 3: {}",
         ),
         (
             "its log ends at index {9}, ours at {12}",
-            "the candidate's log ends at index {9}, but the voter's ends at index {12}",
+            "the candidate's log is too short (it ends at index {9}, not {12})",
             "refuses n3 its vote in term 3: {}",
         ),
         (
             "its log ends at index {9}, before the members changed",
-            "the candidate's log ends at index {9}, so it lacks the latest membership change",
+            "the candidate's log ends at index {9}, before the latest membership change",
             "refuses n3 its vote in term 3: {}",
         ),
         (
@@ -211,7 +214,7 @@ RAFT = Sentences(
             "steps down: it has heard only {} for an election timeout",
         ),
         ("{n1} leads", "{n1} is still the leader", "would not vote for n3 in term 2: {}"),
-        ("a leader leads", "a leader may still be active", "would not vote for n3 in term 2: {}"),
+        ("a leader leads", "the current leader may still be active", "would not vote for n3 in term 2: {}"),
         ("{n1} is in term {3}, we are in {2}", "{n1} is in the newer term {3}", "steps down: {}"),
         (
             "it has heard only {2 of 5} for an election timeout",
@@ -226,7 +229,7 @@ RAFT = Sentences(
         ("the voters are being forced", "an operator is forcing a new configuration", "steps down: {}"),
         (
             "{n1 n2} could not be reached, and {1} of {3} voters is not a majority",
-            "{n1 n2} could not be reached, which leaves only {1} of {3} voters",
+            "{n1 n2} could not be reached. That leaves only {1} of {3} voters",
             "gives up making n1 n2 n5 the voters: {}",
         ),
     ),

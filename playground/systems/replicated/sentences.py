@@ -38,7 +38,7 @@ REPLICATED = Sentences(
         ),
         (
             "{n2} has the whole log: tells it to campaign now",
-            "@ tell[s] {n2} to start an election now: {n2} has caught up with the log.",
+            "@ tell[s] {n2}, which now has the whole log, to start an election at once.",
         ),
         (
             "is to take over from {n1}: does not wait for its timer",
@@ -75,18 +75,17 @@ REPLICATED = Sentences(
         ),
         (
             "{get k1}: {n1} has expired the session, retries in a new one",
-            "@ [retries|retry] [its|their] {get k1} in a new session: {n1} has expired the old one.",
+            "@ [retries|retry] [its|their] {get k1} in a new session: {n1} says that the old session has expired.",
         ),
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; an earlier try may be the reason, retries "
             "later",
-            "@ will retry [its|their] {transfer n2}. {n1} refused it ({another change is under way}), but perhaps "
-            "only because an earlier attempt took effect.",
+            "@ will retry [its|their] {transfer n2}: {n1} answered that {another change is under way}. The cause may "
+            "be an earlier attempt by @.",
         ),
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; that will pass, retries in {50 ms}",
-            "@ wait[s] {50 ms} before retrying [its|their] {transfer n2}. {n1} refused it because "
-            "{another change is under way}.",
+            "@ will retry [its|their] {transfer n2} in {50 ms}: {n1} answered that {another change is under way}.",
         ),
         (
             "{transfer n2} failed: {n1}: {another change is under way}",

@@ -9,8 +9,9 @@ RING = Sentences(
     title="ring",
     terms=(
         "A store like Dynamo or Cassandra. Consistent hashing divides the keys into ranges, and several nodes own "
-        "each range. A hint is a write that a node keeps for an owner that does not answer. The nodes agree on each "
-        "membership change with Paxos, and each change starts a new ring epoch."
+        "each range. A hint is a write that a node keeps for an owner that does not answer. Anti-entropy is a "
+        "background repair that compares two nodes' data, and a tombstone marks a deleted key. The nodes agree on "
+        "each membership change with Paxos, and each change starts a new ring epoch."
     ),
     shared=(STORE,),
     events=(
@@ -24,16 +25,17 @@ RING = Sentences(
         ("repairs {k1} on {n1 n2}", "@ start[s] a read repair of {k1} on {n1 n2}."),
         (
             "does not answer for {k1}: a former owner may have a newer write",
-            "@ do[es] not answer a read of {k1}, because a previous owner of that key may have a newer write.",
+            "@ ignore[s] a read of {k1}: [it is|they are] still taking over that key, and the previous owner may have "
+            "a newer write.",
         ),
         # Hints and repair
         (
             "{n2} does not answer: {n3} keeps {k1} for it",
-            "{n2} does not answer, so @ ask[s] {n3} to store the write of {k1} as a hint for {n2}.",
+            "@ ask[s] {n3} to store the write of {k1} as a hint, because the owner {n2} does not answer.",
         ),
         (
             "keeps {k1} for {n2}, which does not answer",
-            "{n2} does not answer, so @ store[s] the write of {k1} as a hint for {n2}.",
+            "@ store[s] the write of {k1} as a hint, because the owner {n2} does not answer.",
         ),
         ("has delivered all hints for {n2}", "@ [has|have] delivered all [its|their] hints to {n2}."),
         (
@@ -42,7 +44,7 @@ RING = Sentences(
         ),
         (
             "has passed on {3 hints} for {n2}",
-            "Before leaving the ring, @ hand[s] {3 hints} for {n2} over to other nodes.",
+            "Before leaving the ring, @ ask[s] other nodes to keep [its|their] {3 hints} for {n2}.",
         ),
         ("repaired what it shares with {n2}", "@ finish[es] an anti-entropy repair with {n2}."),
         (
@@ -51,24 +53,24 @@ RING = Sentences(
         ),
         (
             "hands on {3 keys} that it does not own",
-            "@ find[s] {3 keys} that [it does|they do] not own, and send[s] the data to the owners.",
+            "@ find[s] {3 keys} belonging to other nodes, and send[s] the data to the owners.",
         ),
         (
             "erased {3} strays, which all homes have on disk now",
-            "@ delete[s] {3} keys that [it does|they do] not own, now that all owners have them on disk.",
+            "@ delete[s] {3} keys belonging to other nodes, now that all the owners have stored them.",
         ),
         (
             "erased 1 stray, which all homes have on disk now",
-            "@ delete[s] 1 key that [it does|they do] not own, now that all owners have it on disk.",
+            "@ delete[s] 1 key belonging to other nodes, now that all the owners have stored it.",
         ),
         # Failure detection
         (
             "suspects {n2}: it answers neither directly nor through others",
-            "@ suspect[s] {n2}, which answers neither direct nor indirect probes.",
+            "@ suspect[s] that {n2} is down: probes get no answer, even when sent through other nodes.",
         ),
         (
             "counts {n2} as dead: it has not refuted the suspicion",
-            "@ declare[s] {n2} dead: {n2} did not refute the suspicion in time.",
+            "@ declare[s] the suspect {n2} dead, after waiting in vain for a sign of life.",
         ),
         ("{n2} is alive again", "@ learn[s] that {n2} is alive again."),
         ("{n2} is alive after all", "@ no longer suspect[s] {n2}."),
@@ -84,11 +86,11 @@ RING = Sentences(
         ),
         (
             "proposes {n1}'s ring again, which may be chosen already",
-            "@ must finish the membership change that {n1} proposed, because a majority may already have accepted it.",
+            "@ must first finish {n1}'s membership change, which a majority may already have accepted.",
         ),
         (
             "is outbid: {n2} has promised {n1}'s round {3}",
-            "@ must retry a membership change: {n2} has promised {n1} a higher Paxos ballot (round {3}).",
+            "@ must retry a membership change: {n2} now backs a newer proposal from {n1} (Paxos round {3}).",
         ),
         ("takes over {3 ranges}", "@ take[s] over {3 ranges} of keys."),
         (
@@ -97,7 +99,7 @@ RING = Sentences(
         ),
         (
             "gives up on a range: none of its owners {n1 n2} can be reached",
-            "@ give[s] up copying a key range: none of its owners ({n1 n2}) can be reached.",
+            "@ give[s] up copying a key range, because the range's owners ({n1 n2}) cannot be reached.",
         ),
         (
             "has the writes of every former owner of its ranges",
@@ -126,6 +128,6 @@ RING = Sentences(
         ("weight {n4} {2}", "request to set the weight of {n4} to {2}", "{} failed: no answer from n1 in 3 tries"),
         ("file put {photo.jpg}", "upload of {photo.jpg}", "{} failed: no answer from n1 in 3 tries"),
         ("file get {photo.jpg}", "download of {photo.jpg}", "{} failed: no answer from n1 in 3 tries"),
-        ("the same members", "only the placement of keys changes", "epoch 2: {}; ranges move"),
+        ("the same members", "the same members share the keys differently", "epoch 2: {}; ranges move"),
     ),
 )

@@ -9,14 +9,13 @@ SYNOD = Sentences(
     terms=(
         "Single-decree Paxos: the servers agree on one value, such as red. A ballot is one attempt to get a value "
         "chosen, and is written as round.proposer: 2.n5 is round 2, started by n5. A server that promises a ballot "
-        "rejects all lower ones."
+        "rejects all lower ones. A value is chosen once a quorum of servers has accepted it."
     ),
     events=(
         ("begins ballot {2.n5}", "@ start[s] ballot {2.n5} and ask[s] for promises."),
         (
             "proposes {red} in {2.n5}: none of {n1, n2} has accepted anything",
-            "@ propose[s] {red} in ballot {2.n5}, since the servers that promised ({n1, n2}) have not accepted any "
-            "value.",
+            "@ [is|are] free to propose {red} in ballot {2.n5}: the replies from {n1, n2} report no earlier value.",
         ),
         (
             "proposes {red} in {2.n5}: {n1, n2} report that it was accepted in {1.n2}",
@@ -25,15 +24,15 @@ SYNOD = Sentences(
         ),
         (
             "refuses {n1}'s {2.n1}: it has promised {3.n2}",
-            "@ reject[s] {n1}'s ballot {2.n1}, having already promised ballot {3.n2}.",
+            "@ reject[s] {n1}'s ballot {2.n1}, having already promised the higher ballot {3.n2}.",
         ),
         (
             "{n3 refuses 2.n5}: {3.n2} has begun; waits before it tries a higher one",
-            "@ will wait and then try a ballot higher than {3.n2}, because {n3 refuses 2.n5}.",
+            "@ learn[s] that {n3 refuses 2.n5}, and will wait before trying a ballot above {3.n2}.",
         ),
         (
             "{n3 refuses 2.n5}: {3.n2} has begun; tries a higher one at once",
-            "@ immediately [tries|try] a ballot higher than {3.n2}, because {n3 refuses 2.n5}.",
+            "@ learn[s] that {n3 refuses 2.n5}, and at once [tries|try] a ballot above {3.n2}.",
         ),
         (
             "{red} is chosen: {n1, n2} have accepted {2.n1}",
@@ -41,7 +40,7 @@ SYNOD = Sentences(
         ),
         (
             "{red} was accepted, and no answer shows whether it is chosen: proposes it",
-            "@ propose[s] {red} again: it was accepted earlier, but no reply shows whether it is chosen.",
+            "@ propose[s] {red} again: some servers accepted {red} earlier, but @ cannot tell whether a quorum did.",
         ),
     ),
     client_events=(("{n1} has not answered; asks {n2}", "@ get[s] no answer from {n1} and [retries|retry] on {n2}."),),

@@ -9,11 +9,12 @@ from rich.console import Console
 
 from playground.checks.verdict import CheckResult, Finding
 from playground.cli.main import _main
+from playground.io.wording import disagreement
 from playground.runs.report import print_report
 from playground.runs.result import expected
 from playground.runs.summary import brief_lines, check_lines, next_command
 from playground.runs.titles import source_of
-from playground.session.events.notation import notation_in
+from playground.session.events.notation import Notations, notation_in
 from playground.session.recording import Intervention
 
 LOST = Finding("v1 is lost", 1_500_000, ("n1",), "n2 took over")
@@ -59,8 +60,12 @@ def test_a_run_without_faults_says_what_was_done_instead(story) -> None:
 def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     result = story("one-cut-five-reactions")
     assert len(lines(result)) <= 18
-    assert next(line for line in lines(result) if "p99" in line).split()[:2] == ["longest", "leaders"]
-    assert any(line.startswith("  notation: c4.22 is") for line in lines(result))
+    assert next(line for line in lines(result) if "p99" in line).split()[:3] == ["service", "longest", "outage"]
+    check, violation, cause, notation = lines(result)[2:6]
+    assert check.startswith("  ✓ fresh-reads (in the ring service): the expected violation was found.")
+    assert '"c4.22"' in violation
+    assert cause.startswith("    cause: ")
+    assert notation.startswith("    notation: c4.22 is")
     assert any("raft: linearizable" in line for line in lines(result, verbose=True))
 
 
@@ -68,8 +73,8 @@ def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     ("check", "fails", "may_fail", "first"),
     [
         (FAILED, (), (), "this check fails."),
-        (FAILED, ("x",), (), "this check fails as expected."),
-        (FAILED, (), ("x",), "this check fails, which the scenario allows."),
+        (FAILED, ("x",), (), "the expected violation was found."),
+        (FAILED, (), ("x",), "the scenario allows the violation that was found."),
         (CheckResult("x", "pass", "a: b"), ("x",), (), "this check passes, but the scenario expects it to fail"),
         (CheckResult("x", "unknown", "a: b"), ("x",), (), "this check is undecided: a: b"),
         (CheckResult("x", "unknown", "a: b"), (), ("x",), "this check is undecided: a: b"),
@@ -91,7 +96,7 @@ def test_a_failed_check_says_its_promise_then_the_violation_then_the_cause() -> 
 
 def test_the_cause_of_a_truncation_is_the_sentence_of_the_event_log(story) -> None:
     (check,) = (each for each in story("broker-hw-truncation").checks if each.name == "committed-stays")
-    assert check_lines(check)[-1].startswith("cause: n6 truncates orders-0 to end at offset 0 instead of 1")
+    assert check_lines(check)[-1].startswith("cause: n6 truncates orders-0 from offset 1 back to 0")
 
 
 def test_a_count_of_what_was_checked_is_not_taken_for_a_promise() -> None:
@@ -101,13 +106,15 @@ def test_a_count_of_what_was_checked_is_not_taken_for_a_promise() -> None:
 @pytest.mark.parametrize("name", ["one-cut-five-reactions", "raft-deposed-leader-read", "broker-acks-1-loss"])
 def test_the_promise_of_a_built_in_check_is_a_clause_without_counts(story, name: str) -> None:
     (check,) = (each for each in story(name).checks if each.holds is False)
-    assert re.fullmatch(r"this check fails as expected\. It verifies that [a-z][^;]+\.", check_lines(check)[0])
+    assert re.fullmatch(
+        r"the expected violation was found\. This check verifies that [a-z][^;]+\.", check_lines(check)[0]
+    )
 
 
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ('k2 = "c4.22"', ["c4.22 is a generated value, which client c4 wrote in its request number 22"]),
+        ('k2 = "c4.22"', ["c4.22 is the value that client c4 wrote in its request number 22"]),
         ("ballot 12.n3, then ballot 13.n1", ["ballot 12.n3 means round 12, started by n3"]),
         ("token 0x2_0000001a", ["the zxid 0x2_0000001a means transaction 26 of epoch 2"]),
         ("n1 wins.  [Raft 5.2, 5.4]", ["[Raft 5.2] cites section 5.2 of the Raft paper"]),
@@ -118,10 +125,33 @@ def test_a_notation_is_explained_once_by_its_first_example(text: str, said: list
     assert list(notation_in([text])) == said
 
 
+def test_a_notation_is_not_explained_again_further_down() -> None:
+    notations = Notations()
+    assert [len(notations.new_in([each])) for each in ("ballot 1.n1", "ballot 2.n2", "R=2, W=2, N=3")] == [1, 0, 1]
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "said"),
+    [
+        ("a b c ", "a c ", 'the value contains "b" on n1, but not on n2'),
+        ("a c ", "a b c ", 'the value contains "b" on n2, but not on n1'),
+        ("a b ", "a b b ", 'the value contains "b" more often on n2 than on n1'),
+        ("a b", "b a", 'n1 has "a b", but n2 has "b a"'),
+        ("red", "blue", 'n1 has "red", but n2 has "blue"'),
+        (1, None, "n1 has 1, but n2 has nothing"),
+    ],
+)
+def test_two_values_are_described_by_their_difference(one, other, said: str) -> None:
+    assert disagreement("n1", {"k": one}, "n2", {"k": other}) == f"n1 and n2 disagree on the key k: {said}"
+
+
 def test_many_faults_are_counted_by_kind(story) -> None:
     faults = (*(Intervention(at, f"kill n{at}") for at in range(20)), Intervention(30, "heal"))
     result = replace(story("raft-leader-crash"), faults=faults)
     assert brief_lines(result)[0] == "faults: 21 commands in total (20 `kill`, 1 `heal`)"
+    verbs = ("pause", "resume", "restart", "isolate", "mute", "deafen")
+    result = replace(result, faults=(*faults, *(Intervention(40, f"{verb} n1") for verb in verbs)))
+    assert brief_lines(result)[0].endswith(", 1 `isolate`, 2 of other kinds)")
 
 
 def test_a_failure_under_random_faults_is_shrunk_first(story) -> None:

@@ -73,8 +73,8 @@ def test_the_report_says_why_there_is_no_leader(service: str) -> None:
     three = f'[cluster]\nnodes = 3\nclients = 1\nservices = ["{service}"]'
     result = run(scenario(f"wait until leader({service}) within 2s\nkill n1 n3\nwait 3s", three))
     told = "\n".join(result.sections[0].lines)
-    assert re.search(r"there was no leader for [23]\.\d+s from \d", told)
-    assert "n1 is down, n3 is down, and 2 of the voters n1 n2 n3 are needed" in told
+    assert re.search(r"there was no leader from \d\.\d{3} s to \d\.\d{3} s", told)
+    assert "n1 is down and n3 is down, but an election needs 2 of the voters (n1, n2, n3)" in told
 
 
 @pytest.fixture(scope="module")
@@ -179,7 +179,7 @@ def test_a_server_whose_store_has_gone_astray_is_found() -> None:
             machine.state.store.apply(kv.Put("astray", 1))
     result = running.result()
     assert verdict(result, "same-store") == "fail"
-    assert "the key astray held nothing on n1, but 1 on n2" in detail(result, "same-store")
+    assert "on the key astray: n1 has nothing, but n2 has 1" in detail(result, "same-store")
     assert {verdict(result, name) for name in check_names(CALM.spec)[:5]} == {"pass"}
 
 

@@ -59,7 +59,7 @@ def test_holdings_before_and_after_a_join_and_what_moved() -> None:
 
 def test_the_report_has_the_tables_where_they_belong() -> None:
     text = printed(run(scenario(GROWING)))
-    assert text.index("three nodes, as of ") < text.index("four nodes, as of ") < text.index("keys of D, as of ")
+    assert text.index("three nodes, as of ") < text.index("four nodes, as of ") < text.index('"keys of D" is ')
     assert "node  weight  keys" in text
     assert "hash mod N would have moved" in text
 

@@ -48,9 +48,10 @@ class _Election(NamedTuple):
     end: int
     unclean: bool
 
-    def __str__(self) -> str:
+    def without(self, offset: int) -> str:
+        """The election as the cause of a lost record."""
         how = " by an unclean election" if self.unclean else ""
-        return f"{self.leader} became the leader in epoch {self.epoch}{how} with log end offset {self.end}"
+        return f"{self.leader} became the leader in epoch {self.epoch}{how}, although its log lacked offset {offset}"
 
 
 class Replication:
@@ -96,7 +97,7 @@ class Replication:
         It counts if it took place after the true time `since` (us) and after the leader epoch `epoch`.
         """
         later = (each for each in self._elections.get(log, ()) if each.at >= since and each.epoch > epoch)
-        return next((str(each) for each in later if each.end <= offset), "")
+        return next((each.without(offset) for each in later if each.end <= offset), "")
 
     def producers(self) -> dict[str, str]:
         """The producer of each value that was committed below a high watermark as part of a transaction."""

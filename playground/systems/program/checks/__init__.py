@@ -6,7 +6,7 @@ long the programs have had to recover.
 
 PROMISES = {
     "no-crash": "no program ends with an exception, or with an exit code other than 0",
-    "linearizable": "the results of the clients' functions are possible with a single copy of the data",
+    "linearizable": "the results of the clients' functions could all have come from a single copy of the data",
     "always": "every `always` holds, and no line matches a pattern in `never`",
     "eventually": "every `eventually` comes true, every such pattern is printed, and the programs in `ends` end",
     "progress": "each sign of progress comes again, as long as at most a minority of the servers is dead",

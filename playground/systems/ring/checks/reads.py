@@ -53,7 +53,9 @@ class Reads:
         cells = self.evidence.holdings.cells_of(written.key)
         holders = [f"{node}{as_hint(cell)}" for node, cell, held in cells if knows(held.clock, written.dot)]
         holders.sort(key=lambda holder: (len(holder.split()[0]), holder))
-        return f"only {names(holders)} had the write" if holders else "no node had the write"
+        if not holders:
+            return "no node had the write"
+        return f"the write was stored on {names(holders)}, but the read did not get it from there"
 
     # ------------------------------------------------------------ what was gone
 
@@ -100,8 +102,9 @@ class Reads:
 def _stale(asking: Asking, source: str, versions: Versions, written: Written) -> str:
     assert written.acked_at is not None, "a read must only see what was acknowledged"
     write = ("" if written.version.deleted else "the write ") + version(written.key, written.version)
+    got = "found no value" if all(each.deleted for each in versions.siblings) else f"got {found(versions.siblings)}"
     return (
-        f"{asking.client} read {asking.key} through {source} and got {found(versions.siblings)}, although {write} was "
+        f"{asking.client} read {asking.key} through {source} and {got}, although {write} was "
         f"acknowledged at {moment(written.acked_at)}, with R={asking.r}, W={written.w}, N={max(asking.n, written.n)}"
     )
 

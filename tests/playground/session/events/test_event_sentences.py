@@ -53,7 +53,7 @@ def test_the_verb_agrees_with_the_nodes(nodes, expected):
 def test_a_reason_is_reworded_and_agrees_too():
     assert (
         note_sentence("raft", "n2 n4", "refuses n3 its vote in term 2: it has voted for n1")
-        == "n2 and n4 refuse to vote for n3 in term 2: n2 and n4 have already voted for n1."
+        == "n2 and n4 refuse to vote for n3 in term 2: their votes have already gone to n1."
     )
     lost = note_sentence("keeper", "c1", "has lost n1: n1 says quorum")
     assert lost == "c1 loses its connection to n1: n1 has no quorum."
@@ -125,10 +125,10 @@ def test_the_log_of_the_controllers_is_routine_and_that_of_raft_is_not():
     ("fault", "expected"),
     [
         (faults.Kill("n1"), "n1 is killed."),
-        (faults.Cut("n1", "n2"), "Traffic from n1 to n2 is cut off."),
+        (faults.Cut("n1", "n2"), "Traffic is cut off from n1 to n2."),
         (
             faults.OfKind("Vote", faults.Cut("n1", "n2")),
-            "Traffic from n1 to n2 is cut off, for Vote messages only.",
+            "Traffic is cut off from n1 to n2, for Vote messages only.",
         ),
         (
             faults.Partition((("n1", "n2"), ("n3",))),
@@ -140,7 +140,7 @@ def test_the_log_of_the_controllers_is_routine_and_that_of_raft_is_not():
         ),
         (
             faults.Partition((("n1", "n2"), ("n3",), ("n4",), ("n5",), ("n6",))),
-            "The network is partitioned into more than three groups: n1 n2 | n3 | n4 | n5 | n6.",
+            "The network is partitioned into these groups: n1 n2 | n3 | n4 | n5 | n6.",
         ),
         (faults.Skew("n1", -2_000_000), "The wall clock of n1 is set 2 s behind."),
         (

@@ -34,8 +34,8 @@ def test_a_read_of_two_stand_ins_is_stale(stage) -> None:
     play.get("k", homes[1:], via=homes[1])
     assert play.failed() == {
         FRESH: f'0.071 s, c2, {homes[1]}: c2 read k through {homes[1]} and got "a", although the write k = "b" '
-        "was acknowledged at 0.061 s, with R=2, W=2, N=3; cause: only "
-        f"{min(homes[0], outsider)} and {max(homes[0], outsider)} had the write"
+        "was acknowledged at 0.061 s, with R=2, W=2, N=3; cause: the write was stored on "
+        f"{min(homes[0], outsider)} and {max(homes[0], outsider)}, but the read did not get it from there"
     }
 
 
