@@ -22,8 +22,8 @@ PAXOS = Sentences(
         ),
         (
             "hears no leader, and is no acceptor: asks whether that is still so",
-            "@ time[s] out waiting for a leader. Only acceptors can lead, so [it asks|they ask] whether "
-            "[it has become one|they have become acceptors].",
+            "@ [has|have] lost contact with the leader, and ask[s] who the acceptors are now. Only an acceptor may "
+            "start a ballot.",
         ),
         (
             "advises {n2} to make no new ballot: it hears {n1}",
@@ -83,7 +83,7 @@ PAXOS = Sentences(
         ),
         (
             "refuses {n1}'s ballot {2.n1}: it has promised {3.n2}",
-            "@ refuse[s] to accept {n1}'s values in ballot {2.n1}, having already promised the higher ballot {3.n2}.",
+            "@ reject[s] the leader {n1} of ballot {2.n1}, having already promised the higher ballot {3.n2}.",
         ),
         (
             "{n1} proposes in this server's own ballot {2.n5}: a disk was lost",

@@ -22,7 +22,7 @@ RAFT = Sentences(
         ),
         (
             "hears no leader, but has no vote: waits",
-            "@ time[s] out waiting for a leader, but keep[s] waiting: only voters can start an election.",
+            "@ [has|have] lost contact with the leader, and must wait: only voters can start an election.",
         ),
         ("candidate of term {2}, votes for itself", "@ start[s] an election for term {2}."),
         ("votes for {n3} in term {2}", "@ vote[s] for {n3} in term {2}."),
@@ -86,7 +86,7 @@ RAFT = Sentences(
         ),
         (
             "{n2}'s log does not agree at {12}: goes back to {9}",
-            "@ find[s] that {n2}'s log does not match [its|their] own, and resend[s] the entries from index {9} on.",
+            "@ find[s] that {n2}'s log is behind or different, and resend[s] the entries from index {9} on.",
         ),
         (
             "truncates its log from index {12} on: {n1} has other entries there",
@@ -190,7 +190,7 @@ RAFT = Sentences(
     phrases=(
         (
             "it has voted for {n1}",
-            "[its vote has|their votes have] already gone to {n1}",
+            "the vote[|s] for this term [has|have] already gone to {n1}",
             "refuses n3 its vote in term 3: {}",
         ),
         (

@@ -53,7 +53,7 @@ def test_the_verb_agrees_with_the_nodes(nodes, expected):
 def test_a_reason_is_reworded_and_agrees_too():
     assert (
         note_sentence("raft", "n2 n4", "refuses n3 its vote in term 2: it has voted for n1")
-        == "n2 and n4 refuse to vote for n3 in term 2: their votes have already gone to n1."
+        == "n2 and n4 refuse to vote for n3 in term 2: the votes for this term have already gone to n1."
     )
     lost = note_sentence("keeper", "c1", "has lost n1: n1 says quorum")
     assert lost == "c1 loses its connection to n1: n1 has no quorum."
