@@ -27,6 +27,7 @@ from contextlib import suppress
 from tempfile import TemporaryFile
 from typing import IO, Any
 
+from playground.io.fresh import affinity
 from playground.io.fresh.inside import Order
 from playground.io.fresh.line import Line
 from playground.io.release import PACKAGES
@@ -90,7 +91,7 @@ class Child:
     """A fresh process. It ends when `kill` is called, when this object is dropped, or when this process ends."""
 
     def __init__(self, line: Line, errors: IO[bytes], process: subprocess.Popen[bytes] | None = None) -> None:
-        self._line, self._errors = line, errors
+        self._line, self._errors, self._processors = line, errors, affinity.allowed()
         self._close = weakref.finalize(self, _hang_up, line, errors, process)
         _children.add(self)
 
@@ -104,7 +105,7 @@ class Child:
         if line.writing < 0:
             raise Ended("")
         try:
-            line.send_bytes(question)
+            line.send_bytes(question, affinity.stay() if self._processors else affinity.ANYWHERE)
             return line.receive_bytes()
         except (EOFError, OSError):
             self._errors.seek(0)
@@ -115,6 +116,9 @@ class Child:
         except BaseException:  # After Ctrl-C, the next question would get this one's answer.
             self.kill()
             raise
+        finally:
+            if self._processors:
+                affinity.release(self._processors)
 
     def kill(self) -> None:
         """End it. None of its code runs any more, not even `finally` blocks."""

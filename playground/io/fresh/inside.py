@@ -15,6 +15,7 @@ from importlib import import_module
 from typing import NamedTuple, NoReturn
 
 from cluster_playground.stable_hashes import count_anew
+from playground.io.fresh.affinity import ANYWHERE, follow
 from playground.io.fresh.line import Line
 
 WALL_PATIENCE = 120.0
@@ -45,22 +46,25 @@ class ChildLine(Line):
     patience = 0.0
     """Seconds of processor time for one answer."""
 
-    def send_bytes(self, content: bytes) -> None:
+    def send_bytes(self, content: bytes, processor: int = ANYWHERE) -> None:
         if _setitimer is not None:
             _setitimer(ITIMER_REAL, 0)  # The timer of processor time stands still by itself.
         else:
             faulthandler.cancel_dump_traceback_later()
         try:
-            Line.send_bytes(self, content)
+            Line.send_bytes(self, content, processor)
         except OSError:
             _exit(0)
 
     def receive_bytes(self) -> bytes:
         """Wait for the next question. The process ends here, without any cleanup, when the other end is closed."""
+        before = self.peer_processor
         try:
             content = Line.receive_bytes(self)
         except (EOFError, OSError):
             _exit(0)
+        if self.peer_processor != before:
+            follow(self.peer_processor)
         seconds = self.patience
         if seconds and _setitimer is not None:
             _setitimer(ITIMER_PROF, seconds)

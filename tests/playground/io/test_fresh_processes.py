@@ -6,6 +6,7 @@ import select
 import pytest
 
 from playground.io import fresh
+from playground.io.fresh import affinity
 from playground.io.fresh.libraries import libraries_of
 
 CHILD = """
@@ -73,6 +74,19 @@ def test_a_child_gets_the_environment_and_the_folder_of_the_moment(start, monkey
 
 def test_a_large_value_arrives_whole(start):
     assert start().ask(f"{'x' * 300_000!r} * 2") == "x" * 600_000
+
+
+@pytest.mark.skipif(not affinity.allowed(), reason="It needs Linux and two processors.")
+def test_a_child_follows_the_thread_that_asks_it_and_leaves_it_free(start, monkeypatch):
+    monkeypatch.setattr(affinity, "FREE_WAIT", 1 << 60)
+    child, usual = start(), os.sched_getaffinity(0)
+    for processor in sorted(usual)[:2]:
+        os.sched_setaffinity(0, {processor})
+        assert child.ask("os.sched_getaffinity(0)") == {processor}
+        assert os.sched_getaffinity(0) == usual
+    with pytest.raises(fresh.Ended):
+        child.ask("1 / 0")
+    assert os.sched_getaffinity(0) == usual
 
 
 def test_a_child_that_spins_is_ended_with_its_stack(start):
