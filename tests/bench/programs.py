@@ -2,7 +2,8 @@
 
 The echo cluster has three servers and three clients, each of which talks to every server. The Kafka test has a producer
 of ten orders a second and two consumers, and the leader of a partition is killed for a quarter of the time. Processor
-time is that of all processes together. Virtual runs are measured once their warm parent has started.
+time is that of all processes together. Virtual runs are measured once their warm parent has started. The two
+rows of `echo_floor` show what a process for each node costs at the least.
 
 Run alone: python tests/bench/programs.py [--rounds 1000] [--seconds 30] [--rows echo kafka serve]
 """
@@ -23,6 +24,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 import psutil
+from echo_floor import CLIENTS, SERVERS, echo_on_the_floor
 from figures import Figure
 
 from algorithms.machine import Note
@@ -32,7 +34,6 @@ from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 
 SCRIPTS = Path(__file__).parent / "scripts"
-SERVERS, CLIENTS = ("n1", "n2", "n3"), ("c1", "c2", "c3")
 TOPIC = "topic create orders --partitions 3 --replicas 3 --min-isr 2"
 REPEATS = 3
 
@@ -117,14 +118,19 @@ def echo_figures(rounds: int) -> list[Figure]:
     drivers = {"programs": echo_here} | {name: each for name, each in rivals.items() if find_spec(name)}
     if len(drivers) == 1:
         print("  simloop and simloom are not installed, and left out (they need Python 3.12)")
+    drivers["the floor without processes"] = partial(echo_on_the_floor, has_processes=False)
+    if hasattr(os, "fork"):
+        drivers["the floor"] = partial(echo_on_the_floor, has_processes=True)
     for each in drivers.values():
         each(1)
     tries = [{name: cost(partial(each, rounds)) for name, each in drivers.items()} for _ in range(REPEATS)]
     best = {name: max(0.01, min(each[name] for each in tries)) for name in drivers}
     trips = rounds * len(SERVERS) * len(CLIENTS)
     rates = [Figure(f"echo, {name}", trips / seconds, "round trips a second") for name, seconds in best.items()]
-    ratios = [Figure(f"echo, programs beside {name}", best[name] / best["programs"], at_least=1) for name in best]
-    return rates + ratios[1:]
+    beside = [name for name in rivals if name in best]
+    return rates + [
+        Figure(f"echo, programs beside {name}", best[name] / best["programs"], at_least=1) for name in beside
+    ]
 
 
 # ---------------------------------------------------------------- Kafka
