@@ -1,7 +1,7 @@
 """Keeps a child on the processor of the thread that asks it. Only Linux offers this.
 
 The two never run at the same time. Left alone, the kernel wakes each of them on an idle processor, which has to leave
-its sleep and has cold caches. That makes a run up to a third slower.
+its sleep and has cold caches. Taking turns on one processor saves up to a quarter of a run's processor time.
 
 The asking thread is bound only while it waits for an answer, so no thread or process that it starts inherits the
 restriction. When the kernel moves it, its children follow.
