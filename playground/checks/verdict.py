@@ -138,14 +138,14 @@ def _misplaced(witness: Witness) -> Finding:
     clients = dict.fromkeys(str(each.process).partition("/")[0] for each in witness.operations)
     possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
     server = dict(last.details).get("node")
-    client, key, through = (
-        str(last.process).partition("/")[0],
-        short(witness.key),
-        f" (answered by {server})" * bool(server),
-    )
+    client, key = str(last.process).partition("/")[0], short(witness.key)
     if last.f == "get":
-        sentence = f"{client} read {short(last.result)} from key {key}{through}, but at that time the key {possible}"
+        source = f" from {server}" if server else ""
+        got = "found no value" if last.result is None else f"got the value {short(last.result)}"
+        right = f"the value must have been {either(witness.possible)}" if witness.possible else "no value was possible"
+        sentence = f"{client} read the key {key}{source} and {got}, but {right} at that time"
     else:
+        through = f" (answered by {server})" if server else ""
         sentence = f"{client}'s `{words(last)}` on key {key}{through} is impossible: at that time the key {possible}"
     nodes = (*clients, str(server)) if server else tuple(clients)
     return Finding(sentence, last.ended_at, nodes, evidence=tuple(witness.operations))

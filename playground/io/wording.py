@@ -116,7 +116,7 @@ def disagreement(first: str, one: object, second: str, other: object) -> str:
     """A clause about the unequal stores of two nodes. Of two lists of words, it names a word that sets them apart."""
     path, ours, theirs = _first_unequal(one, other)
     place, had, has = difference(one, other)
-    opening = f"{first} and {second} disagree{f' on the key {place}' if path else ''}"
+    opening = f"{first} and {second} " + (f'hold different values for the key "{place}"' if path else "disagree")
     if isinstance(ours, str) and isinstance(theirs, str):
         here, there = Counter(ours.split()), Counter(theirs.split())
         word = next((each for each in here + there if here[each] != there[each]), None)
@@ -125,8 +125,8 @@ def disagreement(first: str, one: object, second: str, other: object) -> str:
                 first, second, here, there = second, first, there, here
             part = brief(value_words(word), LONGEST)
             if there[word]:
-                return f"{opening}: the value contains {part} more often on {first} than on {second}"
-            return f"{opening}: the value contains {part} on {first}, but not on {second}"
+                return f"{opening}: {first}'s list has the item {part} more often than {second}'s"
+            return f"{opening}: {first}'s list has the item {part}, and {second}'s does not"
     return f"{opening}: {first} has {had}, but {second} has {has}"
 
 

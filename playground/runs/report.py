@@ -6,16 +6,17 @@ Scripts rely on the first line, on the digest and on the `repeat:` line. `summar
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from rich.console import Console
 from rich.text import Text
 
+from algorithms.machine import counted
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import visible
 from playground.runs.result import RunResult
-from playground.runs.scoreboard import COLUMNS, HEADINGS, NARROW_HEADINGS
+from playground.runs.scoreboard import COLUMNS, HEADINGS, NARROW_HEADINGS, joined
 from playground.runs.shown import ReportBlock
 from playground.runs.summary import (
     brief_lines,
@@ -92,10 +93,12 @@ def _print_checks(result: RunResult, verbose: bool, console: Console, notations:
         _print_passing(passing, console)
     are_several = len({each.service for each in result.checks if each.service}) > 1
     expected = [each for each in result.checks if each.verdict == "pass" and each.is_expected_failure]
+    if expected:  # The reason comes first, so that a tick beside a failure is no surprise.
+        verb = "is meant to show" if any(each.expected == "fail" for each in expected) else "allows"
+        reason = f": {visible(result.because)}" if result.because else ""
+        _print_line(f"this scenario {verb} a failure (marked ✓ below){reason}", console)
     for check in expected:
         _print_check(check, are_several, verbose, console, notations)
-    if expected and result.because:
-        _print_line(f"why the scenario expects this: {visible(result.because)}", console)
     for check in result.checks:
         if check.verdict != "pass":
             _print_check(check, are_several, verbose, console, notations)
@@ -134,20 +137,27 @@ def _print_shown(shown: ReportBlock, verbose: bool, console: Console) -> None:
     if not shown.columns:
         for line in shown.lines:
             value = line.removeprefix(f"{shown.label}: ")
-            _print_line(visible(f"at {seconds(shown.at)}, {_as_subject(shown.label)} is {value}"), console)
+            _print_line(visible(_measurement(shown.label, value, seconds(shown.at))), console)
         return
     label = f"{visible(shown.label)}, as of {seconds(shown.at)}:"
     compares = shown.columns == COLUMNS
     _print_line("how each service did under the same faults:" if compares else label, console)
-    table = _table(shown, HEADINGS if compares else shown.columns, 2)
+    table = _table(map(joined, shown.rows), HEADINGS, 2) if compares else _table(shown.rows, shown.columns, 2)
     width = console.measure(table, options=console.options.update(max_width=WIDE)).maximum
     if not console.is_terminal:
         table.width = width
     elif width > console.width:
-        table = _table(shown, NARROW_HEADINGS if compares else shown.columns, 1)
+        table = _table(shown.rows, NARROW_HEADINGS if compares else shown.columns, 1)
     console.print(table, crop=console.is_terminal)
     for line in shown.lines if verbose or not compares else ():
         _print_line(visible(line), console)
+
+
+def _measurement(label: str, value: str, when: str) -> str:
+    """A single value as a sentence. A count of lost records is said in plain words."""
+    if value.isdigit() and (lost := re.fullmatch(r"number of ((?:acknowledged )?record)s lost(.*)", label)):
+        return f"in total, {counted(int(value), lost[1])} had been lost{lost[2]} by {when}"
+    return f"at {when}, {_as_subject(label)} is {value}"
 
 
 def _as_subject(label: str) -> str:
@@ -157,13 +167,13 @@ def _as_subject(label: str) -> str:
     return f"`{label}`" if re.fullmatch(r"[\w-]+\(.*\)", label) else f'the value of "{label}"'
 
 
-def _table(shown: ReportBlock, headings: Sequence[str], gap: int) -> Table:
+def _table(rows: Iterable[Sequence[str]], headings: Sequence[str], gap: int) -> Table:
     """A table with `gap` spaces between columns. On a narrow terminal headings are wrapped and not truncated."""
     from rich.table import Table
 
     table = Table(box=None, padding=(0, 0, 0, gap), header_style="dim")
     for place, column in enumerate(headings):
         table.add_column(column, justify="right" if place else "left", overflow="fold")
-    for row in shown.rows:
+    for row in rows:
         table.add_row(*(Text(visible(each)) for each in row))
     return table

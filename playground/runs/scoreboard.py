@@ -6,6 +6,8 @@ clients got. A scenario asks for the table with `compare = true`.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 import msgspec
 
 from algorithms.machine import Record, Send
@@ -22,15 +24,24 @@ COLUMNS = (
     "service", "no ok for", "reigns", "messages", "kB moved", "ok", "refused", "unknown", "p50", "p99",
 )  # fmt: skip
 HEADINGS = (
-    "service", "longest outage", "leaders", "messages", "inter-server kB", "requests ok", "failed", "unknown",
-    "median latency", "p99",
+    "service", "longest outage", "leaders elected", "messages", "inter-server kB", "requests ok/failed/unknown",
+    "median/p99 latency",
 )  # fmt: skip
-"""What people read in place of the names of the columns, which programs know from the JSON."""
+"""What people read in place of the names of the columns, which programs know from the JSON.
+
+The last two headings each stand over several columns, which `joined` puts into one cell.
+"""
 NARROW_HEADINGS = (
     "service", "outage", "leaders", "messages", "server kB", "ok", "failed", "unknown", "p50", "p99",
 )  # fmt: skip
-"""The same for a terminal in which `HEADINGS` do not fit."""
+"""One heading for each column, for a terminal in which `HEADINGS` do not fit."""
 KILO = 1_000
+
+
+def joined(row: Sequence[str]) -> tuple[str, ...]:
+    """The cells of a row as they stand under `HEADINGS`."""
+    *others, ok, failed, unknown, median, p99 = row
+    return (*others, f"{ok} / {failed} / {unknown}", f"{median} / {p99}")
 
 
 class Tally:

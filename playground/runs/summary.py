@@ -28,11 +28,11 @@ LONGEST_FAULTS = 130
 
 _REQUEST = re.compile(r"(\S+): (.+) on (c\d+)")
 _OUTCOMES = {
-    "pass": ("this check fails", "It"),
-    "fail": ("the expected violation was found", "This check"),
-    "either": ("the scenario allows the violation that was found", "This check"),
+    "pass": "this check fails",
+    "fail": "this check fails, as the scenario expects",
+    "either": "this check fails, which the scenario allows",
 }
-"""By what the scenario expects. An expected failure has a tick, so its sentence avoids the word "fails"."""
+"""By what the scenario expects."""
 
 
 def seconds(at: int) -> str:
@@ -72,9 +72,8 @@ def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
         return [f"this check is undecided: {own_detail(check)}"]
     if check.holds:
         return ["this check passes, but the scenario expects it to fail"]
-    outcome, subject = _OUTCOMES[check.expected]
-    purpose = f" {subject} verifies that {promise}." if (promise := promise_words(check)) else ""
-    return [f"{outcome}.{purpose}", *violation_lines(check, verbose)]
+    purpose = f" It verifies that {promise}." if (promise := promise_words(check)) else ""
+    return [f"{_OUTCOMES[check.expected]}.{purpose}", *violation_lines(check, verbose)]
 
 
 def promise_words(check: CheckResult) -> str:

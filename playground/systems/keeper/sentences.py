@@ -28,13 +28,18 @@ KEEPER = Sentences(
         ("proposes epoch {2}", "@ propose[s] epoch {2}."),
         (
             "a quorum has promised epoch {2}: it begins with the history up to {0x1_0000000c}",
-            "A quorum accepts @'s epoch {2}, which starts from the log up to zxid {0x1_0000000c}.",
+            "A quorum accepts @'s epoch {2}. The epoch begins with @'s log, which ends at zxid {0x1_0000000c}.",
         ),
         (
             "is established: epoch {2} begins, committed up to {0x1_0000000c}",
             "@ start[s] to lead epoch {2}, with everything up to zxid {0x1_0000000c} committed.",
         ),
         ("steps down: {it has heard no quorum for 5 ticks}", "@ step[s] down: {it has heard no quorum for 5 ticks}."),
+        (
+            "leaves {n3}: it cannot truncate its log to {0x1_0000000c} and needs a snapshot",
+            "@ cannot truncate [its log|their logs] to zxid {0x1_0000000c}, so [it|they] disconnect[s] from the leader "
+            "{n3} and will need a snapshot.",
+        ),
         ("leaves {n3}: {it is silent}", "@ stop[s] following {n3}: {it is silent}."),
         ("has not heard {n2} for {5} ticks: drops it", "@ disconnect[s] {n2}, which has been silent for {5} tick(s)."),
         # Synchronisation
@@ -112,6 +117,10 @@ KEEPER = Sentences(
             "is read-only connected to {n1}, session {0x7}, as before",
             "@ reconnect[s] to {n1} in read-only mode and keep[s] session {0x7}.",
         ),
+        (
+            "has lost {n1}: it is read-only, and {n2} has a quorum",
+            "@ leave[s] the read-only server {n1}, because {n2} can take writes.",
+        ),
         ("has lost {n1}: {n1 says quorum}", "@ lose[s] [its connection|their connections] to {n1}: {n1 says quorum}."),
         ("its session {0x7} has expired", "@ learn[s] that session {0x7} has expired."),
         ("is notified: {/config} {created}", "@ [is|are] notified by a watch that {/config} was {created}."),
@@ -146,11 +155,6 @@ KEEPER = Sentences(
     phrases=(
         ("it is silent", "that server has gone silent", "leaves n3: {}"),
         ("it does not answer", "that server does not answer", "has lost n1: {}"),
-        (
-            "it is read-only, and {n2} has a quorum",
-            "that server is read-only, and {n2} can take writes",
-            "has lost n1: {}",
-        ),
         ("it was asked to connect elsewhere", "a command told the client to reconnect", "has lost n1: {}"),
         ("{n1} says quorum", "{n1} has no quorum", "has lost n1: {}"),
         ("{n1} says quorum is back", "that server has a quorum again and leaves read-only mode", "has lost n1: {}"),
@@ -180,11 +184,6 @@ KEEPER = Sentences(
         (
             "its epoch {2} is older than {3}, which is accepted",
             "that leader's epoch {2} is outdated, since epoch {3} has already been accepted",
-            "leaves n3: {}",
-        ),
-        (
-            "it cannot truncate its log to {0x1_0000000c} and needs a snapshot",
-            "@ need[s] a snapshot, being unable to truncate [its log|their logs] to zxid {0x1_0000000c}",
             "leaves n3: {}",
         ),
     ),

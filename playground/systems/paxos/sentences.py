@@ -83,16 +83,17 @@ PAXOS = Sentences(
         ),
         (
             "refuses {n1}'s ballot {2.n1}: it has promised {3.n2}",
-            "@ reject[s] the leader {n1} of ballot {2.n1}, having already promised the higher ballot {3.n2}.",
+            "@ reject[s] a message from {n1} (ballot {2.n1}), having already promised the higher ballot {3.n2}.",
         ),
         (
             "{n1} proposes in this server's own ballot {2.n5}: a disk was lost",
-            "@ see[s] {n1} use ballot {2.n5}, which {n1} had no right to start. Some server must have lost its disk.",
+            "@ find[s] that [its|their] own ballot {2.n5} is also being used by {n1}. Two servers can share a ballot "
+            "only after a disk has been lost.",
         ),
         (
             "{no-op} is chosen in slot {12}, not {Write}!",
-            '@ find[s] a conflict in slot {12}: the value "{Write}" is proposed there, but the value "{no-op}" has '
-            "already been chosen.",
+            "@ find[s] a conflict in slot {12}: one command ({no-op}) has already been chosen there, but a different "
+            "command ({Write}) is now proposed.",
         ),
         (
             "slot {12} is chosen, and waits for slot {11}",
@@ -199,17 +200,17 @@ PAXOS = Sentences(
         ),
         (
             "{n1 n2} could not be reached, and {1} of {3} acceptors is not a quorum",
-            "{n1 n2} could not be reached. That leaves only {1} of {3} acceptors",
+            "only {1} of these {3} acceptors could be reached ({n1 n2} could not)",
             "gives up making n1 n2 n5 the acceptors: {}",
         ),
         (
             "a phase 1 quorum of {3} is impossible with {2} acceptors",
-            "a leader is configured to need {3} promises, but there would be only {2} acceptor(s)",
+            "the quorum for electing a leader is set to {3}, but there would be only {2} acceptor(s)",
             "refuses to make n1 n2 the acceptors: {}",
         ),
         (
             "a phase 2 quorum of {3} is impossible with {2} acceptors",
-            "a value is configured to need {3} votes, but there would be only {2} acceptor(s)",
+            "the quorum for choosing a value is set to {3}, but there would be only {2} acceptor(s)",
             "refuses to make n1 n2 the acceptors: {}",
         ),
     ),

@@ -50,7 +50,7 @@ RAFT = Sentences(
             "wins term {8} with {3} of {5} and {4} of {7} votes",
             "@ win[s] the election for term {8}, backed by {3} of {5} old voters and {4} of {7} new voters.",
         ),
-        ("wins term {2} with {3 of 5} votes", "@ win[s] the election for term {2} with {3 of 5} votes."),
+        ("wins term {2} with {3 of 5} votes", "@ win[s] the election for term {2} on reaching {3 of 5} votes."),
         ("follows {n1} in term {2}", "@ follow[s] {n1} in term {2}."),
         (
             "steps down: {it has heard only 2 of 5 for an election timeout}",
@@ -195,7 +195,7 @@ RAFT = Sentences(
         ),
         (
             "its log ends in term {1}, ours in {2}",
-            "the candidate's log is outdated (its last term is {1}, not {2})",
+            "the candidate's log is outdated (its last entry is from term {1}, and the voter's is from term {2})",
             "refuses n3 its vote in term 3: {}",
         ),
         (
@@ -229,7 +229,7 @@ RAFT = Sentences(
         ("the voters are being forced", "an operator is forcing a new configuration", "steps down: {}"),
         (
             "{n1 n2} could not be reached, and {1} of {3} voters is not a majority",
-            "{n1 n2} could not be reached. That leaves only {1} of {3} voters",
+            "only {1} of these {3} voters could be reached ({n1 n2} could not)",
             "gives up making n1 n2 n5 the voters: {}",
         ),
     ),

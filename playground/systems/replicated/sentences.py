@@ -80,8 +80,8 @@ REPLICATED = Sentences(
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; an earlier try may be the reason, retries "
             "later",
-            "@ will retry [its|their] {transfer n2}: {n1} answered that {another change is under way}. The cause may "
-            "be an earlier attempt by @.",
+            "@ will retry [its|their] {transfer n2}: {n1} answered that {another change is under way}. An earlier "
+            "attempt at this same request may have got through and caused that answer.",
         ),
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; that will pass, retries in {50 ms}",

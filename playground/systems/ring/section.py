@@ -67,7 +67,7 @@ def section_of(world: World, service: str, ledger: None = None) -> Section | Non
         nodes,
     )
     size = counted(facts.members, "member")
-    moved = f"{write_bytes(facts.bytes_taken)} of data moved to new owners; the run ends with {size}"
+    moved = f"{write_bytes(facts.bytes_taken)} of data moved between nodes; the ring has {size} at the end"
     return Section(service, _lines(facts), facts, (moved,) if facts.bytes_taken else ())
 
 

@@ -86,7 +86,8 @@ RING = Sentences(
         ),
         (
             "proposes {n1}'s ring again, which may be chosen already",
-            "@ must first finish {n1}'s membership change, which a majority may already have accepted.",
+            "@ put[s] off [its|their] own membership change to finish the one that {n1} started, because a majority "
+            "may already have accepted that one.",
         ),
         (
             "is outbid: {n2} has promised {n1}'s round {3}",

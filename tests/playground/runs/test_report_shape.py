@@ -54,15 +54,20 @@ def test_a_plain_fault_of_the_network_is_reported_in_words(story, command: str, 
 def test_a_run_without_faults_says_what_was_done_instead(story) -> None:
     commands, moved = brief_lines(story("ring-join"))[1:3]
     assert commands.startswith("commands: client c1 sends `add node n5` to the ring service at")
-    assert moved == "ring: 199 B of data moved to new owners; the run ends with 5 members"
+    assert moved == "ring: 199 B of data moved between nodes; the ring has 5 members at the end"
+
+
+def test_lost_records_are_counted_in_plain_words(story) -> None:
+    assert "  in total, 3 acknowledged records had been lost by 2.889 s" in lines(story("broker-acks-1-loss"))
 
 
 def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     result = story("one-cut-five-reactions")
     assert len(lines(result)) <= 18
     assert next(line for line in lines(result) if "p99" in line).split()[:3] == ["service", "longest", "outage"]
-    check, violation, cause, notation = lines(result)[2:6]
-    assert check.startswith("  ✓ fresh-reads (in the ring service): the expected violation was found.")
+    reason, check, violation, cause, notation = lines(result)[2:7]
+    assert reason.startswith("  this scenario is meant to show a failure (marked ✓ below): the ring stays")
+    assert check.startswith("  ✓ fresh-reads (in the ring service): this check fails, as the scenario expects.")
     assert '"c4.22"' in violation
     assert cause.startswith("    cause: ")
     assert notation.startswith("    notation: c4.22 is")
@@ -73,8 +78,8 @@ def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     ("check", "fails", "may_fail", "first"),
     [
         (FAILED, (), (), "this check fails."),
-        (FAILED, ("x",), (), "the expected violation was found."),
-        (FAILED, (), ("x",), "the scenario allows the violation that was found."),
+        (FAILED, ("x",), (), "this check fails, as the scenario expects."),
+        (FAILED, (), ("x",), "this check fails, which the scenario allows."),
         (CheckResult("x", "pass", "a: b"), ("x",), (), "this check passes, but the scenario expects it to fail"),
         (CheckResult("x", "unknown", "a: b"), ("x",), (), "this check is undecided: a: b"),
         (CheckResult("x", "unknown", "a: b"), (), ("x",), "this check is undecided: a: b"),
@@ -107,7 +112,7 @@ def test_a_count_of_what_was_checked_is_not_taken_for_a_promise() -> None:
 def test_the_promise_of_a_built_in_check_is_a_clause_without_counts(story, name: str) -> None:
     (check,) = (each for each in story(name).checks if each.holds is False)
     assert re.fullmatch(
-        r"the expected violation was found\. This check verifies that [a-z][^;]+\.", check_lines(check)[0]
+        r"this check fails, as the scenario expects\. It verifies that [a-z][^;]+\.", check_lines(check)[0]
     )
 
 
@@ -133,16 +138,17 @@ def test_a_notation_is_not_explained_again_further_down() -> None:
 @pytest.mark.parametrize(
     ("one", "other", "said"),
     [
-        ("a b c ", "a c ", 'the value contains "b" on n1, but not on n2'),
-        ("a c ", "a b c ", 'the value contains "b" on n2, but not on n1'),
-        ("a b ", "a b b ", 'the value contains "b" more often on n2 than on n1'),
+        ("a b c ", "a c ", "n1's list has the item \"b\", and n2's does not"),
+        ("a c ", "a b c ", "n2's list has the item \"b\", and n1's does not"),
+        ("a b ", "a b b ", "n2's list has the item \"b\" more often than n1's"),
         ("a b", "b a", 'n1 has "a b", but n2 has "b a"'),
         ("red", "blue", 'n1 has "red", but n2 has "blue"'),
         (1, None, "n1 has 1, but n2 has nothing"),
     ],
 )
 def test_two_values_are_described_by_their_difference(one, other, said: str) -> None:
-    assert disagreement("n1", {"k": one}, "n2", {"k": other}) == f"n1 and n2 disagree on the key k: {said}"
+    opening = 'n1 and n2 hold different values for the key "k"'
+    assert disagreement("n1", {"k": one}, "n2", {"k": other}) == f"{opening}: {said}"
 
 
 def test_many_faults_are_counted_by_kind(story) -> None:

@@ -20,7 +20,7 @@ from playground.io.errors import BadInput
 from playground.runs.report import print_report
 from playground.runs.run import Run, RunResult, as_json, check_names, expected, run
 from playground.runs.scenario import Scenario, load, read_scenario
-from playground.runs.scoreboard import COLUMNS, HEADINGS, NARROW_HEADINGS
+from playground.runs.scoreboard import COLUMNS, HEADINGS, NARROW_HEADINGS, joined
 from playground.session.digest import Digest
 from playground.session.session import replay
 
@@ -179,7 +179,7 @@ def test_a_server_whose_store_has_gone_astray_is_found() -> None:
             machine.state.store.apply(kv.Put("astray", 1))
     result = running.result()
     assert verdict(result, "same-store") == "fail"
-    assert "on the key astray: n1 has nothing, but n2 has 1" in detail(result, "same-store")
+    assert 'for the key "astray": n1 has nothing, but n2 has 1' in detail(result, "same-store")
     assert {verdict(result, name) for name in check_names(CALM.spec)[:5]} == {"pass"}
 
 
@@ -338,7 +338,7 @@ def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int, headi
     assert "…" not in text
     shown = text.partition("under the same faults:")[2].partition("ring")[0]
     assert sorted(shown.split()) == sorted(" ".join(headings).split())
-    assert len(headings) == len(COLUMNS)
+    assert len(headings) == len(joined(COLUMNS) if headings == HEADINGS else COLUMNS)
 
 
 def test_a_piped_report_keeps_its_sentences_on_their_lines() -> None:

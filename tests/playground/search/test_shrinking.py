@@ -178,7 +178,7 @@ def test_the_file_keeps_the_expectations_and_fails_only_before_the_fix(tmp_path,
     large.write_text(f'title = "t"\n{STALE_AND_BROKEN}')
     assert _main(["run", str(large), "--plant", "context-ignored"]) == 1
     report = capsys.readouterr().out
-    assert "fresh-reads: the scenario allows the violation" in report
+    assert "fresh-reads: this check fails, which the scenario allows" in report
     assert _main(["shrink", report.splitlines()[-1], "--limit", "1h", "--to", file]) == 0
     small = load(file)
     assert (small.expect.may_fail, small.expect.because) == (("fresh-reads", "steps"), "Quorums are sloppy.")

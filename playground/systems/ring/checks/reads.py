@@ -55,7 +55,7 @@ class Reads:
         holders.sort(key=lambda holder: (len(holder.split()[0]), holder))
         if not holders:
             return "no node had the write"
-        return f"the write was stored on {names(holders)}, but the read did not get it from there"
+        return f"the write was stored on {names(holders)}, but it was in none of the replies that the read used"
 
     # ------------------------------------------------------------ what was gone
 
@@ -101,11 +101,12 @@ class Reads:
 
 def _stale(asking: Asking, source: str, versions: Versions, written: Written) -> str:
     assert written.acked_at is not None, "a read must only see what was acknowledged"
-    write = ("" if written.version.deleted else "the write ") + version(written.key, written.version)
+    key, change = written.key, version(written.key, written.version)
+    write = change if written.version.deleted else f"a write of the value {found((written.version,))} to the key {key}"
     got = "found no value" if all(each.deleted for each in versions.siblings) else f"got {found(versions.siblings)}"
     return (
-        f"{asking.client} read {asking.key} through {source} and {got}, although {write} was "
-        f"acknowledged at {moment(written.acked_at)}, with R={asking.r}, W={written.w}, N={max(asking.n, written.n)}"
+        f"{write} was acknowledged at {moment(written.acked_at)}. Later, {asking.client} read {asking.key} through "
+        f"{source} and {got}, despite quorums of R={asking.r}, W={written.w}, N={max(asking.n, written.n)}"
     )
 
 

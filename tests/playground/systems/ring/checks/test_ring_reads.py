@@ -33,9 +33,10 @@ def test_a_read_of_two_stand_ins_is_stale(stage) -> None:
     play.put("k", "b", at=(homes[0], outsider), via=homes[0], by="c1")
     play.get("k", homes[1:], via=homes[1])
     assert play.failed() == {
-        FRESH: f'0.071 s, c2, {homes[1]}: c2 read k through {homes[1]} and got "a", although the write k = "b" '
-        "was acknowledged at 0.061 s, with R=2, W=2, N=3; cause: the write was stored on "
-        f"{min(homes[0], outsider)} and {max(homes[0], outsider)}, but the read did not get it from there"
+        FRESH: f'0.071 s, c2, {homes[1]}: a write of the value "b" to the key k was acknowledged at 0.061 s. '
+        f'Later, c2 read k through {homes[1]} and got "a", despite quorums of R=2, W=2, N=3; '
+        "cause: the write was stored on "
+        f"{min(homes[0], outsider)} and {max(homes[0], outsider)}, but it was in none of the replies that the read used"
     }
 
 
@@ -73,7 +74,7 @@ def test_a_narrow_write_does_not_hide_a_wide_one(stage) -> None:
     seen = play.put("k", "a")
     play.put("k", "b", seen=seen, at=play.homes("k")[:1], quorum=Quorum(w=1))
     play.get("k", found=Versions())
-    assert 'although the write k = "a"' in play.failed()[FRESH]
+    assert 'a write of the value "a" to the key k was acknowledged' in play.failed()[FRESH]
 
 
 def test_last_write_wins_hides_a_write_from_its_readers(stage) -> None:
@@ -82,7 +83,8 @@ def test_last_write_wins_hides_a_write_from_its_readers(stage) -> None:
     play.put("k", "b", by="c2", via="n2", written_at=1_000_000)
     late = Versions(play.held("n1", "k").clock, play.held(play.homes("k")[0], "k").siblings[:1])
     play.get("k", found=late)
-    assert 'and got "a", although the write k = "b"' in play.failed()[FRESH]
+    assert 'a write of the value "b" to the key k was acknowledged' in play.failed()[FRESH]
+    assert 'and got "a"' in play.failed()[FRESH]
 
 
 # ---------------------------------------------------------------- resurrections
