@@ -209,10 +209,10 @@ class Script:
         for line in storm:
             assert isinstance(line.step, At), f"A storm is made of times and deeds, not of {line.step}."
             yield max(self.now, self.start + line.step.at)
-            gust = self._tolerant(line.step.deeds, self._names)
-            at = next(gust, None)
-            if at is not None:
-                self._begin(at, gust)
+            if line.step.deeds:  # Faults that watch the cluster have many lines that only let time pass.
+                thread = self._tolerant(line.step.deeds, self._names)
+                if (at := next(thread, None)) is not None:
+                    self._begin(at, thread)
 
     def _storm(self, step: Every) -> Thread:
         """Start a thread for each repetition, so that a long one does not delay the next."""

@@ -37,6 +37,8 @@ class ClientActivity:
         """The latest ones to different keys, oldest first."""
         self.acknowledged = 0
         """How many writes were acknowledged so far."""
+        self.writer = ""
+        """The client of the latest one."""
         self.succeeded = 0
         """How many requests have succeeded, reads included."""
         self.peers: dict[str, str] = {}
@@ -79,4 +81,4 @@ class ClientActivity:
             write = Write(turn.service, *call[:2])
             others = (each for each in self.writes if (each.service, each.key) != (write.service, write.key))
             self.writes = [*others, write][-REMEMBERED:]
-            self.acknowledged += 1
+            self.acknowledged, self.writer = self.acknowledged + 1, turn.node

@@ -9,15 +9,16 @@ disk lies, and ends each fault after `longest` and when the time for faults is o
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Generator, Iterable, Iterator
 from typing import NamedTuple
 
 from algorithms.units import MS
 from playground.runs.chaos.clients import ClientActivity
+from playground.runs.chaos.moments import next_event
 from playground.runs.chaos.swarm import Names, Swarm
 from playground.runs.script import Line
 from playground.session.language.steps import At, StepAction
-from playground.session.language.values import Argument, Command, Named, OnLinks, OnNodes
+from playground.session.language.values import Argument, Command, HealAll, Named, OnLinks, OnNodes, Partition
 
 Lines = Iterator[Line]
 
@@ -26,12 +27,16 @@ LOOK = 2 * MS
 PATIENT_LOOK = 50 * MS
 """The same where the exact moment does not matter."""
 
+NETWORK = "the network"
+"""The name under which `end` knows a partition."""
+
 ENDED_BY = {
     "kill": "restart", "power-loss": "restart", "pause": "resume", "isolate": "heal", "disk slow": "disk ok",
 }  # fmt: skip
 PERMITTED_BY = {
     "kill": ("kill",), "power-loss": ("power-loss",), "restart": ("bounce", "kill"), "pause": ("pause",),
     "isolate": ("isolate", "halves"), "disk slow": ("slow-disk",), "cut": ("cut",),
+    "partition": ("halves",), "hold": ("reorder",), "duplicate": ("duplicate",),
 }  # fmt: skip
 """For each command: the kinds of faults of which a scenario must permit one."""
 
@@ -78,6 +83,32 @@ class Injector:
             links = tuple(map(Named, sources)), tuple(map(Named, targets)), both, (), message
             yield from self._begin(node, OnLinks("cut", *links), OnLinks("heal", *links))
 
+    def hold(self, node: str, sources: Names, targets: Names, message: str = "") -> Lines:
+        """Like `cut`, but the packets arrive when the fault ends."""
+        if self.permits("hold") and {*targets} - {*sources}:
+            links = tuple(map(Named, sources)), tuple(map(Named, targets)), False, (), message
+            yield from self._begin(node, OnLinks("hold", *links), OnLinks("release", *links))
+
+    def partition(self, *groups: Names) -> Lines:
+        """Replace the partition, if there is one. Its end heals every link."""
+        if self.permits("partition") and all(groups) and self.now < self.until:
+            self._lasting = [each for each in self._lasting if each.node != NETWORK]
+            sides = tuple(tuple(map(Named, sorted(each))) for each in groups)
+            yield from self._begin(NETWORK, Partition(sides), HealAll())
+
+    def echo(self, node: str, sources: Names, targets: Names, late: int) -> Lines:
+        """Deliver every packet twice, and some of the copies up to `late` later."""
+        if self.permits("duplicate") and self.permits("hold"):
+            links = tuple(map(Named, sources)), tuple(map(Named, targets)), False
+            yield from self._begin(node, OnLinks("duplicate", *links, (1.0,)), OnLinks("heal", *links))
+            yield from self.do(OnLinks("reorder", *links, (0.3, late)))
+
+    def fault_of_a_service(self) -> Lines:
+        """One of the systems' own faults, if the seed has drawn any. It ends by itself."""
+        lasts = min(self.swarm.scaled(self.longest // 32, self.longest // 2), self.until - self.now)
+        if lasts > 0 and (deeds := self.swarm.of_a_service(lasts)):
+            yield Line(0, At(self.now, deeds))
+
     def _begin(self, node: str, begin: Command, end: Command | None) -> Lines:
         if end is not None and self.now < self.until:
             self._lasting.append(Lasting(node, self.now + self.longest, end))
@@ -90,6 +121,9 @@ class Injector:
             self._lasting.remove(each)
             yield self._line(each.end)
 
+    def end_all_but(self, nodes: Collection[str]) -> Lines:
+        return self.end([each.node for each in self._lasting if each.node not in nodes])
+
     def _line(self, command: Command) -> Line:
         return Line(0, At(self.now, (StepAction(command),)))
 
@@ -97,7 +131,7 @@ class Injector:
 
     def wait(self, duration: int) -> Lines:
         """Let this much time pass, or what is left for faults."""
-        goal = min(self.now + duration, self.until)
+        goal = max(self.now, min(self.now + duration, self.until))
         while self._lasting and self._lasting[0].deadline <= goal:
             self.now = self._lasting[0].deadline
             yield self._line(self._lasting.pop(0).end)
@@ -114,9 +148,33 @@ class Injector:
         while counter() == before and self.now < limit:
             yield from self.wait(min(look, limit - self.now))
 
+    def wait_for_the_next_event(self, limit: int) -> Lines:
+        """Wait until the world has done something, but not beyond the time `limit`."""
+        world = self.swarm.session.world
+        return self.wait(max(1, min(next_event(world, limit - self.now), limit - self.now)))
+
     def wait_for_a_write(self, within: int, look: int = LOOK) -> Lines:
         """Wait until a client has been told that a write is done."""
         return self.wait_for(lambda: self.activity.acknowledged, within, look)
+
+    def wait_with_a_core(self, outside: Names, verbs: Names, limit: int) -> Generator[Line, None, bool]:
+        """End all faults and break these servers, until a request succeeds. Returns whether one did within `limit`.
+
+        This may take longer than other faults, and may outlast the time for faults.
+        """
+        yield from self.end()
+        usual, self.longest, self.until = (self.longest, self.until), limit + 1, self.now + limit
+        for node in outside:
+            if (verb := self.swarm.any(verbs)) == "deafen":
+                yield from self.cut(node, self.swarm.present(), (node,))
+            else:
+                yield from self.begin(verb, (node,))
+        yield from self.wait(20 * MS)  # Answers that are under way do not count.
+        before = self.activity.succeeded
+        yield from self.wait_for(lambda: self.activity.succeeded, limit, PATIENT_LOOK // 5)
+        yield from self.end()
+        self.longest, self.until = usual
+        return self.activity.succeeded > before
 
     def burst(self, duration: int) -> Lines:
         """Let the swarm inject its own faults for this long. They have all ended afterwards."""

@@ -34,6 +34,14 @@ class Moment(NamedTuple):
     rarity: float = 1.0
 
 
+def next_event(world: World, default: int) -> int:
+    """The time until the next item on the agenda (us). Whether a task outside waits must not matter."""
+    heap, timers = world.agenda.heap, world.agenda.timers
+    if heap and timers and type(heap[0][2]) is not Wake:
+        return min(heap[0][0], timers[0][0]) - world.now
+    return min([at - world.now for at, _, item in (*heap, *timers[:1]) if type(item) is not Wake], default=default)
+
+
 class Moments:
     """Finds them by looking at the packets under way and at the writes that are not synced."""
 
@@ -52,10 +60,7 @@ class Moments:
 
     def next_look(self, world: World, now: int) -> int:
         """When something can have changed, on the clock of the fault schedule, which shows `now`."""
-        heap = world.agenda.heap
-        # Whether a task outside waits must not matter.
-        items = (heap if heap and type(heap[0][2]) is Wake else heap[:1]) + world.agenda.timers[:1]
-        due = min([at for at, _, item in items if type(item) is not Wake], default=world.now) - world.now + now
+        due = now + next_event(world, 0)
         return (max(now, min(due - 1, now + PAUSE)) // LOOK + 1) * LOOK
 
     def new(self, session: Session) -> list[Moment]:

@@ -26,6 +26,7 @@ from playground.session.language.names import no_such
 from playground.session.plugin.registry import system_of
 from playground.session.recording import changed, cluster_table, workload_table
 from playground.session.spec import Spec
+from playground.session.workload import WorkloadSpec
 
 T = TypeVar("T")
 
@@ -36,7 +37,7 @@ RELATIVES = {
 }  # fmt: skip
 """Kinds that `uniform` lacks. Each takes part if the scenario allows its relative."""
 
-RECOVERY, OUTAGES, RETRIES = SEQUENCES = "recovery", "outages", "retries"
+RECOVERY, OUTAGES, RETRIES, ROUNDS = SEQUENCES = "recovery", "outages", "retries", "rounds"
 """The profiles of the module `sequences`."""
 OF_CLIENTS = ("client-crash", "client-pause", "client-cut")
 
@@ -52,6 +53,7 @@ PROFILES: dict[str, str] = {
     RECOVERY: "",
     OUTAGES: "",
     RETRIES: "client-crash client-pause client-cut kill bounce duplicate delay lose echo slow-kind",
+    ROUNDS: "",
     UNIFORM: "",
 }
 """The kinds that each one draws from; none for all. `membership` adds those of the systems themselves."""
@@ -147,7 +149,9 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
     def pick(choice: str, among: Sequence[T], fixed: T) -> T:
         return fixed if choice in chaos.fixed else among[_dice(chaos, seed, choice).below(len(among))]
 
-    variations = [*_variations(spec, steps), *(_rare_variations(spec) if chaos.profile in SEQUENCES else ())]
+    variations = [*_variations(spec, steps, is_small=chaos.profile == ROUNDS)]
+    variations += _rare_variations(spec) if chaos.profile in SEQUENCES else ()
+    variations += _small_variations(spec) if chaos.profile == ROUNDS and "workload" not in chaos.fixed else ()
     rows = (row for choice, row in variations if choice not in chaos.fixed)
     kinds = _kinds(
         chaos,
@@ -261,7 +265,7 @@ def _core_time(chaos: Chaos, spec: Spec, kinds: tuple[str, ...]) -> int:
     end, time = chaos.start + chaos.duration, CORE_TIMEOUTS * max(timeouts)
     is_busy = all(each and each.start <= chaos.start and (each.until or end) >= end for each in works)
     may_change = any(each.members for each in spec.services) or not {*kinds} <= {*FaultKind, *RELATIVES}
-    is_wanted = "kill" in chaos.kinds and chaos.profile not in ("calm", *SEQUENCES) and not chaos.unfair
+    is_wanted = "kill" in chaos.kinds and chaos.profile not in ("calm", RECOVERY, OUTAGES, RETRIES) and not chaos.unfair
     return time if is_wanted and is_busy and all(timeouts) and not may_change and 2 * time <= chaos.duration else 0
 
 
@@ -269,25 +273,45 @@ VARIED_SHARES = ("get", "put", "cas", "append", "create", "set", "delete")
 """The operations of which a swarm may ask for more, where a workload has them."""
 
 
-def _variations(spec: Spec, steps: str) -> Iterator[tuple[str, tuple[str, ...]]]:
+def _variations(spec: Spec, steps: str, is_small: bool) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Each of the `CHOICES` with alternatives, which are settings as `--set` takes them."""
     cluster = cluster_table(spec)
     named = re.findall(r"\w+", f"{steps} {workload_table(spec)} {cluster | {'nodes': 0, 'clients': 0}}")
     if not any(each in named for each in spec.nodes):
-        yield "nodes", tuple(f"nodes={each}" for each in (3, 3, 3, 3, 5, 5, 5, 7))
+        yield "nodes", tuple(f"nodes={each}" for each in ((3, 3, 5) if is_small else (3, 3, 3, 3, 5, 5, 5, 7)))
     if spec.clients and not any(each in named for each in spec.clients):
-        yield "clients", ("clients=2", "clients=3", "clients=5")
+        yield "clients", ("clients=2", "clients=3", *["clients=5"] * (not is_small))
     yield "network", ("", *(f"network.latency={each}" for each in ("100us..500us", "1ms..10ms", "1ms..20ms")))
     yield "network", ("", "shuffle_ties=true")
     yield "disk", ("", *(f"disk.sync={each}" for each in ("100us", "5ms", "10ms")))
     for service in spec.services:
         name, work = service.name, spec.work(service.name)
         if work is not None:
-            shares = {each: getattr(work, each) for each in VARIED_SHARES if each in work.MIX}
-            yield "workload", ("", *(f"workload.{name}.rate={each}" for each in (work.rate // 3 + 1, work.rate * 2)))
-            yield "workload", ("", *(f"workload.{name}.{each}" for each in ("keys=3", "keys=8", "skew=1")))
-            yield "workload", ("", *(f"workload.{name}.{each}={4 * share}" for each, share in shares.items() if share))
+            rows = _light_loads(work) if is_small else _loads(work)
+            for row in rows:
+                yield "workload", _prefixed(f"workload.{name}", row)
         yield from _open_settings(cluster, name, system_of(service.kind).fault_model.variations)
+
+
+def _loads(work: WorkloadSpec) -> Iterator[tuple[str, ...]]:
+    yield "", f"rate={work.rate // 3 + 1}", f"rate={work.rate * 2}"
+    yield "", "keys=3", "keys=8", "skew=1"
+    yield "", *(f"{each}={4 * share}" for each, share in _shares(work).items())
+
+
+def _light_loads(work: WorkloadSpec) -> Iterator[tuple[str, ...]]:
+    """Requests do not pile up during an outage. There are few keys, or hardly any request would see another's write.
+
+    An append overwrites nothing, so it shows what was lost before, and it is preferred.
+    """
+    yield tuple(f"kind=closed concurrency=1 think={each}ms" for each in (60, 150, 300))
+    yield "keys=1", "keys=1", "keys=2", "keys=4"
+    more = {each: f"{each}={4 * share}" for each, share in _shares(work).items()}
+    yield "", *more.values(), *[f"append={3 * sum(_shares(work).values())}"] * 5 * ("append" in more)
+
+
+def _shares(work: WorkloadSpec) -> dict[str, int]:
+    return {each: getattr(work, each) for each in VARIED_SHARES if each in work.MIX and getattr(work, each)}
 
 
 def _rare_variations(spec: Spec) -> Iterator[tuple[str, tuple[str, ...]]]:
@@ -298,13 +322,23 @@ def _rare_variations(spec: Spec) -> Iterator[tuple[str, tuple[str, ...]]]:
         yield from _open_settings(cluster, service.name, rows)
 
 
+def _small_variations(spec: Spec) -> Iterator[tuple[str, tuple[str, ...]]]:
+    for service in spec.services:
+        for row in system_of(service.kind).fault_model.small_variations:
+            yield "settings", _prefixed(service.name, row)
+
+
+def _prefixed(table: str, row: Iterable[str]) -> tuple[str, ...]:
+    return tuple(" ".join(f"{table}.{one}" for one in each.split()) for each in row)
+
+
 def _open_settings(
     cluster: dict[str, Any], name: str, rows: Iterable[tuple[str, ...]]
 ) -> Iterator[tuple[str, tuple[str, ...]]]:
     """The rows of a service's variations of which the scenario sets nothing. The default is added to each."""
     for row in rows:
         if not any(_is_set(cluster[name], each) for each in " ".join(row).split()):
-            yield "settings", tuple(" ".join(f"{name}.{one}" for one in each.split()) for each in ("", *row))
+            yield "settings", _prefixed(name, ("", *row))
 
 
 def _is_set(table: dict[str, Any], setting: str) -> bool:

@@ -41,6 +41,13 @@ def read_back(injector: Injector, servers: Names) -> Lines:
         yield from injector.end(confined)
 
 
+def read_own_write(injector: Injector) -> Lines:
+    """Let the client of the latest write read that key. The server that has just answered it will answer again."""
+    activity = injector.activity
+    reads = _plain_reads(injector.swarm.session, activity.writes[-1])
+    return injector.do(*(replace(each, client=activity.writer) for each in reads))
+
+
 def _aimed_reads(session: Session, write: Write, server: str) -> list[Ask]:
     requests = session.system(write.service).fault_model.read_through(server, write.f, write.key)
     return [Ask(each, service=write.service) for each in requests]

@@ -15,8 +15,9 @@ from algorithms.units import MS, SECOND
 from nodes.observation import Watch
 from playground.runs.chaos.clients import ClientActivity
 from playground.runs.chaos.injector import PATIENT_LOOK, Injector, Lines
-from playground.runs.chaos.profiles import OUTAGES, RECOVERY, RETRIES, SEQUENCES, SwarmDraw, longest_outage
+from playground.runs.chaos.profiles import OUTAGES, RECOVERY, RETRIES, ROUNDS, SEQUENCES, SwarmDraw, longest_outage
 from playground.runs.chaos.read_back import read_back
+from playground.runs.chaos.rounds import Rounds
 from playground.runs.chaos.schedule import Chaos, time_of
 from playground.runs.chaos.swarm import Names, Swarm
 from playground.runs.chaos.timescales import running_timeouts, stated_timeouts
@@ -49,6 +50,7 @@ class FaultSequences(Watchful):
         swarm.cut_clients = swarm.ordinary_clients if "cut" in chaos.kinds else ()
         longest = longest_outage(chaos) if chaos.profile == OUTAGES else chaos.longest
         self._injector = Injector(swarm, ClientActivity(spec), chaos.kinds, longest)
+        self._rounds = Rounds(self._injector, spec, "victims" in chaos.fixed) if chaos.profile == ROUNDS else None
 
     @property
     def session(self) -> Session:
@@ -59,9 +61,13 @@ class FaultSequences(Watchful):
         """Going back in time makes a new session, whose world has to be observed as well."""
         self._swarm.session = session
         session.world.add_observer(Watch(self._injector.activity.observe, nodes=self._spec.clients))
+        if self._rounds is not None:
+            session.world.add_observer(Watch(self._rounds.steps.observe))
 
     def __iter__(self) -> Iterator[Line]:
         injector = self._injector
+        if self._rounds is not None:
+            return self._in_rounds(self._rounds)
         if self._chaos.profile == RETRIES:
             return merge(self._swarm.during(injector.now, injector.until), self._repeat(_harass_a_client), key=time_of)
         return self._repeat(self._recover if self._chaos.profile == RECOVERY else self._outlast_a_timeout)
@@ -74,6 +80,13 @@ class FaultSequences(Watchful):
             yield from sequence(injector)
             yield from injector.end()
             yield from injector.pause(10 * MS, 200 * MS)
+
+    def _in_rounds(self, rounds: Rounds) -> Lines:
+        yield from self._injector.wait(0)
+        while self._injector.now < self._injector.until and not rounds.core:
+            yield from rounds.play()
+        self.core, self.core_time = rounds.core, rounds.core_time
+        yield from self._injector.end()
 
     def _let_it_serve(self) -> Lines:
         """A cluster that elects slowly would never serve anybody if the next sequence began on time."""

@@ -226,6 +226,14 @@ class Swarm(FaultGenerator, Watchful):
             if blow.end is not None:
                 self._schedule(now + (self.between(0, lasts) if kind in ("swizzle", "strobe") else lasts), blow)
 
+    def of_a_service(self, lasts: int) -> StepActions:
+        """One of the systems' own faults that the seed has drawn; empty if it has drawn none."""
+        kinds = [each for each in self.drawn.kinds if each in self._own]
+        if not kinds:
+            return ()
+        kind = self.any(kinds)
+        return self._own[kind].deeds(kind, lasts, self)
+
     def _out(self) -> set[str]:
         return {name for each in self._strikes for name in each.out}
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import dataclass
 
-from playground.runs.chaos.profiles import OUTAGES, RECOVERY, RETRIES, kept_for_fairness, usual_duration
+from playground.runs.chaos.profiles import OUTAGES, RECOVERY, RETRIES, ROUNDS, kept_for_fairness, usual_duration
 from playground.runs.chaos.schedule import UNIFORM
 from playground.runs.scenario import Scenario
 from playground.runs.script import Line
@@ -20,8 +20,10 @@ from playground.session.plugin.registry import system_of
 
 FIRST_AHEAD, MOST_AHEAD = 12, 4_096
 """For how many seeds a profile is chosen before the earlier ones have ended. Each result adds one to that number."""
-EVENLY = 0.5
-"""The part of the work that is shared evenly. A bug can hide behind behaviour that is not new."""
+FIXED = 0.7
+"""The part of the work that is shared by fixed weights. A bug can hide behind behaviour that is not new."""
+WEIGHTS = {ROUNDS: 6, "swarm": 2, RECOVERY: 2}
+"""Any other profile has the weight 1."""
 MEMORY = 0.75
 """The weight that a profile's earlier runs keep when another of its runs ends."""
 
@@ -43,8 +45,10 @@ def profiles_to_mix(scenario: Scenario) -> tuple[str, ...]:
     # A swarm cuts off any client and reorders copies of messages, whichever faults of links it is given.
     is_fair = {"cut", "reorder"} <= {*chaos.kinds} and not any(each.spared for each in models)
     has_swarm = chaos.profile == UNIFORM and is_fair
-    has_retries = "aim" not in chaos.fixed and {"kill", "pause", "cut"} & {*chaos.kinds}
-    return ("", RECOVERY, *[swarm] * has_swarm, *[RETRIES] * bool(has_retries), OUTAGES)
+    aims = "aim" not in chaos.fixed
+    has_retries = aims and not {"kill", "pause", "cut"}.isdisjoint(chaos.kinds)
+    has_rounds = aims and not {"kill", "halves"}.isdisjoint(chaos.kinds)
+    return ("", *[ROUNDS] * has_rounds, *[swarm] * has_swarm, RECOVERY, *[RETRIES] * has_retries, OUTAGES)
 
 
 def _has_claims(lines: tuple[Line, ...], start: int) -> bool:
@@ -67,6 +71,7 @@ def _has_claims(lines: tuple[Line, ...], start: int) -> bool:
 class _Share:
     """What is known of one profile."""
 
+    weight: int
     duration: int
     """Of its faults (us). Until it has a result, its cost is estimated from this."""
     runs: float = 0.0
@@ -81,7 +86,7 @@ class Mix:
     """The profiles of one scenario's seeds, from the seed `first` on."""
 
     def __init__(self, scenario: Scenario, profiles: tuple[str, ...], first: int) -> None:
-        self._shares = {each: _Share(_duration(scenario.with_profile(each or None))) for each in profiles}
+        self._shares = {each: _share(scenario.with_profile(each or None)) for each in profiles}
         self._reached: dict[int, int] = {}
         """By behaviour: the number of runs that have shown it."""
         self._next_result = first
@@ -117,19 +122,28 @@ class Mix:
     def _choose(self) -> str:
         """The profile that is furthest behind its share of the work (stride scheduling).
 
-        At first the shortest runs win the tie, because most bugs show in whichever run comes first.
+        A part of the next run counts in advance. So the long runs of a profile with a small share do not come first.
         """
-        shares = self._shares.values()
-        profile, share = min(self._shares.items(), key=lambda each: (each[1].used, each[1].duration))
-        is_measured = all(each.runs for each in shares)
-        costs = [each.turns / each.runs if is_measured else each.duration for each in shares]
-        cost = (share.turns / share.runs if is_measured else share.duration) * len(costs) / sum(costs)
-        total = sum(each.news / each.turns for each in shares) if is_measured else 0.0
-        merit = share.news / share.turns / total if total else 1 / len(shares)
-        share.used += cost / (EVENLY / len(shares) + (1 - EVENLY) * merit)
+        strides = {profile: self._stride(share) for profile, share in self._shares.items()}
+        profile = min(strides, key=lambda each: self._shares[each].used + strides[each] / 4)
+        self._shares[profile].used += strides[profile]
         return profile
 
+    def _stride(self, share: _Share) -> float:
+        """The cost of a run, in average runs, divided by the profile's share of the work."""
+        shares = self._shares.values()
+        measured = [each for each in shares if each.runs]
+        by_weight = share.weight / sum(each.weight for each in shares)
+        # A profile without a result is assumed to need as many turns for each second as the others.
+        pace = sum(each.turns / each.runs / each.duration for each in measured) / len(measured) if measured else 1.0
+        costs = [each.turns / each.runs if each.runs else pace * each.duration for each in (share, *shares)]
+        total = sum(each.news / each.turns for each in measured)
+        by_merit = share.news / share.turns / total if total and share.runs else by_weight
+        return costs[0] * len(shares) / sum(costs[1:]) / (FIXED * by_weight + (1 - FIXED) * by_merit)
 
-def _duration(scenario: Scenario) -> int:
-    assert scenario.chaos is not None, "Only scenarios with random faults are mixed."
-    return max(1, usual_duration(scenario.chaos, scenario.spec))
+
+def _share(scenario: Scenario) -> _Share:
+    chaos = scenario.chaos
+    assert chaos is not None, "Only scenarios with random faults are mixed."
+    duration = usual_duration(chaos, scenario.spec) // (2 if chaos.profile == ROUNDS else 1)  # Its load is light.
+    return _Share(WEIGHTS.get(chaos.profile, 1), max(1, duration))

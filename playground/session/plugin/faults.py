@@ -61,15 +61,18 @@ class FaultModel:
     """Settings under which it keeps its guarantee, for a swarm to draw from. Each tuple has alternatives to the
     default, such as `("reads=log", "reads=lease lease_drift_bound=50ms")` or `("client.linger=5ms",)`."""
     rare_variations: tuple[tuple[str, ...], ...] = ()
-    """More of them, which only the profiles `recovery`, `outages` and `retries` draw, each in one run of four."""
+    """More of them, each drawn in one run of four. `swarm` and the narrow profiles do not draw them."""
+    small_variations: tuple[tuple[str, ...], ...] = ()
+    """Settings under which a few dozen requests reach what otherwise needs many, such as snapshots. Where the
+    profile `rounds` lightens the load, one of each tuple replaces the scenario's value. An empty text keeps that."""
     unfair_with: tuple[tuple[str, str], ...] = ()
     """Pairs of a kind of fault and a setting of `variations` under which the system does not claim to survive it."""
     extra_requests: tuple[str, ...] = ()
     """Steps with requests that no workload makes, for a swarm to add. `{service}` stands for the service's name."""
     spared: tuple[str, ...] = ()
-    """Client nodes that stand for reliable infrastructure. `recovery`, `outages` and `retries` leave them alone."""
+    """Client nodes that stand for reliable infrastructure. The profiles that a sweep mixes in spare them."""
     fixed: tuple[str, ...] = ()
-    """What those profiles, and any other that a sweep mixes in, do not draw, such as `nodes` or `network`."""
+    """What those profiles do not draw, such as `nodes` or `network`."""
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> ServiceFaults | None:
         """The service's own faults. `asked` are the requests in the scenario's steps."""

@@ -165,6 +165,11 @@ class BrokerFaultModel(FaultModel):
         ("client.batch_size=64",),
         ("client.delivery_timeout=2s",),
     )
+    small_variations = (
+        ("offsets_topic_num_partitions=1 transaction_topic_num_partitions=1",),
+        ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
+        ("broker_session_timeout=450ms",),
+    )
 
 
 SYSTEM = System(

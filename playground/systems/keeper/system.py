@@ -155,6 +155,7 @@ class KeeperFaultModel(FaultModel):
         ("client.lock_wait=300ms",),
         ("client.connect_on_demand=true",),
     )
+    small_variations = (("", "snap_count=5 keep_transactions=1", "snap_count=20 keep_transactions=5"),)
     extra_requests = (
         '{service}: create /hidden --acl "world:anyone:cdw" then {service}: delete /hidden after 200ms',
         "{service}: lock /long --timeout 1s then {service}: unlock /long after 3s",

@@ -169,6 +169,10 @@ class RaftFaultModel(LogFaultModel):
         ("check_quorum=false",),
         ("client.try_timeout=20ms",),
     )
+    small_variations = (
+        ("", "snapshot_after=4 keep_entries=1", "snapshot_after=12 keep_entries=4"),
+        ("", "max_batch=1"),
+    )
     # Without stickiness, a removed server deposes every leader (dissertation 4.2.3).
     unfair_with = (("members", "leader_stickiness=false"),)
 
