@@ -7,10 +7,9 @@ seed leaves most kinds out (Groce and others, "Swarm Testing", ISSTA 2012), as T
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from functools import reduce
-from typing import Any, TypeVar
+from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -21,12 +20,12 @@ from playground.io.errors import BadInput
 from playground.runs.chaos.fault_kinds import FaultKind
 from playground.runs.chaos.schedule import PROGRAMS, UNIFORM, Chaos
 from playground.runs.chaos.timescales import stated_timeouts
+from playground.runs.chaos.variations import cluster_variations, further_variations
 from playground.session.language import write_duration
 from playground.session.language.names import no_such
 from playground.session.plugin.registry import system_of
-from playground.session.recording import changed, cluster_table, workload_table
+from playground.session.recording import changed
 from playground.session.spec import Spec
-from playground.session.workload import WorkloadSpec
 
 T = TypeVar("T")
 
@@ -149,25 +148,30 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
     def pick(choice: str, among: Sequence[T], fixed: T) -> T:
         return fixed if choice in chaos.fixed else among[_dice(chaos, seed, choice).below(len(among))]
 
-    variations = [*_variations(spec, steps, is_small=chaos.profile == ROUNDS)]
-    variations += _rare_variations(spec) if chaos.profile in SEQUENCES else ()
-    variations += _small_variations(spec) if chaos.profile == ROUNDS and "workload" not in chaos.fixed else ()
-    rows = (row for choice, row in variations if choice not in chaos.fixed)
     kinds = _kinds(
         chaos,
         _dice(chaos, seed, "kinds"),
         any(system_of(each.kind).fault_model.extra_requests for each in spec.services),
     )
+    is_light = chaos.profile == ROUNDS or (chaos.profile in SEQUENCES and pick("workload", (True, False), False))
+    variations = [*cluster_variations(spec, steps, _sizes(chaos.profile, kinds), is_light)]
+    variations += (
+        further_variations(spec, is_light and "workload" not in chaos.fixed) if chaos.profile in SEQUENCES else ()
+    )
+    rows = (row for choice, row in variations if choice not in chaos.fixed)
     unfair = [] if chaos.unfair else _unfair_settings(spec, kinds)
     chosen = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)
     spec, settings = _applied(spec, [[each for each in group if each not in unfair] for group in chosen])
     core = pick("core", (_core_time(chaos, spec, kinds),), 0)
     victims = ("one", "leader", "leader one", "leader minority", "leader one one majority", " ".join(VICTIMS))
     gaps = (300, 1_000, 3_000) if chaos.profile == RETRIES else (10, 30, 60, 100, 100, 200, 300, 1_000)
+    duration = min(chaos.duration - core, usual_duration(chaos, spec))
+    # Only the last fault of a run can leave the cluster stuck for good, so some runs are short.
+    duration //= pick("duration", (1, 1, 3, 8), 1) if chaos.profile == ROUNDS else 1
     drawn = SwarmDraw(
         kinds,
         ("leader",) if chaos.profile == "leaders" else tuple(pick("victims", victims, "one").split()),
-        min(chaos.duration - core, usual_duration(chaos, spec)),
+        duration,
         pick("gap", [each * MS for each in gaps], chaos.gap),
         pick("longest", [chaos.longest // each for each in (1, 1, 2, 2, 2, 4, 4, 8, 8, 100)], chaos.longest),
         0 if chaos.unfair else budget_of(spec),
@@ -269,82 +273,11 @@ def _core_time(chaos: Chaos, spec: Spec, kinds: tuple[str, ...]) -> int:
     return time if is_wanted and is_busy and all(timeouts) and not may_change and 2 * time <= chaos.duration else 0
 
 
-VARIED_SHARES = ("get", "put", "cas", "append", "create", "set", "delete")
-"""The operations of which a swarm may ask for more, where a workload has them."""
-
-
-def _variations(spec: Spec, steps: str, is_small: bool) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """Each of the `CHOICES` with alternatives, which are settings as `--set` takes them."""
-    cluster = cluster_table(spec)
-    named = re.findall(r"\w+", f"{steps} {workload_table(spec)} {cluster | {'nodes': 0, 'clients': 0}}")
-    if not any(each in named for each in spec.nodes):
-        yield "nodes", tuple(f"nodes={each}" for each in ((3, 3, 5) if is_small else (3, 3, 3, 3, 5, 5, 5, 7)))
-    if spec.clients and not any(each in named for each in spec.clients):
-        yield "clients", ("clients=2", "clients=3", *["clients=5"] * (not is_small))
-    yield "network", ("", *(f"network.latency={each}" for each in ("100us..500us", "1ms..10ms", "1ms..20ms")))
-    yield "network", ("", "shuffle_ties=true")
-    yield "disk", ("", *(f"disk.sync={each}" for each in ("100us", "5ms", "10ms")))
-    for service in spec.services:
-        name, work = service.name, spec.work(service.name)
-        if work is not None:
-            rows = _light_loads(work) if is_small else _loads(work)
-            for row in rows:
-                yield "workload", _prefixed(f"workload.{name}", row)
-        yield from _open_settings(cluster, name, system_of(service.kind).fault_model.variations)
-
-
-def _loads(work: WorkloadSpec) -> Iterator[tuple[str, ...]]:
-    yield "", f"rate={work.rate // 3 + 1}", f"rate={work.rate * 2}"
-    yield "", "keys=3", "keys=8", "skew=1"
-    yield "", *(f"{each}={4 * share}" for each, share in _shares(work).items())
-
-
-def _light_loads(work: WorkloadSpec) -> Iterator[tuple[str, ...]]:
-    """Requests do not pile up during an outage. There are few keys, or hardly any request would see another's write.
-
-    An append overwrites nothing, so it shows what was lost before, and it is preferred.
-    """
-    yield tuple(f"kind=closed concurrency=1 think={each}ms" for each in (60, 150, 300))
-    yield "keys=1", "keys=1", "keys=2", "keys=4"
-    more = {each: f"{each}={4 * share}" for each, share in _shares(work).items()}
-    yield "", *more.values(), *[f"append={3 * sum(_shares(work).values())}"] * 5 * ("append" in more)
-
-
-def _shares(work: WorkloadSpec) -> dict[str, int]:
-    return {each: getattr(work, each) for each in VARIED_SHARES if each in work.MIX and getattr(work, each)}
-
-
-def _rare_variations(spec: Spec) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """Each is drawn in one run of four. With many at once, a run would hardly resemble a real cluster."""
-    cluster = cluster_table(spec)
-    for service in spec.services:
-        rows = ((*row, *[""] * (3 * len(row) - 1)) for row in system_of(service.kind).fault_model.rare_variations)
-        yield from _open_settings(cluster, service.name, rows)
-
-
-def _small_variations(spec: Spec) -> Iterator[tuple[str, tuple[str, ...]]]:
-    for service in spec.services:
-        for row in system_of(service.kind).fault_model.small_variations:
-            yield "settings", _prefixed(service.name, row)
-
-
-def _prefixed(table: str, row: Iterable[str]) -> tuple[str, ...]:
-    return tuple(" ".join(f"{table}.{one}" for one in each.split()) for each in row)
-
-
-def _open_settings(
-    cluster: dict[str, Any], name: str, rows: Iterable[tuple[str, ...]]
-) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """The rows of a service's variations of which the scenario sets nothing. The default is added to each."""
-    for row in rows:
-        if not any(_is_set(cluster[name], each) for each in " ".join(row).split()):
-            yield "settings", _prefixed(name, ("", *row))
-
-
-def _is_set(table: dict[str, Any], setting: str) -> bool:
-    """Whether the scenario has its own value for it."""
-    *path, key = setting.partition("=")[0].split(".")
-    return key in reduce(dict.__getitem__, path, table)
+def _sizes(profile: str, kinds: tuple[str, ...]) -> tuple[int, ...]:
+    """The numbers of nodes to draw from. A change of members needs more than three to change much."""
+    if profile != ROUNDS:
+        return 3, 3, 3, 3, 5, 5, 5, 7
+    return (3, 3, 3, 5) if {*kinds} <= {*FaultKind, *RELATIVES} else (3, 5)
 
 
 def _ending_earlier(spec: Spec, by: int, end: int) -> Spec:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
@@ -54,6 +55,11 @@ class ServiceFaults(Protocol):
         """Generate a fault of this kind that ends after `lasts` us."""
 
 
+def write_list(names: Sequence[str]) -> str:
+    """A list as `--set` takes it, without spaces, because those separate the settings of a variation."""
+    return json.dumps(names, separators=(",", ":"))
+
+
 class FaultModel:
     """What random fault schedules and swarm tests need to know of a system."""
 
@@ -77,6 +83,14 @@ class FaultModel:
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> ServiceFaults | None:
         """The service's own faults. `asked` are the requests in the scenario's steps."""
         return None
+
+    def more_rivals(self, service: str, workload: Any, clients: tuple[str, ...]) -> str:
+        """Settings, as `--set` takes them, that give one more client a special role that some have already.
+
+        Some bugs need a third contender for a lock, or a second transaction. Half of the runs of `rounds`, `recovery`,
+        `outages` and `retries` use these settings.
+        """
+        return ""
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
         """The requests that read, through this server, what the operation `f` of a history has written to `key`.

@@ -18,6 +18,7 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
+from playground.session.plugin.faults import write_list
 from playground.session.plugin.system import (
     Checker,
     Checking,
@@ -170,6 +171,13 @@ class BrokerFaultModel(FaultModel):
         ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
         ("broker_session_timeout=450ms",),
     )
+
+    def more_rivals(self, service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> str:
+        others = [each for each in workload.clients or clients if each not in workload.transactors]
+        if not workload.transactors or len(others) < 2:
+            return ""
+        transactors = write_list((*workload.transactors, others[-1]))
+        return f"workload.{service}.transactors={transactors} {service}.client.{others[-1]}.transactional_id=rival"
 
 
 SYSTEM = System(

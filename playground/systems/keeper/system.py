@@ -22,6 +22,7 @@ from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Key
 from playground.checks.invariants import INVARIANTS
 from playground.session.language.values import Ask
+from playground.session.plugin.faults import write_list
 from playground.session.plugin.system import (
     Checker,
     Checking,
@@ -163,6 +164,12 @@ class KeeperFaultModel(FaultModel):
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
         return KeeperFaults(service.name) if clients else None
+
+    def more_rivals(self, service: str, workload: KeeperWorkload, clients: tuple[str, ...]) -> str:
+        others = [each for each in workload.clients or clients if each not in workload.lockers]
+        if not workload.lockers or len(others) < 2:
+            return ""
+        return f"workload.{service}.lockers={write_list((*workload.lockers, others[-1]))}"
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
         return (Reconnect(server), GetData(str(key))) if f in ("create", "set", "delete") else ()

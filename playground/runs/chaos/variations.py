@@ -1,0 +1,91 @@
+"""The clusters and workloads from which a seed draws its own. Each alternative is settings as `--set` takes them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from functools import reduce
+from typing import Any
+
+from playground.session.plugin.registry import system_of
+from playground.session.recording import cluster_table, workload_table
+from playground.session.spec import Spec
+from playground.session.workload import WorkloadSpec
+
+VARIED_SHARES = ("get", "put", "cas", "append", "create", "set", "delete")
+"""The operations of which a swarm may ask for more, where a workload has them."""
+
+Row = tuple[str, ...]
+"""Alternatives, of which a seed draws one. An empty text changes nothing."""
+Variations = Iterator[tuple[str, Row]]
+"""Each row with the name under which a scenario can keep it from being drawn."""
+
+
+def cluster_variations(spec: Spec, steps: str, sizes: tuple[int, ...], is_light: bool) -> Variations:
+    """What every profile draws, except `uniform`. Nodes or clients that the `steps` name are kept as they are."""
+    cluster = cluster_table(spec)
+    named = re.findall(r"\w+", f"{steps} {workload_table(spec)} {cluster | {'nodes': 0, 'clients': 0}}")
+    if not any(each in named for each in spec.nodes):
+        yield "nodes", tuple(f"nodes={each}" for each in sizes)
+    if spec.clients and not any(each in named for each in spec.clients):
+        yield "clients", ("clients=2", "clients=3", *["clients=5"] * (not is_light))
+    yield "network", ("", *(f"network.latency={each}" for each in ("100us..500us", "1ms..10ms", "1ms..20ms")))
+    yield "network", ("", "shuffle_ties=true")
+    yield "disk", ("", *(f"disk.sync={each}" for each in ("100us", "5ms", "10ms")))
+    for service in spec.services:
+        if (work := spec.work(service.name)) is not None:
+            for row in _light_loads(work) if is_light else _loads(work):
+                yield "workload", _prefixed(f"workload.{service.name}", row)
+        yield from _open_settings(cluster, service.name, system_of(service.kind).fault_model.variations)
+
+
+def further_variations(spec: Spec, is_light: bool) -> Variations:
+    """What the profiles with sequences of faults draw in addition.
+
+    Each rare setting is drawn in one run of four. With many at once, a run would hardly resemble a real cluster.
+    """
+    cluster = cluster_table(spec)
+    for service in spec.services:
+        name, model, work = service.name, system_of(service.kind).fault_model, spec.work(service.name)
+        yield from _open_settings(cluster, name, ((*row, *[""] * (3 * len(row) - 1)) for row in model.rare_variations))
+        yield from (("settings", _prefixed(name, row)) for row in model.small_variations if is_light)
+        if work is not None and (rivals := model.more_rivals(name, work, spec.clients)):
+            yield "workload", ("", rivals)
+
+
+def _loads(work: WorkloadSpec) -> Iterator[Row]:
+    yield "", f"rate={work.rate // 3 + 1}", f"rate={work.rate * 2}"
+    yield "", "keys=3", "keys=8", "skew=1"
+    yield "", *(f"{each}={4 * share}" for each, share in _shares(work).items())
+
+
+def _light_loads(work: WorkloadSpec) -> Iterator[Row]:
+    """Requests do not pile up during an outage. There are few keys, or hardly any request would see another's write.
+
+    An append overwrites nothing, so it shows what was lost before, and it is preferred.
+    """
+    yield tuple(f"kind=closed concurrency=1 think={each}ms" for each in (60, 150, 300))
+    yield "keys=1", "keys=1", "keys=2", "keys=4"
+    more = {each: f"{each}={4 * share}" for each, share in _shares(work).items()}
+    yield "", *more.values(), *[f"append={3 * sum(_shares(work).values())}"] * 5 * ("append" in more)
+
+
+def _shares(work: WorkloadSpec) -> dict[str, int]:
+    return {each: getattr(work, each) for each in VARIED_SHARES if each in work.MIX and getattr(work, each)}
+
+
+def _prefixed(table: str, row: Iterable[str]) -> Row:
+    return tuple(" ".join(f"{table}.{one}" for one in each.split()) for each in row)
+
+
+def _open_settings(cluster: dict[str, Any], name: str, rows: Iterable[Row]) -> Variations:
+    """The rows of a service's variations of which the scenario sets nothing. The default is added to each."""
+    for row in rows:
+        if not any(_is_set(cluster[name], each) for each in " ".join(row).split()):
+            yield "settings", _prefixed(name, ("", *row))
+
+
+def _is_set(table: dict[str, Any], setting: str) -> bool:
+    """Whether the scenario has its own value for it."""
+    *path, key = setting.partition("=")[0].split(".")
+    return key in reduce(dict.__getitem__, path, table)
