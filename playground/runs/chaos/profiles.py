@@ -153,11 +153,10 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
         _dice(chaos, seed, "kinds"),
         any(system_of(each.kind).fault_model.extra_requests for each in spec.services),
     )
-    is_light = chaos.profile == ROUNDS or (chaos.profile in SEQUENCES and pick("workload", (True, False), False))
+    has_sequences = chaos.profile in SEQUENCES
+    is_light = has_sequences and pick("workload", (True, chaos.profile == ROUNDS), False)
     variations = [*cluster_variations(spec, steps, _sizes(chaos.profile, kinds), is_light)]
-    variations += (
-        further_variations(spec, is_light and "workload" not in chaos.fixed) if chaos.profile in SEQUENCES else ()
-    )
+    variations += further_variations(spec, is_light) if has_sequences else ()
     rows = (row for choice, row in variations if choice not in chaos.fixed)
     unfair = [] if chaos.unfair else _unfair_settings(spec, kinds)
     chosen = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)

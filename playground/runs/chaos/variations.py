@@ -49,8 +49,8 @@ def further_variations(spec: Spec, is_light: bool) -> Variations:
         name, model, work = service.name, system_of(service.kind).fault_model, spec.work(service.name)
         yield from _open_settings(cluster, name, ((*row, *[""] * (3 * len(row) - 1)) for row in model.rare_variations))
         yield from (("settings", _prefixed(name, row)) for row in model.small_variations if is_light)
-        if work is not None and (rivals := model.more_rivals(name, work, spec.clients)):
-            yield "workload", ("", rivals)
+        if work is not None:
+            yield from (("workload", ("", "", each)) for each in model.workload_variations(name, work, spec.clients))
 
 
 def _loads(work: WorkloadSpec) -> Iterator[Row]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from playground.session.language.steps import StepActions
@@ -84,13 +84,12 @@ class FaultModel:
         """The service's own faults. `asked` are the requests in the scenario's steps."""
         return None
 
-    def more_rivals(self, service: str, workload: Any, clients: tuple[str, ...]) -> str:
-        """Settings, as `--set` takes them, that give one more client a special role that some have already.
+    def workload_variations(self, service: str, workload: Any, clients: tuple[str, ...]) -> Iterable[str]:
+        """Changes of the workload that reach more of the system, such as a third contender for a lock.
 
-        Some bugs need a third contender for a lock, or a second transaction. Half of the runs of `rounds`, `recovery`,
-        `outages` and `retries` use these settings.
+        Each is settings as `--set` takes them. Where `rare_variations` are drawn, each is used in one run of three.
         """
-        return ""
+        return ()
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
         """The requests that read, through this server, what the operation `f` of a history has written to `key`.

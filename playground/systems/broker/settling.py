@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from algorithms.broker.groups.group import STABLE
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.broker.transactions.transaction import ONGOING, Transaction
 from nodes.world import World
@@ -104,7 +105,7 @@ class BrokerSettling:
             return f"the transaction of {unfinished} is not complete"
         for each in overview.hanging(world, service):
             return str(each)
-        return self._unread()
+        return self._unowned() or self._unread()
 
     def _is_left_to_its_program(self, transaction: Transaction, coordinator: str) -> bool:
         """Whether a real program has the transaction open, and the coordinator is not late in aborting it.
@@ -117,6 +118,21 @@ class BrokerSettling:
         if not self._session.spec.gateways or now.state != ONGOING or now.producer_id in simulated:
             return False
         return overview.brokers(world, service)[coordinator].now - transaction.began <= now.timeout
+
+    def _unowned(self) -> str:
+        """A partition that nobody owns is never read. One that the group's leader has not heard of yet may wait."""
+        world, service = self._session.world, self._service
+        for name, group in overview.groups(world, service).items():
+            leader = group.members.get(group.leader) if group.state == STABLE else None
+            client = overview.client_of(world, leader.client, service) if leader is not None else None
+            if client is None or client.consumer.group != name:
+                continue
+            topics = (topic for each in group.members.values() for topic in each.subscription(group.protocol).topics)
+            known, owned = (each for topic in topics for each in client.session.partitions(topic)), {*group.assigned()}
+            for partition in known:
+                if partition not in owned and overview.record_of(world, service, partition) is not None:
+                    return f"no member of group {name} owns {partition}"
+        return ""
 
     def _unread(self) -> str:
         world, service = self._session.world, self._service

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING, get_args
 
@@ -172,12 +172,16 @@ class BrokerFaultModel(FaultModel):
         ("broker_session_timeout=450ms",),
     )
 
-    def more_rivals(self, service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> str:
+    def workload_variations(self, service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
+        table = f"workload.{service}"
         others = [each for each in workload.clients or clients if each not in workload.transactors]
-        if not workload.transactors or len(others) < 2:
-            return ""
-        transactors = write_list((*workload.transactors, others[-1]))
-        return f"workload.{service}.transactors={transactors} {service}.client.{others[-1]}.transactional_id=rival"
+        if workload.transactors and len(others) > 1:
+            transactors = write_list((*workload.transactors, others[-1]))
+            yield f"{table}.transactors={transactors} {service}.client.{others[-1]}.transactional_id=rival"
+        if workload.transactors or workload.transact:
+            yield f"{table}.aborted=50"
+        # Several batches of one producer are under way to one partition, and a transaction spans several.
+        yield f"{table}.records=6 {table}.batch=4 {service}.client.batch_size=64"
 
 
 SYSTEM = System(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, get_args
 
@@ -165,11 +165,15 @@ class KeeperFaultModel(FaultModel):
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
         return KeeperFaults(service.name) if clients else None
 
-    def more_rivals(self, service: str, workload: KeeperWorkload, clients: tuple[str, ...]) -> str:
+    def workload_variations(self, service: str, workload: KeeperWorkload, clients: tuple[str, ...]) -> Iterator[str]:
+        table = f"workload.{service}"
         others = [each for each in workload.clients or clients if each not in workload.lockers]
-        if not workload.lockers or len(others) < 2:
-            return ""
-        return f"workload.{service}.lockers={write_list((*workload.lockers, others[-1]))}"
+        if workload.lockers and len(others) > 1:
+            yield f"{table}.lockers={write_list((*workload.lockers, others[-1]))}"
+        yield f"{table}.ephemeral=100 {table}.create={4 * workload.create}"
+        yield f"{table}.watched=100"
+        # The steps of a client's recipes must not overlap.
+        yield f"{table}.kind=closed {table}.concurrency=1 {table}.elect=3 {table}.queue=3 {table}.join=2"
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
         return (Reconnect(server), GetData(str(key))) if f in ("create", "set", "delete") else ()
