@@ -10,6 +10,7 @@ disk lies, and ends each fault after `longest` and when the time for faults is o
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Generator, Iterable, Iterator
+from itertools import permutations
 from typing import NamedTuple
 
 from algorithms.units import MS
@@ -27,8 +28,8 @@ LOOK = 2 * MS
 PATIENT_LOOK = 50 * MS
 """The same where the exact moment does not matter."""
 
-NETWORK = "the network"
-"""The name under which `end` knows a partition."""
+NETWORK, ECHO = "the partition", "the echo"
+"""The names under which `end` knows the faults that concern no single node."""
 
 ENDED_BY = {
     "kill": "restart", "power-loss": "restart", "pause": "resume", "isolate": "heal", "disk slow": "disk ok",
@@ -96,12 +97,15 @@ class Injector:
             sides = tuple(tuple(map(Named, sorted(each))) for each in groups)
             yield from self._begin(NETWORK, Partition(sides), HealAll())
 
-    def echo(self, node: str, sources: Names, targets: Names, late: int) -> Lines:
-        """Deliver every packet twice, and some of the copies up to `late` later."""
-        if self.permits("duplicate") and self.permits("hold"):
-            links = tuple(map(Named, sources)), tuple(map(Named, targets)), False
-            yield from self._begin(node, OnLinks("duplicate", *links, (1.0,)), OnLinks("heal", *links))
-            yield from self.do(OnLinks("reorder", *links, (0.3, late)))
+    def echo(self, nodes: Names, late: int) -> Lines:
+        """Deliver every packet between these nodes twice, some copies up to `late` later, unless that is so already."""
+        network = self.swarm.session.world.nodes
+        is_on = all(network[one].links[other].duplicate for one, other in permutations(nodes, 2))
+        if not is_on and self.permits("duplicate") and self.permits("hold"):
+            self._lasting = [each for each in self._lasting if each.node != ECHO]
+            links = tuple(map(Named, nodes)), tuple(map(Named, nodes)), False
+            yield from self._begin(ECHO, OnLinks("duplicate", *links, (1.0,)), OnLinks("heal", *links))
+            yield from self.do(OnLinks("reorder", *links, (0.2, late)))
 
     def fault_of_a_service(self) -> Lines:
         """One of the systems' own faults, if the seed has drawn any. It ends by itself."""

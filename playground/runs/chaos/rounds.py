@@ -13,7 +13,7 @@ from collections.abc import Callable
 from algorithms.machine import Send
 from algorithms.units import MS, SECOND
 from nodes.observation import Observation, Turn
-from playground.runs.chaos.injector import NETWORK, Injector, Lines
+from playground.runs.chaos.injector import ECHO, NETWORK, Injector, Lines
 from playground.runs.chaos.read_back import read_own_write
 from playground.runs.chaos.shapes import Shape, shape_of
 from playground.runs.chaos.swarm import Names
@@ -82,7 +82,8 @@ class Rounds:
         self._restarts = has_crashes * odds((0.1, 0.3, 0.6))
         self._slow_disks = has_crashes * odds((0, 0, 0.5))
         self._late_messages = odds((0, 0, 0.4))
-        self._echoes = odds((0, 0, 0.7))
+        self._echoes = odds((0, 0, 0, 0, 0, 60 * MS, 600 * MS))
+        """How late the copies of packets may be (us); 0 if there are none."""
         self._impatience = odds((0.2, 0.5))
         """The probability that an acknowledged write ends the round."""
         self._served = self._idle_rounds = 0
@@ -132,7 +133,7 @@ class Rounds:
         keeps = [NETWORK] if way in (self._partition, self._bridge) else []
         if swarm.sometimes(self._restarts):
             yield from self._restart((swarm.any((actor, actor, swarm.any(servers))),))
-        yield from injector.end_all_but([*keeps, *[LATE] * swarm.sometimes(0.4)])
+        yield from injector.end_all_but([*keeps, ECHO, *[LATE] * swarm.sometimes(0.4)])
         yield from way(apart)
         if swarm.sometimes(self._late_messages) and (sent := self.steps.sent()):
             yield from injector.hold(LATE, (actor,), servers, swarm.any(sent))
@@ -140,9 +141,8 @@ class Rounds:
             yield from injector.begin(
                 "disk slow", (swarm.any((leader or actor, swarm.any(servers))),), swarm.scaled(10 * MS, 100 * MS)
             )
-        if swarm.sometimes(self._echoes):
-            source = swarm.any((leader or actor, swarm.any(servers), swarm.any(swarm.cut_clients or servers)))
-            yield from injector.echo(LATE, (source,), servers, swarm.scaled(20 * MS, 600 * MS))
+        if self._echoes:
+            yield from injector.echo((*servers, *swarm.cut_clients), self._echoes)
         if swarm.sometimes(0.3):
             yield from injector.fault_of_a_service()
 

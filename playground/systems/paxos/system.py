@@ -155,7 +155,12 @@ class PaxosFaultModel(LogFaultModel):
         ("check_quorum=false",),
         ("client.try_timeout=20ms",),
     )
-    small_variations = (("", "snapshot_after=4 keep_slots=1", "snapshot_after=12 keep_slots=4"),)
+    small_variations = (
+        ("", "snapshot_after=4 keep_slots=1", "snapshot_after=12 keep_slots=4"),
+        ("", "snapshot_chunk=65536"),
+        ("", "alpha=2"),
+        ("", "", "pre_prepare=false"),
+    )
 
     def election_timeout(self, settings: PaxosSettings) -> int | None:
         """A majority is enough if quorums are majorities, and if a deaf server can neither lead on nor disturb."""
