@@ -29,6 +29,7 @@ PLANT = 'Run with this bug planted in the system; "playground museum" lists them
 
 PROFILE = (
     "Inject random faults: leaders, partitions, disks, clocks, clients, membership, calm (only delays and duplicates), "
+    "rounds (each fault interrupts the recovery from the last), "
     "recovery (restarts that remove redundancy), outages (longer than the timeouts), retries (aimed at clients), "
     "programs (aimed at your programs), uniform (one mix for all seeds) or swarm (each seed picks its own mix and "
     "settings). "

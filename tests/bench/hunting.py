@@ -4,9 +4,10 @@ Each bug is planted in the random-chaos scenario of its system, and seeds are ru
 A check catches the bug if it fails, and holds in the same run without the bug. A hunt gives two times: until any
 check catches it, and until a check of what clients see does. A run that ends after the time limit does not count.
 
-The sample is every Nth bug of this tree's list, leaving out those that are proved harmless.
+The bugs are every Nth of the museum, leaving out those that are proved harmless; or those of a file.
 
-Run alone: python tests/bench/hunting.py [--before ../another-worktree] [--every 5] [--seconds 20] [--from 1]
+Run alone: python tests/bench/hunting.py [--before ../another-worktree] [--every 5] [--bugs FILE] [--only NAME...]
+[--seconds 20] [--client-seconds 20] [--from 1]
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import json
 import os
 import subprocess
 import sys
+import tomllib
 from collections.abc import Iterator
 from itertools import count
 from pathlib import Path
@@ -25,8 +27,8 @@ from typing import Any
 from figures import Figure
 
 # These are the released paths, which both trees have.
-from playground.chaos.museum import exhibit, exhibits
-from playground.chaos.mutation import planted
+from playground.chaos.museum import exhibits
+from playground.chaos.mutation import Mutation, planted
 from playground.scenario import load
 from playground.sweeps import batch
 
@@ -65,28 +67,47 @@ def failed(result: Any) -> set[str]:
     return {"exception"} if result.verdict == "error" else {each.rpartition(":")[2] for each in result.checks.split()}
 
 
-def hunt(name: str, first: int, seconds: float, profile: str) -> Times:
-    bug, took, times = exhibit(name), 0.0, [None, None]
-    runs = swept(load(bug.storm), first, profile)
-    while None in times and took < seconds:
-        with planted(bug.mutation):
+def bugs_of(file: str) -> dict[str, tuple[str, Mutation]]:
+    """By name: the scenario and the change. Without a file, they are the museum's."""
+    if not file:
+        return {name: (each.storm, each.mutation) for name, each in exhibits().items() if not each.mutation.equivalent}
+    found = {}
+    for each in tomllib.loads(Path(file).read_text(encoding="utf-8"))["bug"]:
+        scenario = f"{each.pop('system').replace('_', '-')}-random-chaos"
+        found[each["name"]] = scenario, Mutation(**each, source="", rule=None, checks=())
+    return found
+
+
+def catches(where: str, bug: Mutation, first: int, profile: str = "") -> Iterator[tuple[float, Any, Any]]:
+    """The runs of a sweep with the bug, each with the processor seconds so far."""
+    runs, took = swept(load(where), first, profile), 0.0
+    while True:
+        with planted(bug):
             began = process_time()
             scenario, result = next(runs)
             took += process_time() - began
-        checks = failed(result) if times[0] is None else failed(result) & OF_CLIENTS
-        if checks and took <= seconds:
+        yield took, scenario, result
+
+
+def hunt(file: str, name: str, first: int, limits: list[float], profile: str) -> Times:
+    times: Times = [None, None]
+    for took, scenario, result in catches(*bugs_of(file)[name], first, profile):
+        wanted = [time is None and took <= limit for time, limit in zip(times, limits, strict=True)]
+        if not any(wanted):
+            break
+        if checks := failed(result) if wanted[0] else failed(result) & OF_CLIENTS:
             checks -= failed(batch.run_seed(scenario, result.seed))
-            times = [times[0] or (took if checks else None), took if checks & OF_CLIENTS else None]
+            times[0] = took if wanted[0] and checks else times[0]
+            times[1] = took if wanted[1] and checks & OF_CLIENTS else times[1]
+        if all(time or took > limit for time, limit in zip(times, limits, strict=True)):
+            break
     return times
 
 
-def hunt_in(tree: Path, name: str, chosen: argparse.Namespace, profile: str) -> Times:
-    task = json.dumps([name, chosen.first, chosen.seconds, profile])
+def hunt_in(tree: Path, *task: object) -> Times:
     environment = os.environ | {"PYTHONPATH": str(tree.resolve())}
-    ran = subprocess.run(
-        [sys.executable, __file__, "--serve", task], env=environment, stdout=subprocess.PIPE, check=True
-    )
-    return json.loads(ran.stdout)
+    command = [sys.executable, __file__, "--serve", json.dumps(task)]
+    return json.loads(subprocess.run(command, env=environment, stdout=subprocess.PIPE, check=True).stdout)
 
 
 def main() -> int:
@@ -94,7 +115,10 @@ def main() -> int:
     options.add_argument("--before", type=Path, help="a worktree of the commit to compare with")
     options.add_argument("--swarm", action="store_true", help="also hunt with --profile swarm in that tree")
     options.add_argument("--every", type=int, default=5, help="take every Nth bug")
+    options.add_argument("--bugs", default="", help="a file with other bugs than the museum's")
+    options.add_argument("--only", nargs="+", help="the names of the bugs to take")
     options.add_argument("--seconds", type=float, default=20, help="of processor time for each bug")
+    options.add_argument("--client-seconds", type=float, help="another limit for the checks of what clients see")
     options.add_argument("--from", dest="first", type=int, default=1, help="the first seed")
     options.add_argument("--serve", help=argparse.SUPPRESS)
     chosen = options.parse_args()
@@ -104,21 +128,20 @@ def main() -> int:
     sides = {"now": (TREE, "")}
     if chosen.before:
         sides |= {"before": (chosen.before, "")} | ({"before, swarm": (chosen.before, "swarm")} if chosen.swarm else {})
-    names = [name for name, each in exhibits().items() if not each.mutation.equivalent][:: chosen.every]
+    names = chosen.only or [*bugs_of(chosen.bugs)][:: chosen.every]
+    limits = [chosen.seconds, chosen.seconds if chosen.client_seconds is None else chosen.client_seconds]
     found: dict[str, list[Times]] = {side: [] for side in sides}
     print(f"Seconds until caught by {' and by '.join(CHECKS)}: {'; '.join(sides)}")
     for name in names:
         for side, (tree, profile) in sides.items():
-            found[side].append(hunt_in(tree, name, chosen, profile))
+            found[side].append(hunt_in(tree, chosen.bugs, name, chosen.first, limits, profile))
         cells = ("".join(f"{time:6.1f}" if time else f"{'-':>6}" for time in each[-1]) for each in found.values())
-        print(f"  {name:36}{'   '.join(cells)}", flush=True)
-    for place, checks in enumerate(CHECKS):
-        for side, hunts in found.items():
+        print(f"  {name:44}{'   '.join(cells)}", flush=True)
+    for place, (checks, limit) in enumerate(zip(CHECKS, limits, strict=True)):
+        for side, hunts in found.items() if limit else ():
             times = [each[place] for each in hunts]
             Figure(f"{side}, {checks}: caught of {len(names)}", sum(map(bool, times)), "bugs").report()
-            Figure(
-                f"{side}, {checks}: time, a miss as the limit", sum(each or chosen.seconds for each in times), "s"
-            ).report()
+            Figure(f"{side}, {checks}: time, a miss as the limit", sum(each or limit for each in times), "s").report()
     return 0
 
 
