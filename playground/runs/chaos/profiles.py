@@ -13,7 +13,7 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.units import MS, SECOND
 from nodes.dice import Dice
 from playground.io.errors import BadInput
@@ -37,7 +37,7 @@ RELATIVES = {
 """Kinds that `uniform` lacks. Each takes part if the scenario allows its relative."""
 
 RECOVERY, OUTAGES, RETRIES, ROUNDS = SEQUENCES = "recovery", "outages", "retries", "rounds"
-"""The profiles of the module `sequences`."""
+"""The profiles whose faults come in sequences that follow what the cluster does."""
 OF_CLIENTS = ("client-crash", "client-pause", "client-cut")
 
 PROFILES: dict[str, str] = {
@@ -107,16 +107,22 @@ class SwarmDraw(Record, frozen=True, tag="Climate"):
     core: int
     """How long only a majority is healthy after the other faults; 0 if that is not tried."""
     settings: tuple[str, ...] = ()
+    has_rounds: bool = False
+    """Whether the faults come in rounds. Those choose their own kinds, victims and times."""
 
     def lines(self) -> Iterator[str]:
         """For the report."""
-        yield f"{' '.join(self.kinds) or 'no faults'}; victims: {' '.join(self.victims)}"
-        yield (
-            f"for {write_duration(self.duration)}, a fault every {write_duration(self.gap)} and at {self.aim}% of "
-            f"critical moments, up to {write_duration(self.longest)} long; budget: {self.budget or 'none'}"
-        )
+        if self.has_rounds:
+            yield f"faults come in short rounds for {write_duration(self.duration)}"
+        else:
+            yield f"kinds of faults: {' '.join(self.kinds) or 'none'}; victims: {' '.join(self.victims)}"
+            yield (
+                f"for {write_duration(self.duration)}, a fault begins about every {write_duration(self.gap)} and at "
+                f"{self.aim}% of critical moments, and lasts up to {write_duration(self.longest)}; "
+                f"fault budget: {counted(self.budget, 'server') if self.budget else 'none'}"
+            )
         if self.settings:
-            yield " ".join(self.settings)
+            yield f"settings: {' '.join(self.settings)}"
 
 
 def with_profile(chaos: Chaos, text: str) -> Chaos:
@@ -177,6 +183,7 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
         pick("aim", (3, 10, 20, 30, 50), 0),
         core,
         settings,
+        chaos.profile == ROUNDS,
     )
     return drawn, _ending_earlier(spec, chaos.duration - drawn.duration - core, chaos.start + chaos.duration)
 
