@@ -29,6 +29,8 @@ BENCHES = (
     "turns.py",
     "seeds.py",
     "hunting.py",
+    "shrinking.py",
+    "branching.py",
     "shares.py",
     "idle.py",
     "startup.py",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from algorithms.units import SECOND
-from playground.session.events.happening import Reign
+from playground.session.events.happening import Leadership
 from playground.session.events.service_log import WAITS
 from tui.frame.frame import LEADERS, NodeFace
 from tui.live.live import LiveRun
@@ -76,7 +76,7 @@ class Coach:
         world, (up, servers) = run.session.world, _running(run, service)
         if 2 * len(up) <= servers:
             return f"{len(up)} of {servers} are no majority, so nobody can win. {self._keys['kill']} restarts a node."
-        role = run.session.system(service).role
+        role = run.session.system(service).inspection.current_role
         if asking := [name for name in up if "candidate" in (role(world, service, name) or "")]:
             return f"The timer has run out on {' and '.join(asking)}. Whoever gets {servers // 2 + 1} votes will lead."
         timers = ((world.timer(name, service, WAITS), name) for name in up if not world.node(name).paused)
@@ -84,7 +84,7 @@ class Coach:
         first = f" ({name}, {max(0, due - run.now) // 1_000} ms)" if name else ""
         return f"Nobody sends heartbeats; the first timer to run out{first} will ask for votes."
 
-    def _succession(self, reign: Reign, selected: str) -> str:
+    def _succession(self, reign: Leadership, selected: str) -> str:
         """It stays until the next command, or for a second of virtual time."""
         run, keys, old, gap = self._run, self._keys, self._first.node, self._reigns[-2]
         acted = any(each.at >= reign.since for each in run.session.interventions[-1:])

@@ -68,14 +68,16 @@ class Rounds:
     def __init__(self, injector: Injector, spec: Spec, spares_majority: bool) -> None:
         self._injector, self._swarm, self._spares_majority = injector, injector.swarm, spares_majority
         self.steps = Steps(spec)
-        odds = self._swarm.any
-        has_crashes = self._swarm.sometimes(0.6)  # A restart also repairs whatever was wrong only in memory.
+        odds, has_partitions = self._swarm.any, bool(injector.permits("partition"))
+        # A restart also repairs whatever was wrong only in memory, so some runs have none.
+        has_crashes = self._swarm.sometimes(0.6) or not has_partitions
+        instead = 0 if has_partitions else 3
         ways: list[tuple[Callable[[Names], Lines], int]] = [
-            (self._partition, odds((3, 6, 9))),
-            (self._bridge, odds((0, 0, 1, 3))),
-            (self._crash, has_crashes * odds((0, 2, 5))),
+            (self._partition, has_partitions * odds((3, 6, 9))),
+            (self._bridge, has_partitions * odds((0, 0, 1, 3))),
+            (self._crash, has_crashes * odds((0, 2, 5)) + instead),
             (self._cut_the_power, (has_crashes and not spares_majority) * odds((0, 1, 3))),
-            (self._freeze, odds((0, 0, 1, 3))),
+            (self._freeze, odds((0, 0, 1, 3)) + instead),
             (self._leave_alone, 1),
         ]
         self._ways = [way for way, times in ways for _ in range(times)]

@@ -18,7 +18,7 @@ from playground.session.events.templates import Sentences
 MAX_LEADERSHIPS = 200
 
 Rank = tuple[int, str]
-"""The order of reigns: a term, an epoch, or a ballot's round and proposer."""
+"""The order of leaders: a term, an epoch, or a ballot's round and proposer."""
 
 WAITS = "election"
 """A leader has no timer whose name ends so."""

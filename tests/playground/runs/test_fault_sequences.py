@@ -1,4 +1,4 @@
-"""The profiles `recovery`, `outages` and `retries`: what their sequences do, and that they stay within the scenario."""
+"""The profiles with sequences of faults: what these do, and that they stay within the scenario."""
 
 from __future__ import annotations
 

@@ -14,7 +14,7 @@ from playground.cli.main import _main
 from playground.runs.scenario import load, read_scenario
 from playground.search.sweeps.batch import run_profile, run_seed
 from playground.search.sweeps.behaviour import Reach
-from playground.search.sweeps.mix import FIRST_AHEAD, Mix, profiles_to_mix
+from playground.search.sweeps.mix import FIRST_AHEAD, FIXED, Mix, profiles_to_mix
 
 SMALL = 'title = "t"\n[cluster]\nnodes = 1\n[workload]\nrate = 5\n[chaos]\nstart = "200ms"\nduration = "300ms"\n'
 FAILING = SMALL.replace("[cluster]", 'steps = "wait until value(x) == 1 within 1ms"\n[cluster]')
@@ -38,9 +38,9 @@ def mixed(text):
 
 
 def test_each_failure_prints_the_command_that_repeats_it_and_the_store_keeps_that(capsys):
-    report = swept("failing.toml --seeds 4 --jobs 1", 1)
+    report = swept("failing.toml --seeds 5 --jobs 1", 1)
     printed = capsys.readouterr().out
-    assert report["scenarios"][0]["profiles"] == {"": 1, "outages": 1, "recovery": 1, "retries": 1}
+    assert report["scenarios"][0]["profiles"] == {"": 1, "rounds": 3, "recovery": 1}
     for each in report["runs"]:
         assert each["scenario"] == "failing.toml"
         assert f"repeat: {each['repeat']}\n" in printed
@@ -90,7 +90,7 @@ def test_a_scenario_whose_verdict_depends_on_its_own_faults_is_not_mixed(text):
 
 def test_a_mix_keeps_the_cluster_that_the_file_states_and_adds_no_other_faults():
     uniform = f'{SMALL}profile = "uniform"\n'
-    assert mixed(uniform) == ("", "recovery", "swarm,fixed=nodes", "retries", "outages")
+    assert mixed(uniform) == ("", "rounds", "swarm,fixed=nodes", "recovery", "retries", "outages")
     drawn = (read_scenario(uniform, "t", "t").with_profile(each).under(1) for each in mixed(uniform)[1:])
     assert {each.spec.nodes for each in drawn} == {("n1",)}
     assert mixed(f'{uniform}only = ["duplicate"]') == ("", "recovery", "outages")
@@ -106,11 +106,22 @@ def shares(reach_of, seeds=400):
 
 def test_new_behaviour_earns_more_of_the_work_but_never_all():
     fresh = count()
-    assert 0.7 < shares(lambda profile: Reach((next(fresh) if profile else -1,), 100)) <= 0.75
+    most = 1 - FIXED / 2
+    assert most - 0.05 < shares(lambda profile: Reach((next(fresh) if profile else -1,), 100)) <= most
 
 
 def test_profiles_that_find_nothing_new_get_equal_work_and_not_equal_seeds():
     assert shares(lambda profile: Reach((), 100 if profile else 400)) == pytest.approx(0.8, abs=0.03)
+
+
+def test_every_profile_gets_runs_and_rounds_get_the_most():
+    scenario = load("raft-random-chaos")
+    mix, chosen = Mix(scenario, profiles_to_mix(scenario), 0), Counter()
+    for seed in range(30):
+        chosen[profile := mix.chosen.popleft()] += 1
+        mix.learn(seed, profile, Reach((), 100))
+    assert {*chosen} == {*profiles_to_mix(scenario)}
+    assert chosen.most_common(1)[0][0] == "rounds"
 
 
 def test_the_choices_do_not_depend_on_the_order_in_which_results_arrive():

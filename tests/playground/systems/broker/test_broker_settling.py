@@ -5,7 +5,7 @@ from __future__ import annotations
 from playground.session.plugin.system import Section
 from playground.session.session import Session
 from playground.systems.broker.ledger import BrokerLedger
-from playground.systems.broker.overview import unrest
+from playground.systems.broker.overview import groups, unrest
 from playground.systems.broker.section import BrokerFacts, section_of
 from playground.systems.broker.settling import BrokerSettling
 
@@ -52,6 +52,15 @@ def test_a_rebalancing_group_is_not_settled(brokers: Session) -> None:
     done(brokers, "group g add c1 orders", seconds=0.1)
     assert unrest(brokers.world, "broker") == "group g is PreparingRebalance"
     assert settled(brokers) == FINE
+
+
+def test_a_group_that_leaves_a_partition_without_an_owner_is_not_settled(brokers: Session) -> None:
+    done(brokers, "group g add c1 orders")
+    (member,) = groups(brokers.world, "broker")["g"].members.values()
+    *kept, dropped = member.assignment
+    member.assignment = tuple(kept)
+    settling = BrokerSettling(brokers, "broker")
+    assert (settling.look(), settling.why_not()) == (None, f"no member of group g owns {dropped}")
 
 
 def test_a_consumer_with_unread_records_is_not_settled(brokers: Session) -> None:
