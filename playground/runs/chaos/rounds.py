@@ -22,14 +22,17 @@ from playground.session.spec import Spec
 
 LATE = "late messages"
 """The name under which the injector knows the messages that are held back."""
+RARE, UNUSUAL = 0.9, 0.7
+"""A step is called so if it was missing from this share of the earlier rounds."""
 WITHOUT_SERVICE = 8
 """After this many rounds in which no request has succeeded, the cluster is left in peace until one does."""
 
 
 class Steps:
-    """Counts the unusual steps of the servers in a round. Attach `observe` to their turns.
+    """Counts the unusual steps of the servers in a round. Attach `observe` to the world.
 
     A step is the first turn of its shape in the round. It weighs less the more of the earlier rounds have had it.
+    Steps of clients weigh nothing, because a client's trouble is no reason to end a round.
     """
 
     def __init__(self, spec: Spec) -> None:
@@ -40,15 +43,21 @@ class Steps:
         self._seen: set[Shape] = set()
         self.weight = 0.0
         self.latest: Turn | None = None
+        self.asking = ""
+        """A client that has just sent something in an unusual step. Whoever acts on that clears it."""
 
     def observe(self, seen: Observation) -> None:
-        if type(seen) is not Turn or not seen.effects or seen.node in self._clients:
+        if type(seen) is not Turn or not seen.effects:
             return
-        if (shape := shape_of(seen, self._names[seen.service])) not in self._seen:
-            self._seen.add(shape)
-            rarity = 1 - self._rounds_with[shape] / self._rounds
-            self.weight += rarity * rarity * (1 + 3 * (rarity > 0.9 and self._rounds > 10))
-            self.latest = seen
+        if (shape := shape_of(seen, self._names[seen.service])) in self._seen:
+            return
+        self._seen.add(shape)
+        rarity = 1 - self._rounds_with[shape] / self._rounds
+        if seen.node not in self._clients:
+            is_rare = rarity > RARE and self._rounds > 10
+            self.weight, self.latest = self.weight + rarity * rarity * (4 if is_rare else 1), seen
+        elif rarity > UNUSUAL and any(type(each) is Send for each in seen.effects):
+            self.asking = seen.node
 
     def begin_round(self) -> None:
         self._rounds += 1
@@ -86,6 +95,7 @@ class Rounds:
         self._late_messages = odds((0, 0, 0.4))
         self._echoes = odds((0, 0, 0, 0, 0, 60 * MS, 600 * MS))
         """How late the copies of packets may be (us); 0 if there are none."""
+        self._lost_answers = odds((0, 0.1, 0.4))
         self._impatience = odds((0.2, 0.5))
         """The probability that an acknowledged write ends the round."""
         self._served = self._idle_rounds = 0
@@ -192,6 +202,15 @@ class Rounds:
     def _leave_alone(self, apart: Names) -> Lines:
         yield from ()
 
+    def _lose_an_answer(self) -> Lines:
+        """A client that joins a group or opens a session must repeat any of its requests if the answer is lost."""
+        injector, swarm, client = self._injector, self._swarm, self.steps.asking
+        if client in swarm.cut_clients and swarm.sometimes(self._lost_answers):
+            yield from injector.cut(client, swarm.present(), (client,))
+            yield from injector.pause(5 * MS, 40 * MS)
+            yield from injector.end((client,))
+        self.steps.asking = ""
+
     # ------------------------------------------------------------ when it ends
 
     def _wait_for_the_end(self) -> Lines:
@@ -201,6 +220,8 @@ class Rounds:
         acknowledged = injector.activity.acknowledged
         while steps.weight <= enough and injector.now < limit:
             yield from injector.wait_for_the_next_event(limit)
+            if steps.asking:
+                yield from self._lose_an_answer()
             if injector.activity.acknowledged > acknowledged:
                 acknowledged = injector.activity.acknowledged
                 if swarm.sometimes(self._impatience):

@@ -18,7 +18,7 @@ from algorithms.units import MS
 from nodes.dice import Dice
 from playground.io.keywords import old_keywords
 from playground.runs.chaos.moments import Moment, Moments
-from playground.runs.chaos.profiles import EXTRA_REQUEST, SEVERE, SwarmDraw
+from playground.runs.chaos.profiles import EXTRA_REQUEST, SEQUENCES, SEVERE, SwarmDraw
 from playground.runs.chaos.schedule import Chaos, FaultGenerator, service_faults
 from playground.runs.script import Line, Watchful
 from playground.session.language import names_of, parse_step
@@ -67,11 +67,12 @@ class ExtraRequests:
 
     kinds = (EXTRA_REQUEST,)
 
-    def __init__(self, spec: Spec) -> None:
+    def __init__(self, spec: Spec, has_rare_ones: bool = False) -> None:
+        models = ((each.name, system_of(each.kind).fault_model) for each in spec.services)
         texts = (
-            text.format(service=each.name)
-            for each in spec.services
-            for text in system_of(each.kind).fault_model.extra_requests
+            text.format(service=name)
+            for name, model in models
+            for text in (*model.extra_requests, *(model.rare_requests if has_rare_ones else ()))
         )
         self._spec, self._texts = spec, tuple(texts)
 
@@ -91,7 +92,7 @@ class Swarm(FaultGenerator, Watchful):
 
     @old_keywords(climate="drawn")
     def __init__(self, chaos: Chaos, drawn: SwarmDraw, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> None:
-        own = (*service_faults(spec, requests), ExtraRequests(spec))
+        own = (*service_faults(spec, requests), ExtraRequests(spec, chaos.profile in SEQUENCES))
         chaos = Chaos(chaos.start, drawn.duration, drawn.gap, drawn.longest, drawn.kinds)
         super().__init__(chaos, Dice(seed, "chaos"), spec.nodes, spec.clients, "", own)
         if "lying-disk" not in drawn.kinds:

@@ -75,6 +75,8 @@ class FaultModel:
     """Pairs of a kind of fault and a setting of `variations` under which the system does not claim to survive it."""
     extra_requests: tuple[str, ...] = ()
     """Steps with requests that no workload makes, for a swarm to add. `{service}` stands for the service's name."""
+    rare_requests: tuple[str, ...] = ()
+    """More of them, which join `extra_requests` in the profiles that draw `rare_variations`."""
     spared: tuple[str, ...] = ()
     """Client nodes that stand for reliable infrastructure. The profiles that a sweep mixes in spare them."""
     fixed: tuple[str, ...] = ()

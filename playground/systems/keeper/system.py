@@ -161,6 +161,12 @@ class KeeperFaultModel(FaultModel):
         '{service}: create /hidden --acl "world:anyone:cdw" then {service}: delete /hidden after 200ms',
         "{service}: lock /long --timeout 1s then {service}: unlock /long after 3s",
     )
+    rare_requests = (
+        # A multi that fails after its first operation, and a request that follows before that failure is committed.
+        "{service}: multi set /k1 undone; delete /missing then {service}: set /k1 next",
+        "{service}: multi create /gone; delete /missing then {service}: create /gone then {service}: delete /gone",
+        "{service}: create /tree then {service}: create /tree/n- --sequential --ephemeral then {service}: delete /tree",
+    )
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
         return KeeperFaults(service.name) if clients else None

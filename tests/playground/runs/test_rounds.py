@@ -42,8 +42,9 @@ def test_a_step_counts_once_in_a_round_and_less_the_more_rounds_have_had_it():
     assert (steps.latest.node, steps.sent()) == ("n1", ["TimeoutNow"])
 
 
-def test_the_turns_of_clients_are_no_steps():
-    assert weight_of(Steps(scenario().spec), turn("c1", "rare")) == 0
+def test_the_unusual_step_of_a_client_ends_no_round_but_marks_the_client():
+    steps = Steps(scenario().spec)
+    assert (weight_of(steps, turn("c1", "rare")), steps.asking) == (0, "c1")
 
 
 def test_the_cluster_gets_no_time_to_heal_between_rounds():

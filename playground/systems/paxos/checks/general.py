@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from algorithms.paxos.messages import Accepted, AcceptorState, Promise, Proposal
+from algorithms.paxos.messages import Accepted, AcceptorState, Configuration, Promise, Proposal
 from algorithms.paxos.state import State
 from nodes.observation import Turn
 from playground.checks.invariants import Derived, Held
@@ -37,8 +37,12 @@ def persistent(state: State) -> Mapping[str, object]:
 
 
 def derived(state: State) -> Iterator[Derived]:
-    """The last slot, and the state machine."""
+    """The last slot, the newest configuration, and the state machine."""
     acceptor = state.acceptor
     yield Derived("last slot", acceptor.last_slot, max([acceptor.base_slot, *acceptor.accepted]))
     applied = [(each.slot, each.value) for each in acceptor.proposals(state.snapshot_index + 1, state.last_applied)]
+    if state.snapshot is not None:
+        chosen = [value for _, value in applied if type(value) is Configuration]
+        newest = chosen[-1] if chosen else state.snapshot.configurations[-1].configuration
+        yield Derived("newest configuration", state.configurations.newest.configuration, newest)
     yield from replayed(state, state.snapshot.contents if state.snapshot else None, applied)
