@@ -9,7 +9,7 @@ import click
 @click.argument("name", required=False)
 @click.argument("folder", required=False)
 def lab(name: str | None, folder: str | None) -> None:
-    """Do a lab, in which you write a server, or list the labs.
+    """List the labs, or do one. In a lab, you write a server.
 
     With a NAME, it prints the lab's handout. With a FOLDER too, it puts the handout and starter code there.
     """

@@ -125,8 +125,8 @@ def disagreement(first: str, one: object, second: str, other: object) -> str:
                 first, second, here, there = second, first, there, here
             part = brief(value_words(word), LONGEST)
             if there[word]:
-                return f"{opening}: {first}'s list has the item {part} more often than {second}'s"
-            return f"{opening}: {first}'s list has the item {part}, and {second}'s does not"
+                return f"{opening}. Both values are lists, and {first}'s has the item {part} more often"
+            return f"{opening}. Both values are lists, and only {first}'s has the item {part}"
     return f"{opening}: {first} has {had}, but {second} has {has}"
 
 

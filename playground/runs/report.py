@@ -94,9 +94,10 @@ def _print_checks(result: RunResult, verbose: bool, console: Console, notations:
     are_several = len({each.service for each in result.checks if each.service}) > 1
     expected = [each for each in result.checks if each.verdict == "pass" and each.is_expected_failure]
     if expected:  # The reason comes first, so that a tick beside a failure is no surprise.
-        verb = "is meant to show" if any(each.expected == "fail" for each in expected) else "allows"
-        reason = f": {visible(result.because)}" if result.because else ""
-        _print_line(f"this scenario {verb} a failure (marked ✓ below){reason}", console)
+        verb = "expects" if any(each.expected == "fail" for each in expected) else "allows"
+        subject = "a check to fail, so that failure gets" if len(expected) == 1 else "checks to fail, so those get"
+        reason = f" The reason: {visible(result.because)}" if result.because else ""
+        _print_line(f"This scenario {verb} {subject} a ✓.{reason}", console)
     for check in expected:
         _print_check(check, are_several, verbose, console, notations)
     for check in result.checks:

@@ -116,7 +116,7 @@ FAULTS = Sentences(
     phrases=(
         ("{n1} ⇄ {n2}", "between {n1} and {n2}", "{} cut"),
         ("{n1} ⇄ {n2 n3}", "between {n1} and each of {n2 n3}", "{} cut"),
-        ("{n1 n2} → {n3 n4}", "from {n1 n2} to {n3 n4}", "{} cut"),
+        ("{n1 n2} → {n3 n4}", "on the way from {n1 n2} to {n3 n4}", "{} cut"),
         ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2}, and also {n3 → n4}", "{} cut"),
         ("{n1} killed", "{n1} will be killed", "when it sends AppendEntries: {}"),
         ("{n1} restarted", "{n1} will restart", "when it sends AppendEntries: {}"),
@@ -191,8 +191,9 @@ REFUSALS = Sentences(
 GATEWAYS = Sentences(
     title="real clients under `playground serve`",
     terms=(
-        "Real Kafka, ZooKeeper and Redis clients reach the cluster through a gateway node, here c5. Commands can make "
-        'the gateway disturb their connections. In these examples, the real client is called "app".'
+        "Real Kafka, ZooKeeper and Redis clients reach the cluster through a gateway. The cluster sees the gateway as "
+        "one more client, here c5. Commands can make the gateway disturb the real clients' connections. In these "
+        'examples, the real client is called "app".'
     ),
     client_events=(
         (

@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator
 
 _BALLOT = re.compile(r"\bballot ((\d+)\.([A-Za-z]\w*))")
 _ZXID = re.compile(r"\b0x([0-9a-f]+)_([0-9a-f]{8})\b")
-_QUORUMS = re.compile(r"\bR=\d+, W=\d+, N=\d+")
 _SECTION = re.compile(r"\[Raft (\d[\d.]*)")
 _VALUE = re.compile(r'(?:(?<!id )"|\bvalue |\brecord )((c\d+)(?:\.(\d+))?\.(\d+))(?=\.*[" ])')
 """What a workload writes: the client, its boot number unless that is 1, and the number of the request."""
@@ -36,8 +35,6 @@ def _clauses(text: str) -> Iterator[tuple[re.Pattern[str], str]]:
         value, client, boot, request = found.groups()
         after = f" after boot number {boot}" if boot else ""
         yield _VALUE, f"{value} is the value that client {client} wrote in its request number {request}{after}"
-    if _QUORUMS.search(text):
-        yield _QUORUMS, "each key has N replicas; a read waits for R replies, and a write waits for W"
     if found := _BALLOT.search(text):
         yield _BALLOT, f"ballot {found[1]} means round {found[2]}, started by {found[3]}"
     if found := _SECTION.search(text):

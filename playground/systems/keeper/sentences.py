@@ -157,7 +157,11 @@ KEEPER = Sentences(
         ("it does not answer", "that server does not answer", "has lost n1: {}"),
         ("it was asked to connect elsewhere", "a command told the client to reconnect", "has lost n1: {}"),
         ("{n1} says quorum", "{n1} has no quorum", "has lost n1: {}"),
-        ("{n1} says quorum is back", "that server has a quorum again and leaves read-only mode", "has lost n1: {}"),
+        (
+            "{n1} says quorum is back",
+            "that server is closing all its connections in order to leave read-only mode",
+            "has lost n1: {}",
+        ),
         ("{n1} says it shuts down", "{n1} is shutting down", "has lost n1: {}"),
         ("{n1} says moved", "the session has moved to another server", "has lost n1: {}"),
         ("{n1} does not know the connection", "{n1} has reset the connection", "has lost n1: {}"),

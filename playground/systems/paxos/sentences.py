@@ -11,7 +11,7 @@ PAXOS = Sentences(
         "Multi-Paxos. A ballot is like a Raft term, and is written as round.proposer: 2.n1 is round 2, started by n1. "
         "A slot is a position in the log, and an acceptor is a voting server. An acceptor that promises a ballot "
         "rejects all lower ones. A value is chosen (committed) once a quorum has accepted it. A new configuration (a "
-        "new set of acceptors) takes effect some slots after the one in which it is chosen."
+        "new set of acceptors) takes effect with a delay: if it is chosen in slot 12, it may apply from slot 20 on."
     ),
     shared=(REPLICATED,),
     events=(
@@ -22,8 +22,8 @@ PAXOS = Sentences(
         ),
         (
             "hears no leader, and is no acceptor: asks whether that is still so",
-            "@ [has|have] lost contact with the leader, and ask[s] who the acceptors are now. Only an acceptor may "
-            "start a ballot.",
+            "@ [has|have] lost contact with the leader, but [is|are] not among the acceptors and so cannot take over. "
+            "[It asks|They ask] whether the acceptors have changed.",
         ),
         (
             "advises {n2} to make no new ballot: it hears {n1}",

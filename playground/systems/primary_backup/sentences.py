@@ -27,7 +27,7 @@ PRIMARY_BACKUP = Sentences(
         ),
         (
             "gives way to {n1}, the primary of epoch {2}, and drops whatever {n2} does not have",
-            "@ find[s] that {n1} is the primary of epoch {2}, and keep[s] only the writes that {n1} has too.",
+            "@ learn[s] that {n1} is the primary in epoch {2}, and so discard[s] any writes that {n1} does not have.",
         ),
     ),
 )

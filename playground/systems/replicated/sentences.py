@@ -80,8 +80,8 @@ REPLICATED = Sentences(
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; an earlier try may be the reason, retries "
             "later",
-            "@ will retry [its|their] {transfer n2}: {n1} answered that {another change is under way}. An earlier "
-            "attempt at this same request may have got through and caused that answer.",
+            "@ will retry [its|their] {transfer n2}: {n1} answered that {another change is under way}. The client's "
+            "own earlier attempt may be that change.",
         ),
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; that will pass, retries in {50 ms}",
@@ -116,7 +116,7 @@ REPLICATED = Sentences(
         ),
         (
             "members {n1 n2 n3} --force",
-            "request to force a change of the members to {n1 n2 n3}",
+            "forced membership change (new members: {n1 n2 n3})",
             "{} failed: no answer from n1 in 3 tries",
         ),
         ("transfer {n2}", "request to make {n2} the leader", "{} failed: no answer from n1 in 3 tries"),

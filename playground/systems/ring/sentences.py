@@ -86,8 +86,8 @@ RING = Sentences(
         ),
         (
             "proposes {n1}'s ring again, which may be chosen already",
-            "@ put[s] off [its|their] own membership change to finish the one that {n1} started, because a majority "
-            "may already have accepted that one.",
+            "@ postpone[s] [its|their] own membership change and first finish[es] {n1}'s, which a majority may already "
+            "have accepted.",
         ),
         (
             "is outbid: {n2} has promised {n1}'s round {3}",

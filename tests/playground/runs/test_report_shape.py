@@ -66,7 +66,9 @@ def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     assert len(lines(result)) <= 18
     assert next(line for line in lines(result) if "p99" in line).split()[:3] == ["service", "longest", "outage"]
     reason, check, violation, cause, notation = lines(result)[2:7]
-    assert reason.startswith("  this scenario is meant to show a failure (marked ✓ below): the ring stays")
+    assert reason.startswith(
+        "  This scenario expects a check to fail, so that failure gets a ✓. The reason: the Dynamo"
+    )
     assert check.startswith("  ✓ fresh-reads (in the ring service): this check fails, as the scenario expects.")
     assert '"c4.22"' in violation
     assert cause.startswith("    cause: ")
@@ -132,23 +134,23 @@ def test_a_notation_is_explained_once_by_its_first_example(text: str, said: list
 
 def test_a_notation_is_not_explained_again_further_down() -> None:
     notations = Notations()
-    assert [len(notations.new_in([each])) for each in ("ballot 1.n1", "ballot 2.n2", "R=2, W=2, N=3")] == [1, 0, 1]
+    assert [len(notations.new_in([each])) for each in ("ballot 1.n1", "ballot 2.n2", "zxid 0x1_0000000c")] == [1, 0, 1]
 
 
 @pytest.mark.parametrize(
     ("one", "other", "said"),
     [
-        ("a b c ", "a c ", "n1's list has the item \"b\", and n2's does not"),
-        ("a c ", "a b c ", "n2's list has the item \"b\", and n1's does not"),
-        ("a b ", "a b b ", "n2's list has the item \"b\" more often than n1's"),
-        ("a b", "b a", 'n1 has "a b", but n2 has "b a"'),
-        ("red", "blue", 'n1 has "red", but n2 has "blue"'),
-        (1, None, "n1 has 1, but n2 has nothing"),
+        ("a b c ", "a c ", '. Both values are lists, and only n1\'s has the item "b"'),
+        ("a c ", "a b c ", '. Both values are lists, and only n2\'s has the item "b"'),
+        ("a b ", "a b b ", '. Both values are lists, and n2\'s has the item "b" more often'),
+        ("a b", "b a", ': n1 has "a b", but n2 has "b a"'),
+        ("red", "blue", ': n1 has "red", but n2 has "blue"'),
+        (1, None, ": n1 has 1, but n2 has nothing"),
     ],
 )
 def test_two_values_are_described_by_their_difference(one, other, said: str) -> None:
     opening = 'n1 and n2 hold different values for the key "k"'
-    assert disagreement("n1", {"k": one}, "n2", {"k": other}) == f"{opening}: {said}"
+    assert disagreement("n1", {"k": one}, "n2", {"k": other}) == f"{opening}{said}"
 
 
 def test_many_faults_are_counted_by_kind(story) -> None:

@@ -126,7 +126,7 @@ class RingChecker:
         if isinstance(asking.request, WriteRequest):
             self._acknowledged(self.evidence.ledger.acknowledged(asking.request, source, at))
         elif not self._live:
-            self.reads.came_back(asking, source, response, at)
+            self.reads.came_back(asking, source, response, at, self.quorums.behind(response))
             self.monotonic.came_back(asking, source, response, at)
 
     def _acknowledged(self, written: Written) -> None:

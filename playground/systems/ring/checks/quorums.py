@@ -33,6 +33,12 @@ class Quorums:
         """By coordinator and operation: the nodes that have answered."""
         self._stand_ins: dict[tuple[str, int], dict[str, str]] = {}
         """By coordinator and operation: the home node for which each stand-in received a hint."""
+        self._behind: dict[tuple[str, int], dict[str, None]] = {}
+        """By client and request: the nodes on whose answers the latest report of success rests."""
+
+    def behind(self, response: RingResponse) -> tuple[str, ...]:
+        """The nodes that had answered when the coordinator sent this; empty if that is no longer known."""
+        return tuple(sorted(self._behind.get((response.client_id, response.sequence), ())))
 
     def answered(self, node: str, source: str, message: Stored | Fetched) -> None:
         """A coordinator receives an answer from a replica."""
@@ -50,6 +56,8 @@ class Quorums:
             return
         self.count += 1
         heard = tuple(self._heard.get((turn.node, operation), ()))
+        self._behind.pop((response.client_id, response.sequence), None)
+        _open(self._behind, (response.client_id, response.sequence)).update(dict.fromkeys(heard))
         stand_ins = self._stand_ins.get((turn.node, operation), {})
         quorum = self.evidence.ledger.quorum(asking.request.quorum)
         is_write = isinstance(asking.request, WriteRequest)

@@ -31,8 +31,10 @@ class Reads:
         self.found = Findings(evidence.world)
         self.count = 0
 
-    def came_back(self, asking: Asking, source: str, response: RingResponse, at: int) -> None:
-        """Compare a read with what was acknowledged when it began."""
+    def came_back(
+        self, asking: Asking, source: str, response: RingResponse, at: int, answered: tuple[str, ...] = ()
+    ) -> None:
+        """Compare a read with what was acknowledged when it began. `answered` are the replicas that it has heard."""
         self.count += 1
         versions, missed = response.versions, []
         for written in asking.frontier:
@@ -45,17 +47,18 @@ class Reads:
                 missed += [written] if promised else []
             self._look_for_the_dead(asking, source, versions, at, written)
         if missed:
-            nodes, where = (asking.client, source), self._where(missed[0])
+            nodes, where = (asking.client, source), self._where(missed[0], answered)
             self.found.add(FRESH_READS, _stale(asking, source, versions, missed[0]), nodes, where, at)
 
-    def _where(self, written: Written) -> str:
-        """The nodes that had the write."""
+    def _where(self, written: Written, answered: tuple[str, ...]) -> str:
+        """The nodes that had the write, and those that were read instead."""
         cells = self.evidence.holdings.cells_of(written.key)
         holders = [f"{node}{as_hint(cell)}" for node, cell, held in cells if knows(held.clock, written.dot)]
         holders.sort(key=lambda holder: (len(holder.split()[0]), holder))
         if not holders:
             return "no node had the write"
-        return f"the write was stored on {names(holders)}, but it was in none of the replies that the read used"
+        instead = f"{names(answered)} answered the read without it" if answered else "the read did not reach it"
+        return f"the write was stored on {names(holders)}, but {instead}"
 
     # ------------------------------------------------------------ what was gone
 
@@ -106,7 +109,8 @@ def _stale(asking: Asking, source: str, versions: Versions, written: Written) ->
     got = "found no value" if all(each.deleted for each in versions.siblings) else f"got {found(versions.siblings)}"
     return (
         f"{write} was acknowledged at {moment(written.acked_at)}. Later, {asking.client} read {asking.key} through "
-        f"{source} and {got}, despite quorums of R={asking.r}, W={written.w}, N={max(asking.n, written.n)}"
+        f"{source} and {got}. The write had waited for {written.w} of {max(asking.n, written.n)} replicas, and the "
+        f"read for {asking.r}"
     )
 
 

@@ -34,9 +34,11 @@ def test_a_read_of_two_stand_ins_is_stale(stage) -> None:
     play.get("k", homes[1:], via=homes[1])
     assert play.failed() == {
         FRESH: f'0.071 s, c2, {homes[1]}: a write of the value "b" to the key k was acknowledged at 0.061 s. '
-        f'Later, c2 read k through {homes[1]} and got "a", despite quorums of R=2, W=2, N=3; '
+        f'Later, c2 read k through {homes[1]} and got "a". The write had waited for 2 of 3 replicas, and the read '
+        "for 2; "
         "cause: the write was stored on "
-        f"{min(homes[0], outsider)} and {max(homes[0], outsider)}, but it was in none of the replies that the read used"
+        f"{min(homes[0], outsider)} and {max(homes[0], outsider)}, but {min(homes[1:])} and {max(homes[1:])} answered the "
+        "read without it"
     }
 
 
