@@ -37,8 +37,8 @@ def test_a_read_of_two_stand_ins_is_stale(stage) -> None:
         f'Later, c2 read k through {homes[1]} and got "a". The write had waited for 2 of 3 replicas, and the read '
         "for 2; "
         "cause: the write was stored on "
-        f"{min(homes[0], outsider)} and {max(homes[0], outsider)}, but {min(homes[1:])} and {max(homes[1:])} answered the "
-        "read without it"
+        f"{min(homes[0], outsider)} and {max(homes[0], outsider)}, but {min(homes[1:])} and {max(homes[1:])} "
+        "answered the read without it"
     }
 
 
