@@ -26,7 +26,7 @@ class LogSettling:
     def look(self) -> str | None:
         if not self._written:
             self._write()
-        elif self._everybody_has_it():
+        elif self._everybody_has_it() and not self._is_joint():
             return "a fresh write was on every server"
         return None
 
@@ -50,6 +50,12 @@ class LogSettling:
         voters = views[leaders[0]].voters if leaders else ()
         return bool(voters) and all(name in views and views[name].last_applied >= self._reached for name in voters)
 
+    def _is_joint(self) -> bool:
+        """A cluster that stays in a joint configuration serves writes, but can never change its members again."""
+        world, service = self._session.world, self._service
+        leaders = in_role(world, service, "leader")
+        return bool(leaders) and len(log_views(world, service)[leaders[0]].electorates) > 1
+
     def why_not(self) -> str:
         leaders = in_role(self._session.world, self._service, "leader")
         if not leaders:
@@ -58,4 +64,6 @@ class LogSettling:
             return f"there is no leader{next((f': {each}' for each in reasons if each), '')}"
         if not self._written:
             return f"no client request has succeeded, although {leaders[0]} leads"
+        if self._is_joint():
+            return f"the leader {leaders[0]} has not finished a change of members"
         return "not every server has the leader's log"
