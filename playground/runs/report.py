@@ -95,9 +95,9 @@ def _print_checks(result: RunResult, verbose: bool, console: Console, notations:
     expected = [each for each in result.checks if each.verdict == "pass" and each.is_expected_failure]
     if expected:  # The reason comes first, so that a tick beside a failure is no surprise.
         verb = "expects" if any(each.expected == "fail" for each in expected) else "allows"
-        subject = "a check to fail, so that failure gets" if len(expected) == 1 else "checks to fail, so those get"
+        subject = "a check" if len(expected) == 1 else "some checks"
         reason = f" The reason: {visible(result.because)}" if result.because else ""
-        _print_line(f"This scenario {verb} {subject} a ✓.{reason}", console)
+        _print_line(f"This scenario {verb} {subject} to fail. Such a failure is shown with a ✓.{reason}", console)
     for check in expected:
         _print_check(check, are_several, verbose, console, notations)
     for check in result.checks:

@@ -96,10 +96,11 @@ def violation_lines(check: CheckResult, verbose: bool = False) -> list[str]:
     if drawing:
         proof = (sentence, *drawing) if verbose or not check.is_expected_failure else ()
         return [f"{label}: {first.sentence}", *proof]
+    rest = detail.removeprefix(str(first)).replace(f" [{check.promise}]", "", 1)
+    if total := re.match(r" \((\d+) in total\)", rest):
+        label, rest = f"{label} (the first of {total[1]})", rest[total.end() :]
     if first.nodes and not any(node.partition(".")[0] in first.sentence for node in first.nodes):
         label = f"{label}, involving {listed(first.nodes)}"
-    rest = detail.removeprefix(str(first)).replace(f" [{check.promise}]", "", 1)
-    rest = re.sub(r"^ \((\d+) in total\)", r" (1 of \1 violations)", rest)
     return [f"{label}: {first.sentence}{rest}", *([f"cause: {first.cause}"] if first.cause else [])]
 
 

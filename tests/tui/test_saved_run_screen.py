@@ -51,7 +51,7 @@ async def test_a_loaded_run_that_diverges_shows_the_saved_one_first():
             assert "linearizable (an expected failure)" in shown(app)
             await press(pilot, "end")
             assert "This is not the saved run" in shown(app)
-            assert "The operator asks client c1 to run `put settled" in shown(app)
+            assert "The operator asks client c1 to send `put settled" in shown(app)
             await press(pilot, "enter")
             assert app.screen is app.main
             assert "not the saved run" in shown(app)

@@ -91,7 +91,7 @@ FAULTS = Sentences(
         ("every link is healed", "All links are healed."),
         ("mute: it hears, and nothing that it sends arrives", "@ can receive messages but no longer send any."),
         ("deaf: it sends, and nothing arrives", "@ can send messages but no longer receive any."),
-        ("{n1 ⇄ n2} cut", "Traffic is cut off {n1 ⇄ n2}."),
+        ("{n1 ⇄ n2} cut", "The network blocks all messages {n1 ⇄ n2}."),
         ("{n1 ⇄ n2} healed", "Traffic {n1 ⇄ n2} flows normally again."),
         ("{n1 ⇄ n2} takes {20 ms}", "Traffic {n1 ⇄ n2} now has a latency of {20 ms}."),
         ("{n1 ⇄ n2} takes its usual time", "Traffic {n1 ⇄ n2} has its usual latency again."),
@@ -115,8 +115,8 @@ FAULTS = Sentences(
     ),
     phrases=(
         ("{n1} ⇄ {n2}", "between {n1} and {n2}", "{} cut"),
-        ("{n1} ⇄ {n2 n3}", "between {n1} and each of {n2 n3}", "{} cut"),
-        ("{n1 n2} → {n3 n4}", "on the way from {n1 n2} to {n3 n4}", "{} cut"),
+        ("{n1} ⇄ {n2 n3}", "between {n1} and several nodes ({n2 n3})", "{} cut"),
+        ("{n1 n2} → {n3 n4}", "from {n1 n2} to {n3 n4}", "{} cut"),
         ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2}, and also {n3 → n4}", "{} cut"),
         ("{n1} killed", "{n1} will be killed", "when it sends AppendEntries: {}"),
         ("{n1} restarted", "{n1} will restart", "when it sends AppendEntries: {}"),
@@ -198,14 +198,18 @@ GATEWAYS = Sentences(
     client_events=(
         (
             "answers {Produce} of {app} with {NOT_LEADER_OR_FOLLOWER}",
-            '@ answer[s] a {Produce} request from the client "{app}" with the injected error {NOT_LEADER_OR_FOLLOWER}.',
+            'Gateway[|s] @ answer[s] a {Produce} request from the client "{app}" with the injected error '
+            "{NOT_LEADER_OR_FOLLOWER}.",
         ),
         (
             "closes connection {1}: {n1 has not answered Fetch}",
-            "@ close[s] client connection {1}: {n1 has not answered Fetch}.",
+            "Gateway[|s] @ close[s] client connection {1}: {n1 has not answered Fetch}.",
         ),
-        ("delays a reply to {app} by {2s}", '@ delay[s] a reply to the client "{app}" by {2s}.'),
-        ("cuts a reply to {app} short", '@ send[s] only part of a reply to the client "{app}".'),
-        ("resets connection {1} of {app}", '@ reset[s] connection {1}, which belongs to the client "{app}".'),
+        ("delays a reply to {app} by {2s}", 'Gateway[|s] @ delay[s] a reply to the client "{app}" by {2s}.'),
+        ("cuts a reply to {app} short", 'Gateway[|s] @ send[s] only part of a reply to the client "{app}".'),
+        (
+            "resets connection {1} of {app}",
+            'Gateway[|s] @ reset[s] connection {1}, which belongs to the client "{app}".',
+        ),
     ),
 )

@@ -32,7 +32,7 @@ BALANCER = Sentences(
         ("now sends jobs to {n2, n3}", "@ now use[s] {n2, n3} as [its|their] worker(s)."),
         (
             "keeps its pool: {c1} has sent a newer one than {n2, n3}",
-            "@ ignore[s] an outdated command from {c1} to use {n2, n3} as worker(s): a newer one arrived first.",
+            "@ ignore[s] {c1}'s command to use {n2, n3} as worker(s): a newer command has already arrived.",
         ),
         (
             "takes {n2} out of rotation: it has missed {3 probes}",

@@ -201,13 +201,13 @@ BROKER = Sentences(
         ),
         (
             "group {billing} commits the offsets of producer {7}, epoch {1}",
-            "Coordinator[|s] @ commit[s] the offsets of group {billing} from the transaction of producer {7} (epoch "
-            "{1}).",
+            "Coordinator[|s] @ commit[s] the offsets that producer {7} (epoch {1}) sent for group {billing} in a "
+            "transaction.",
         ),
         (
             "group {billing} drops the offsets of producer {7}, epoch {1}",
-            "Coordinator[|s] @ discard[s] the offsets of group {billing} from the aborted transaction of producer {7} "
-            "(epoch {1}).",
+            "Coordinator[|s] @ discard[s] the offsets that producer {7} (epoch {1}) sent for group {billing} in an "
+            "aborted transaction.",
         ),
         (
             "group {billing} forgets its offsets of {orders}, which was deleted",
@@ -293,11 +293,11 @@ BROKER = Sentences(
         ),
         (
             "gives up {orders-0 orders-1}",
-            "@ give[s] up {orders-0 orders-1}, because [its|their] consumer group is rebalancing.",
+            "@ stop[s] consuming {orders-0 orders-1}, because [its|their] consumer group is rebalancing.",
         ),
         (
             "is no longer a member of {billing}: {the group has no such member}",
-            "@ [has|have] lost [its|their] membership in group {billing}: {the group has no such member}.",
+            "@ learn[s] that [it is|they are] no longer in group {billing}: {the group has no such member}.",
         ),
         (
             "joins {billing} again: its topics have other partitions now",
@@ -346,8 +346,13 @@ BROKER = Sentences(
             "truncates orders-0 from 45 to 40: {}",
         ),
         (
+            "the group has no such member",
+            "the coordinator does not recognise the member id",
+            "is no longer a member of billing: {}",
+        ),
+        (
             "the leader's log begins at {40}",
-            "the leader's log starts at offset {40}",
+            "the leader has already deleted all records before offset {40}",
             "restarts orders-0 at offset 40: {}",
         ),
     ),

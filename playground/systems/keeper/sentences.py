@@ -28,7 +28,7 @@ KEEPER = Sentences(
         ("proposes epoch {2}", "@ propose[s] epoch {2}."),
         (
             "a quorum has promised epoch {2}: it begins with the history up to {0x1_0000000c}",
-            "A quorum accepts @'s epoch {2}. The epoch begins with @'s log, which ends at zxid {0x1_0000000c}.",
+            "A quorum accepts @'s epoch {2}. The new epoch continues from @'s log, whose last zxid is {0x1_0000000c}.",
         ),
         (
             "is established: epoch {2} begins, committed up to {0x1_0000000c}",
@@ -187,7 +187,7 @@ KEEPER = Sentences(
         ),
         (
             "its epoch {2} is older than {3}, which is accepted",
-            "that leader's epoch {2} is outdated, since epoch {3} has already been accepted",
+            "that leader proposes epoch {2}, but @ [has|have] already accepted epoch {3}",
             "leaves n3: {}",
         ),
     ),

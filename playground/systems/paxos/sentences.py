@@ -200,7 +200,7 @@ PAXOS = Sentences(
         ),
         (
             "{n1 n2} could not be reached, and {1} of {3} acceptors is not a quorum",
-            "only {1} of these {3} acceptors could be reached ({n1 n2} could not)",
+            "only {1} of the {3} new acceptors can be reached, which is not a quorum ({n1 n2} did not answer)",
             "gives up making n1 n2 n5 the acceptors: {}",
         ),
         (

@@ -114,7 +114,7 @@ class PrimaryBackupChecker:
         elif not machine.is_primary:
             self._reigns.pop(turn.node, None)
             if not self._is_made_from(now, before):
-                replaced = f"replaced its own data with {now[1]}'s, which lacked the write"
+                replaced = f"replaced its data with a copy from the new primary {now[1]}, which lacked the write"
                 whose = replaced if now[1] else "restarted with an empty disk"
                 self._find_lost(f"{turn.node} {whose}")
         elif isinstance(turn.event, Received) and isinstance(turn.event.message, ClientRequest):

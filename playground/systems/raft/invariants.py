@@ -344,7 +344,7 @@ class RaftInvariants:
         ]
         sentence = (
             f"{name} commits an entry from term {term} at index {index}, "
-            f"where an entry from term {committed} was already committed."
+            f"but the cluster had already committed a different entry there (from term {committed})."
         )
         self._tell(Rule.STATE_MACHINE_SAFETY, [name, *others], sentence)
 

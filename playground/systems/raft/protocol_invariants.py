@@ -105,7 +105,7 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         if state.commit_index > self.commit_indexes[turn.node]:
             known = min(request.leader_commit, request.prev_log_index + len(request.entries))
             if state.commit_index > known:
-                allowed = f"the leader's AppendEntries only lets it commit up to index {known}"
+                allowed = f"its log is only known to match the leader's committed entries up to index {known}"
                 what = f"commits up to index {state.commit_index}, but {allowed}"
                 self.broken(turn.node, what, "Raft Figure 2")
 

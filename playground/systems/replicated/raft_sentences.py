@@ -81,8 +81,7 @@ RAFT = Sentences(
         ),
         (
             "refuses {n1}'s entries after index {12} of term {2}: its own log has term {1} there",
-            "@ reject[s] {n1}'s entries after index {12}: the logs disagree on the term at that index ({1} on the "
-            "follower, {2} on the leader).",
+            "@ reject[s] {n1}'s entries after index {12}: entry {12} is from term {1} on @, but from term {2} on {n1}.",
         ),
         (
             "{n2}'s log does not agree at {12}: goes back to {9}",
@@ -205,7 +204,7 @@ RAFT = Sentences(
         ),
         (
             "its log ends at index {9}, before the members changed",
-            "the candidate's log ends at index {9}, before the latest membership change",
+            "the candidate's log ends at index {9} and lacks the latest membership change",
             "refuses n3 its vote in term 3: {}",
         ),
         (
@@ -229,7 +228,7 @@ RAFT = Sentences(
         ("the voters are being forced", "an operator is forcing a new configuration", "steps down: {}"),
         (
             "{n1 n2} could not be reached, and {1} of {3} voters is not a majority",
-            "only {1} of these {3} voters could be reached ({n1 n2} could not)",
+            "only {1} of the {3} new voters can be reached, which is not a majority ({n1 n2} did not answer)",
             "gives up making n1 n2 n5 the voters: {}",
         ),
     ),

@@ -80,12 +80,13 @@ REPLICATED = Sentences(
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; an earlier try may be the reason, retries "
             "later",
-            "@ will retry [its|their] {transfer n2}: {n1} answered that {another change is under way}. The client's "
-            "own earlier attempt may be that change.",
+            "@ will retry [its|their] {transfer n2}: {n1} answered that {another change is under way}. That change "
+            "may be @'s own earlier attempt.",
         ),
         (
             "{transfer n2}: refused by {n1}: {another change is under way}; that will pass, retries in {50 ms}",
-            "@ will retry [its|their] {transfer n2} in {50 ms}: {n1} answered that {another change is under way}.",
+            "@ will wait {50 ms} and then retry [its|their] {transfer n2}: {n1} answered that "
+            "{another change is under way}.",
         ),
         (
             "{transfer n2} failed: {n1}: {another change is under way}",

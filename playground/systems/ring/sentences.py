@@ -86,12 +86,13 @@ RING = Sentences(
         ),
         (
             "proposes {n1}'s ring again, which may be chosen already",
-            "@ postpone[s] [its|their] own membership change and first finish[es] {n1}'s, which a majority may already "
-            "have accepted.",
+            "@ find[s] an unfinished membership change that {n1} proposed. A majority may already have accepted it, so "
+            "@ must complete it before proposing [its|their] own.",
         ),
         (
             "is outbid: {n2} has promised {n1}'s round {3}",
-            "@ must retry a membership change: {n2} now backs a newer proposal from {n1} (Paxos round {3}).",
+            "@ must retry [its|their] membership change: {n2} rejected it, because {n1} has made a newer proposal "
+            "(Paxos round {3}).",
         ),
         ("takes over {3 ranges}", "@ take[s] over {3 ranges} of keys."),
         (

@@ -28,11 +28,11 @@ SYNOD = Sentences(
         ),
         (
             "{n3 refuses 2.n5}: {3.n2} has begun; waits before it tries a higher one",
-            "@ learn[s] that {n3 refuses 2.n5}, and will wait before trying a ballot above {3.n2}.",
+            "@ learn[s] that {n3 refuses 2.n5}, because ballot {3.n2} has started. @ will wait, then try a higher one.",
         ),
         (
             "{n3 refuses 2.n5}: {3.n2} has begun; tries a higher one at once",
-            "@ learn[s] that {n3 refuses 2.n5}, and at once [tries|try] a ballot above {3.n2}.",
+            "@ learn[s] that {n3 refuses 2.n5}, because ballot {3.n2} has started. @ [tries|try] a higher one at once.",
         ),
         (
             "{red} is chosen: {n1, n2} have accepted {2.n1}",

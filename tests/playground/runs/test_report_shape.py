@@ -66,8 +66,9 @@ def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     assert len(lines(result)) <= 18
     assert next(line for line in lines(result) if "p99" in line).split()[:3] == ["service", "longest", "outage"]
     reason, check, violation, cause, notation = lines(result)[2:7]
+    assert cause.endswith("The read counted answers from n4 and n5, standing in for the key's replicas")
     assert reason.startswith(
-        "  This scenario expects a check to fail, so that failure gets a ✓. The reason: the Dynamo"
+        "  This scenario expects a check to fail. Such a failure is shown with a ✓. The reason: the Dynamo"
     )
     assert check.startswith("  ✓ fresh-reads (in the ring service): this check fails, as the scenario expects.")
     assert '"c4.22"' in violation
@@ -96,7 +97,7 @@ def test_a_failed_check_says_its_promise_then_the_violation_then_the_cause() -> 
     check = replace(FAILED, detail=f"{LOST} [{promise}] (3 in total)", promise=promise)
     assert check_lines(check) == [
         "this check fails. It verifies that no write is lost [Raft 5.3, Figure 2].",
-        "violation at 1.500 s, involving n1: v1 is lost (1 of 3 violations)",
+        "violation at 1.500 s (the first of 3), involving n1: v1 is lost",
         "cause: n2 took over",
     ]
 

@@ -32,7 +32,7 @@ WITHOUT_EXEMPTION = {
     "broker-follower-of-a-deposed-leader": (
         ("broker.checks.retained:RetainedLogs._owed", "if replica is None or", "if True or"),
         "committed-stays",
-        "n7: v1",
+        "n7: the batch with v1",
     ),
     "keeper-two-read-only-sessions": (
         ("keeper.checks.sessions:SessionRules.forget", "self.of(client).session_id = 0", "pass"),

@@ -36,7 +36,7 @@ from playground.systems.ring.checks.tables import ONE_OWNER
 
 PROMISES = {
     ACKNOWLEDGED_WRITES: "every acknowledged write survives, unless a later write replaced it (given R + W > N)",
-    FRESH_READS: "a read is at least as new as every write acknowledged before it began (given R + W > N)",
+    FRESH_READS: "a read returns the last acknowledged write or a newer one, provided that R + W > N",
     MONOTONIC_READS: "no client reads an older value after a newer one (given strict quorums, `blocking_read_repair`)",
     DISTINCT_REPLICAS: "each success is confirmed by R or W different replicas, or by nodes with hints for them",
     NO_RESURRECTION: "a value never comes back after an acknowledged write or delete has replaced it",

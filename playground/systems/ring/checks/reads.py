@@ -47,18 +47,22 @@ class Reads:
                 missed += [written] if promised else []
             self._look_for_the_dead(asking, source, versions, at, written)
         if missed:
-            nodes, where = (asking.client, source), self._where(missed[0], answered)
+            nodes, where = (asking.client, source), self._where(missed[0], source, answered)
             self.found.add(FRESH_READS, _stale(asking, source, versions, missed[0]), nodes, where, at)
 
-    def _where(self, written: Written, answered: tuple[str, ...]) -> str:
+    def _where(self, written: Written, coordinator: str, answered: tuple[str, ...]) -> str:
         """The nodes that had the write, and those that were read instead."""
         cells = self.evidence.holdings.cells_of(written.key)
         holders = [f"{node}{as_hint(cell)}" for node, cell, held in cells if knows(held.clock, written.dot)]
         holders.sort(key=lambda holder: (len(holder.split()[0]), holder))
         if not holders:
             return "no node had the write"
-        instead = f"{names(answered)} answered the read without it" if answered else "the read did not reach it"
-        return f"the write was stored on {names(holders)}, but {instead}"
+        stored = f"the write was stored on {names(holders)}"
+        if not answered:
+            return f"{stored}, but the read did not find it"
+        if {*answered}.isdisjoint(self.evidence.tables.homes_for(coordinator, written.key, written.n)):
+            return f"{stored}. The read counted answers from {names(answered)}, standing in for the key's replicas"
+        return f"{stored}, but the read reached only {names(answered)}, which did not have the write"
 
     # ------------------------------------------------------------ what was gone
 
@@ -109,9 +113,15 @@ def _stale(asking: Asking, source: str, versions: Versions, written: Written) ->
     got = "found no value" if all(each.deleted for each in versions.siblings) else f"got {found(versions.siblings)}"
     return (
         f"{write} was acknowledged at {moment(written.acked_at)}. Later, {asking.client} read {asking.key} through "
-        f"{source} and {got}. The write had waited for {written.w} of {max(asking.n, written.n)} replicas, and the "
-        f"read for {asking.r}"
+        f"{source} and {got}. {_quorums(asking, written)}"
     )
+
+
+def _quorums(asking: Asking, written: Written) -> str:
+    replicas = max(asking.n, written.n)
+    if asking.r == written.w:
+        return f"The write and the read each waited for {asking.r} of {replicas} replicas"
+    return f"The write waited for {written.w} of {replicas} replicas, and the read waited for {asking.r} of them"
 
 
 def _holders(copies: dict[str, Versions], version: Version) -> list[str]:

@@ -125,10 +125,10 @@ def test_the_log_of_the_controllers_is_routine_and_that_of_raft_is_not():
     ("fault", "expected"),
     [
         (faults.Kill("n1"), "n1 is killed."),
-        (faults.Cut("n1", "n2"), "Traffic is cut off on the way from n1 to n2."),
+        (faults.Cut("n1", "n2"), "The network blocks all messages from n1 to n2."),
         (
             faults.OfKind("Vote", faults.Cut("n1", "n2")),
-            "Traffic is cut off on the way from n1 to n2, for Vote messages only.",
+            "The network blocks all messages from n1 to n2, for Vote messages only.",
         ),
         (
             faults.Partition((("n1", "n2"), ("n3",))),

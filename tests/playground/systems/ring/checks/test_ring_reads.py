@@ -34,11 +34,9 @@ def test_a_read_of_two_stand_ins_is_stale(stage) -> None:
     play.get("k", homes[1:], via=homes[1])
     assert play.failed() == {
         FRESH: f'0.071 s, c2, {homes[1]}: a write of the value "b" to the key k was acknowledged at 0.061 s. '
-        f'Later, c2 read k through {homes[1]} and got "a". The write had waited for 2 of 3 replicas, and the read '
-        "for 2; "
-        "cause: the write was stored on "
-        f"{min(homes[0], outsider)} and {max(homes[0], outsider)}, but {min(homes[1:])} and {max(homes[1:])} "
-        "answered the read without it"
+        f'Later, c2 read k through {homes[1]} and got "a". The write and the read each waited for 2 of 3 replicas; '
+        f"cause: the write was stored on {min(homes[0], outsider)} and {max(homes[0], outsider)}, "
+        "but the read did not find it"
     }
 
 
@@ -67,7 +65,7 @@ def test_a_read_of_all_sees_what_one_replica_wrote(stage) -> None:
     play = stage()
     play.put("k", "a", at=play.homes("k")[:1], quorum=Quorum(w=1, r=3))
     play.get("k", play.homes("k")[1:], quorum=Quorum(r=3))
-    assert "R=3, W=1, N=3;" in play.failed()[FRESH]
+    assert "The write waited for 1 of 3 replicas, and the read waited for 3 of them;" in play.failed()[FRESH]
 
 
 def test_a_narrow_write_does_not_hide_a_wide_one(stage) -> None:
