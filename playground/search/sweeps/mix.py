@@ -22,8 +22,10 @@ FIRST_AHEAD, MOST_AHEAD = 12, 4_096
 """For how many seeds a profile is chosen before the earlier ones have ended. Each result adds one to that number."""
 FIXED = 0.7
 """The part of the work that is shared by fixed weights. A bug can hide behind behaviour that is not new."""
-WEIGHTS = {ROUNDS: 6, "swarm": 2, RECOVERY: 2}
+WEIGHTS = {ROUNDS: 2, "swarm": 2, RECOVERY: 2}
 """Any other profile has the weight 1."""
+LIGHT_ROUNDS = 6
+"""The weight of `rounds` where it may lighten the load, which makes its faults far cheaper than those of the others."""
 MEMORY = 0.75
 """The weight that a profile's earlier runs keep when another of its runs ends."""
 
@@ -145,5 +147,7 @@ class Mix:
 def _share(scenario: Scenario) -> _Share:
     chaos = scenario.chaos
     assert chaos is not None, "Only scenarios with random faults are mixed."
-    duration = usual_duration(chaos, scenario.spec) // (2 if chaos.profile == ROUNDS else 1)  # Its load is light.
-    return _Share(WEIGHTS.get(chaos.profile, 1), max(1, duration))
+    duration = max(2, usual_duration(chaos, scenario.spec))
+    if chaos.profile == ROUNDS and "workload" not in (*chaos.fixed, *kept_for_fairness(chaos, scenario.spec)):
+        return _Share(LIGHT_ROUNDS, duration // 2)
+    return _Share(WEIGHTS.get(chaos.profile, 1), duration)

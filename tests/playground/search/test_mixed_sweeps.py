@@ -40,7 +40,7 @@ def mixed(text):
 def test_each_failure_prints_the_command_that_repeats_it_and_the_store_keeps_that(capsys):
     report = swept("failing.toml --seeds 5 --jobs 1", 1)
     printed = capsys.readouterr().out
-    assert report["scenarios"][0]["profiles"] == {"": 1, "rounds": 3, "recovery": 1}
+    assert report["scenarios"][0]["profiles"] == {"": 1, "outages": 1, "recovery": 1, "retries": 1, "rounds": 1}
     for each in report["runs"]:
         assert each["scenario"] == "failing.toml"
         assert f"repeat: {each['repeat']}\n" in printed
