@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from algorithms.machine import Erase, Received, Record, Save, Send, TimerFired
+from algorithms.machine import Answer, Erase, Failed, Received, Record, Save, Send, TimerFired
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
 from algorithms.ring.preload import preloaded
@@ -23,6 +23,7 @@ from playground.checks.verdict import CheckResult, with_promises
 from playground.systems.ring.checks.acknowledged import ACKNOWLEDGED_WRITES, acknowledged_writes, watch_for_drops
 from playground.systems.ring.checks.durable import DURABLE_COPIES, DurableCopies
 from playground.systems.ring.checks.evidence import Evidence
+from playground.systems.ring.checks.failures import FAILURES, Failures
 from playground.systems.ring.checks.holdings import key_of, versions_in
 from playground.systems.ring.checks.ledger import Written
 from playground.systems.ring.checks.monotonic import MONOTONIC_READS, MonotonicReads
@@ -45,6 +46,7 @@ PROMISES = {
     ONE_OWNER: "each epoch of the ring has one member list, so each range has one owner",
     DURABLE_COPIES: "an acknowledged write always has a durable copy on some disk",
     LEAST_MOVED: "a membership change moves at most the necessary data, plus 10% and one chunk",
+    FAILURES: "a write that a client reports as failed is never stored",
 }
 NAMES = tuple(PROMISES)
 """The checks, in the order of a report."""
@@ -76,6 +78,7 @@ class RingChecker:
         self.durable = DurableCopies(self.evidence)
         self.convergence = Convergence(self.evidence)
         self.moved = LeastMoved(self.evidence)
+        self.failures = Failures(self.evidence)
         self._looked_at = 0
         self._damage: list[tuple[str, str]] = []
         """Nodes whose disks are affected by the current fault, and how."""
@@ -111,6 +114,8 @@ class RingChecker:
         event, ledger = turn.event, self.evidence.ledger
         if type(event) is Received and type(event.message) is RingResponse:
             self._answered(turn.at, event.source, event.message)
+            if any(type(each) is Answer and type(each.result) is Failed for each in turn.effects):
+                self.failures.reported(event.message)
         for effect in turn.effects:
             if type(effect) is Send and (type(effect.message) is ReadRequest or type(effect.message) is WriteRequest):
                 request = effect.message
@@ -167,6 +172,8 @@ class RingChecker:
             self.durable.changed(node, cell, key, before, held)
             if held is None and isinstance(turn.event, TimerFired) and turn.event.name == COLLECTING:
                 self._collected(turn, key, before)
+        if held is not None:
+            self.failures.stored(node, key, held)
         if held is not None and evidence.last_write_wins:
             watch_for_drops(evidence, node, key, held)
         if cell == f"key/{key}":
@@ -252,5 +259,6 @@ class RingChecker:
             self.evidence.tables.result(),
             self.durable.result(),
             self.moved.result(),
+            self.failures.result(),
         )
         return with_promises(found, PROMISES)

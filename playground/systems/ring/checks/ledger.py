@@ -28,8 +28,8 @@ class Written:
     """One write, including its retries. `clock` contains its own dot and those that it replaces."""
 
     __slots__ = (
-        "acked_at", "asked_at", "client", "clock", "coordinator", "dot", "dropped", "forgotten", "key", "n", "promised",
-        "read", "replaced", "stale", "version", "w",
+        "acked_at", "asked_at", "client", "clock", "coordinator", "dot", "dropped", "first_copy", "forgotten",
+        "has_failed", "key", "n", "promised", "read", "replaced", "stale", "version", "w",
     )  # fmt: skip
 
     def __init__(self, client: str, at: int, request: WriteRequest, quorum: Quorum) -> None:
@@ -50,6 +50,10 @@ class Written:
         """How it was dropped in favour of a concurrent version, in words; empty if it was not."""
         self.forgotten = ""
         """For a delete whose tombstone was collected: by which home node, and when."""
+        self.first_copy = ""
+        """The first node that stored it."""
+        self.has_failed = False
+        """Whether its client reported that it certainly had no effect."""
         self.read = False
         """Whether a read that began after the acknowledgement saw it or a replacement."""
         self.stale = False
@@ -139,6 +143,13 @@ class Ledger:
     def asking(self, response: RingResponse) -> Asking | None:
         """The request in progress that this response completes successfully; None if there is none."""
         return self._asking.get((response.client_id, response.sequence)) if response.status == "ok" else None
+
+    def write_of(self, response: RingResponse) -> Written | None:
+        """The write that this response answers, unless it has been acknowledged; None if it answers no write."""
+        asking = self._asking.get((response.client_id, response.sequence))
+        if asking is None or not isinstance(asking.request, WriteRequest):
+            return None
+        return self.writes[asking.key].get(asking.request.version.dot)
 
     def ended(self, response: RingResponse) -> Asking | None:
         """Complete a request. Returns None if it was already complete, or did not succeed."""
