@@ -5,7 +5,7 @@ spends up to half of its time on futures: where a server takes a step of a shape
 copies the run several times. Each copy begins a round aimed at that server, with new random choices, and ends soon.
 The copies are made by `fork`, which is cheaper than a keyframe, so the comparison favours branching. It needs Unix.
 
-Run alone: python tests/bench/branching.py [--bugs FILE] [--only NAME...] [--every 5] [--seconds 10] [--clients]
+Run alone: python tests/bench/branching.py [--bugs FILE] [--only NAME...] [--seconds 10] [--clients]
 """
 
 from __future__ import annotations
@@ -29,6 +29,12 @@ from playground.runs.scenario import Scenario, load
 from playground.session.failure import Crash
 from playground.session.planted_bugs.mutation import planted
 
+HARD = (
+    "vote-not-saved", "last-term-not-compared", "equal-entries-not-skipped", "unverified-entries-committed",
+    "joint-phase-skipped", "read-without-asking", "voters-removed-alone", "log-cut-before-the-snapshot",
+    "promise-not-saved", "first-report-adopted", "proposers-name-not-compared", "sessions-not-restored",
+)  # fmt: skip
+"""Bugs of the museum that clients see only after several faults."""
 FUTURES, LENGTH = 6, SECOND
 RARE, LEARNING = 0.2, 3
 """A shape is rare if at most this share of the runs has had it, and there have been this many runs."""
@@ -97,7 +103,6 @@ def main() -> int:
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     options.add_argument("--bugs", default="", help="a file with other bugs than the museum's")
     options.add_argument("--only", nargs="+", help="the names of the bugs to take")
-    options.add_argument("--every", type=int, default=5, help="take every Nth bug")
     options.add_argument("--seconds", type=float, default=10, help="of processor time for each bug and side")
     options.add_argument("--clients", action="store_true", help="count only the checks of what clients see")
     options.add_argument("--from", dest="first", type=int, default=1, help="the first seed")
@@ -105,7 +110,7 @@ def main() -> int:
     bugs = bugs_of(chosen.bugs)
     times: dict[str, list[float | None]] = {"fresh seeds": [], "branching": []}
     print(f"Seconds until caught: {'; '.join(times)}")
-    for name in chosen.only or [*bugs][:: chosen.every]:
+    for name in chosen.only or ([*bugs] if chosen.bugs else HARD):
         where, bug = bugs[name]
         for side, found in times.items():
             hunt, seeds = (

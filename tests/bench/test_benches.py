@@ -17,7 +17,7 @@ SMALL = {
     "seeds.py": (["--seeds", "1", "--systems", "synod"], "synod-random-chaos"),
     "hunting.py": (["--every", "100", "--seconds", "0.01"], "caught of 1"),
     "shrinking.py": (["--only", "answered-before-the-sync"], "1 of 1 failures"),
-    "branching.py": (["--every", "100", "--seconds", "0.01"], "caught of 1"),
+    "branching.py": (["--only", "vote-not-saved", "--seconds", "0.01"], "caught of 1"),
     "shares.py": (["--seeds", "1", "--systems", "synod"], "Shares of a seed's time"),
     "startup.py": (["--rounds", "1"], "playground --version"),
     "screen.py": (["--frames", "3", "--only", "frames", "--map"], "at the default speed"),
