@@ -167,7 +167,8 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
     unfair = [] if chaos.unfair else _unfair_settings(spec, kinds)
     chosen = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)
     spec, settings = _applied(spec, [[each for each in group if each not in unfair] for group in chosen])
-    core = pick("core", (_core_time(chaos, spec, kinds),), 0)
+    # A round ends only its own faults. One of a step could leave the core without a majority.
+    core = 0 if chaos.profile == ROUNDS and steps else pick("core", (_core_time(chaos, spec, kinds),), 0)
     victims = ("one", "leader", "leader one", "leader minority", "leader one one majority", " ".join(VICTIMS))
     gaps = (300, 1_000, 3_000) if chaos.profile == RETRIES else (10, 30, 60, 100, 100, 200, 300, 1_000)
     duration = min(chaos.duration - core, usual_duration(chaos, spec))

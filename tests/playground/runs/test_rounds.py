@@ -81,3 +81,11 @@ def test_a_healthy_majority_must_serve_although_the_leader_hears_nothing(monkeyp
     with with_bug(bug):
         (liveness,) = (each for each in Run(source, 1).play().result().checks if each.name == "liveness")
     assert (liveness.verdict, "served no client" in liveness.detail) == (verdict, bug is not None)
+
+
+def test_no_majority_is_put_to_the_test_beside_the_faults_of_steps():
+    def core(steps):
+        text = f'title = "t"\nsteps = "{steps}"\n[workload]\n[chaos]\nonly = ["kill"]\nfixed = ["settings"]'
+        return read_scenario(text, "t", "t").with_profile("rounds").under(1).climate.core
+
+    assert (core(""), core("kill n1")) == (6 * SECOND, 0)
