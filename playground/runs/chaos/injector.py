@@ -20,6 +20,7 @@ from playground.runs.chaos.swarm import Names, Swarm
 from playground.runs.script import Line
 from playground.session.language.steps import At, StepAction
 from playground.session.language.values import Argument, Command, HealAll, Named, OnLinks, OnNodes, Partition
+from playground.session.plugin.faults import FaultDraws
 
 Lines = Iterator[Line]
 
@@ -37,7 +38,7 @@ ENDED_BY = {
 PERMITTED_BY = {
     "kill": ("kill",), "power-loss": ("power-loss",), "restart": ("bounce", "kill"), "pause": ("pause",),
     "isolate": ("isolate", "halves"), "disk slow": ("slow-disk",), "cut": ("cut",),
-    "partition": ("halves",), "hold": ("reorder",), "duplicate": ("duplicate",),
+    "partition": ("halves",), "hold": ("reorder",), "duplicate": ("duplicate",), "lose": ("lose",),
 }  # fmt: skip
 """For each command: the kinds of faults of which a scenario must permit one."""
 
@@ -78,6 +79,23 @@ class Injector:
                 end = OnNodes(ENDED_BY[own], group) if own in ENDED_BY else None
                 yield from self._begin(node, OnNodes(own, group, arguments), end)
 
+    def crash(self, nodes: Iterable[str]) -> Lines:
+        """Kill these nodes, or cut their power."""
+        if verbs := self.permits("kill", "power-loss", "power-loss"):
+            yield from self.begin(self.swarm.any(verbs), nodes)
+
+    def restart(self, nodes: Names) -> Lines:
+        """Crash these nodes, and end all their faults at once."""
+        if verbs := self.permits("restart", "power-loss", "power-loss"):
+            yield from self.begin(self.swarm.any(verbs), nodes)
+            yield from self.end(nodes)
+
+    def lose(self, node: str, ones: Names, others: Names, share: float) -> Lines:
+        """Drop this share of the packets between two groups. `end` knows the fault by `node`."""
+        if self.permits("lose") and {*others} - {*ones}:
+            links = tuple(map(Named, ones)), tuple(map(Named, others)), True
+            yield from self._begin(node, OnLinks("lose", *links, (share,)), OnLinks("heal", *links))
+
     def cut(self, node: str, sources: Names, targets: Names, both: bool = False, message: str = "") -> Lines:
         """Cut these links, or drop one type of `message` on them. `end` knows the fault by `node`."""
         if sources and targets and self.permits("cut"):
@@ -107,10 +125,10 @@ class Injector:
             yield from self._begin(ECHO, OnLinks("duplicate", *links, (1.0,)), OnLinks("heal", *links))
             yield from self.do(OnLinks("reorder", *links, (0.2, late)))
 
-    def fault_of_a_service(self) -> Lines:
+    def fault_of_a_service(self, draws: FaultDraws, lasts: int) -> Lines:
         """One of the systems' own faults, if the seed has drawn any. It ends by itself."""
-        lasts = min(self.swarm.scaled(self.longest // 32, self.longest // 2), self.until - self.now)
-        if lasts > 0 and (deeds := self.swarm.of_a_service(lasts)):
+        lasts = min(lasts, self.until - self.now)
+        if lasts > 0 and (deeds := self.swarm.of_a_service(lasts, draws)):
             yield Line(0, At(self.now, deeds))
 
     def _begin(self, node: str, begin: Command, end: Command | None) -> Lines:

@@ -48,6 +48,13 @@ def read_own_write(injector: Injector) -> Lines:
     return injector.do(*(replace(each, client=activity.writer) for each in reads))
 
 
+def read_everywhere(injector: Injector) -> Lines:
+    """Let two clients read the key of the latest write. In a partition, the first two are often on different sides."""
+    swarm = injector.swarm
+    reads = [ask for each in injector.activity.writes[-1:] for ask in _plain_reads(swarm.session, each)]
+    return injector.do(*(replace(each, client=client) for client in swarm.ordinary_clients[:2] for each in reads))
+
+
 def _aimed_reads(session: Session, write: Write, server: str) -> list[Ask]:
     requests = session.system(write.service).fault_model.read_through(server, write.f, write.key)
     return [Ask(each, service=write.service) for each in requests]

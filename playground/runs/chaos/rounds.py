@@ -7,68 +7,23 @@ number of unusual steps, without time to heal. The cluster is small and its load
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable
 
-from algorithms.machine import Send
 from algorithms.units import MS, SECOND
-from nodes.observation import Observation, Turn
 from playground.runs.chaos.injector import ECHO, NETWORK, Injector, Lines
+from playground.runs.chaos.races import Races
 from playground.runs.chaos.read_back import read_own_write
-from playground.runs.chaos.shapes import Shape, shape_of
-from playground.runs.chaos.swarm import Names
+from playground.runs.chaos.steps import Steps
+from playground.runs.chaos.swarm import Names, minority_of
+from playground.session.load import busy_clients
 from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
 LATE = "late messages"
 """The name under which the injector knows the messages that are held back."""
-RARE, UNUSUAL = 0.9, 0.7
-"""A step is called so if it was missing from this share of the earlier rounds."""
+LONGEST_REST = 5 * SECOND
 WITHOUT_SERVICE = 8
 """After this many rounds in which no request has succeeded, the cluster is left in peace until one does."""
-
-
-class Steps:
-    """Counts the unusual steps of the servers in a round. Attach `observe` to the world.
-
-    A step is the first turn of its shape in the round. It weighs less the more of the earlier rounds have had it.
-    Steps of clients weigh nothing, because a client's trouble is no reason to end a round.
-    """
-
-    def __init__(self, spec: Spec) -> None:
-        self._names = {each.name: system_of(each.kind).message_name for each in spec.services}
-        self._clients = frozenset(spec.clients)
-        self._rounds = 1
-        self._rounds_with = Counter[Shape]()
-        self._seen: set[Shape] = set()
-        self.weight = 0.0
-        self.latest: Turn | None = None
-        self.asking = ""
-        """A client that has just sent something in an unusual step. Whoever acts on that clears it."""
-
-    def observe(self, seen: Observation) -> None:
-        if type(seen) is not Turn or not seen.effects:
-            return
-        if (shape := shape_of(seen, self._names[seen.service])) in self._seen:
-            return
-        self._seen.add(shape)
-        rarity = 1 - self._rounds_with[shape] / self._rounds
-        if seen.node not in self._clients:
-            is_rare = rarity > RARE and self._rounds > 10
-            self.weight, self.latest = self.weight + rarity * rarity * (4 if is_rare else 1), seen
-        elif rarity > UNUSUAL and any(type(each) is Send for each in seen.effects):
-            self.asking = seen.node
-
-    def begin_round(self) -> None:
-        self._rounds += 1
-        self._rounds_with.update(self._seen)
-        self._seen, self.weight, self.latest = set(), 0.0, None
-
-    def sent(self) -> list[str]:
-        """The kinds of the messages that the latest step has sent to other servers."""
-        turn = self.latest
-        sends = [each for each in turn.effects if type(each) is Send] if turn else []
-        return [self._names[turn.service](each.message) for each in sends if turn and each.target not in self._clients]
 
 
 class Rounds:
@@ -84,9 +39,10 @@ class Rounds:
         ways: list[tuple[Callable[[Names], Lines], int]] = [
             (self._partition, has_partitions * odds((3, 6, 9))),
             (self._bridge, has_partitions * odds((0, 0, 1, 3))),
-            (self._crash, has_crashes * odds((0, 2, 5)) + instead),
+            (injector.crash, has_crashes * odds((0, 2, 5)) + instead),
             (self._cut_the_power, (has_crashes and not spares_majority) * odds((0, 1, 3))),
             (self._freeze, odds((0, 0, 1, 3)) + instead),
+            (self._lose_messages, odds((0, 0, 1, 4))),
             (self._leave_alone, 1),
         ]
         self._ways = [way for way, times in ways for _ in range(times)]
@@ -98,6 +54,14 @@ class Rounds:
         self._lost_answers = odds((0, 0.1, 0.4))
         self._impatience = odds((0.2, 0.5))
         """The probability that an acknowledged write ends the round."""
+        self._races = [] if spares_majority else Races(injector, self.steps).possible()
+        self._staging = bool(self._races) * odds((0, 0.1, 0.5, 0.9))
+        """The probability that a race takes the place of a round."""
+        self._resting = odds((0, 0.05, 0.25))
+        self._models = [(each.name, system_of(each.kind).fault_model) for each in spec.services]
+        self._has_workload = bool(busy_clients(spec))
+        self.is_stuck = False
+        """Whether the cluster did not recover during a rest. Another fault might hide that, so the run ends."""
         self._served = self._idle_rounds = 0
         self.core: Names = ()
         """A healthy majority that has served nobody during `core_time`. The run ends with that."""
@@ -105,18 +69,38 @@ class Rounds:
 
     def play(self) -> Lines:
         """One round."""
-        injector, swarm, activity = self._injector, self._swarm, self._injector.activity
+        swarm, activity = self._swarm, self._injector.activity
         self._idle_rounds = 0 if activity.succeeded > self._served else self._idle_rounds + 1
         self._served = activity.succeeded
         if swarm.drawn.core and swarm.sometimes(0.25):
             yield from self._leave_a_core()
-        elif self._idle_rounds > WITHOUT_SERVICE:
-            yield from injector.end()
-            yield from injector.wait_for(lambda: activity.succeeded, 5 * SECOND, 20 * MS)
+        elif self._idle_rounds > WITHOUT_SERVICE or swarm.sometimes(self._resting):
+            yield from self._rest()
+        elif swarm.sometimes(self._staging):
+            yield from self._rest()
+            yield from self._stage_a_race() if not self.is_stuck else ()
         else:
             yield from self._begin()
             self.steps.begin_round()
             yield from self._wait_for_the_end()
+
+    def _rest(self) -> Lines:
+        """End all faults until a client has been served and every service has recovered."""
+        injector, limit = self._injector, self._injector.now + LONGEST_REST
+        yield from injector.end_all_but([ECHO])
+        if self._has_workload or self._idle_rounds > WITHOUT_SERVICE:
+            yield from injector.wait_for(lambda: injector.activity.succeeded, LONGEST_REST, 20 * MS)
+        while not self._has_recovered() and injector.now < min(limit, injector.until):
+            yield from injector.wait(20 * MS)
+        self.is_stuck = not self._has_recovered()
+
+    def _has_recovered(self) -> bool:
+        return all(model.has_recovered(self._swarm.session.world, name) for name, model in self._models)
+
+    def _stage_a_race(self) -> Lines:
+        yield from self._echo()
+        self.steps.begin_round()
+        yield from self._swarm.any(self._races)()
 
     def _leave_a_core(self) -> Lines:
         """Whatever state the last rounds have left, any majority must be able to serve a client."""
@@ -131,7 +115,7 @@ class Rounds:
         """Mostly as many servers as a majority can do without. Each suspect is as likely as all others together."""
         swarm, servers = self._swarm, self._swarm.present()
         first = swarm.any((*filter(None, suspects), swarm.any(servers)))
-        most = 1 if self._spares_majority else max(1, (len(servers) - 1) // 2)
+        most = 1 if self._spares_majority else minority_of(servers)
         return tuple(
             sorted(swarm.shuffled(servers), key=lambda each: each != first)[: swarm.any((1, most, most, most))]
         )
@@ -144,24 +128,22 @@ class Rounds:
         way, apart = swarm.any(self._ways), self._minority(actor, leader, leader)
         keeps = [NETWORK] if way in (self._partition, self._bridge) else []
         if swarm.sometimes(self._restarts):
-            yield from self._restart((swarm.any((actor, actor, swarm.any(servers))),))
+            yield from injector.restart((swarm.any((actor, actor, swarm.any(servers))),))
         yield from injector.end_all_but([*keeps, ECHO, *[LATE] * swarm.sometimes(0.4)])
         yield from way(apart)
-        if swarm.sometimes(self._late_messages) and (sent := self.steps.sent()):
+        if swarm.sometimes(self._late_messages) and (sent := self.steps.sent(self.steps.latest)):
             yield from injector.hold(LATE, (actor,), servers, swarm.any(sent))
         if swarm.sometimes(self._slow_disks):
             yield from injector.begin(
                 "disk slow", (swarm.any((leader or actor, swarm.any(servers))),), swarm.scaled(10 * MS, 100 * MS)
             )
-        if self._echoes:
-            yield from injector.echo((*servers, *swarm.cut_clients), self._echoes)
+        yield from self._echo()
         if swarm.sometimes(0.3):
-            yield from injector.fault_of_a_service()
+            yield from injector.fault_of_a_service(swarm, swarm.scaled(injector.longest // 32, injector.longest // 2))
 
-    def _restart(self, servers: Names) -> Lines:
-        if verbs := self._injector.permits("restart", "power-loss", "power-loss"):
-            yield from self._injector.begin(self._swarm.any(verbs), servers)
-            yield from self._injector.end(servers)
+    def _echo(self) -> Lines:
+        if self._echoes:
+            yield from self._injector.echo((*self._swarm.present(), *self._swarm.cut_clients), self._echoes)
 
     def _partition(self, apart: Names) -> Lines:
         yield from self._split(apart, tuple(each for each in self._swarm.present() if each not in apart))
@@ -178,9 +160,9 @@ class Rounds:
             one, other = (*one, clients[0]), (*other, *clients[1:])
         yield from self._injector.partition(one, other)
 
-    def _crash(self, apart: Names) -> Lines:
-        if verbs := self._injector.permits("kill", "power-loss", "power-loss"):
-            yield from self._injector.begin(self._swarm.any(verbs), apart)
+    def _lose_messages(self, apart: Names) -> Lines:
+        """A log gets holes only if some messages arrive and others do not."""
+        yield from self._injector.lose(apart[0], apart, self._swarm.present(), self._swarm.any((0.3, 0.6)))
 
     def _cut_the_power(self, apart: Names) -> Lines:
         """Of all servers, right after an acknowledgement and while disks are slow. Those `apart` stay down."""
@@ -193,7 +175,7 @@ class Rounds:
         yield from injector.end(each for each in servers if each not in apart)
 
     def _freeze(self, apart: Names) -> Lines:
-        """What was meant for these servers, or what they have sent, arrives when the cluster has moved on."""
+        """These servers are paused, or what they send is held back, until the cluster has moved on."""
         if self._swarm.sometimes(0.5):
             yield from self._injector.begin("pause", apart)
         else:

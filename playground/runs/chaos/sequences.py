@@ -19,7 +19,7 @@ from playground.runs.chaos.profiles import OUTAGES, RECOVERY, RETRIES, ROUNDS, S
 from playground.runs.chaos.read_back import read_back
 from playground.runs.chaos.rounds import Rounds
 from playground.runs.chaos.schedule import Chaos, time_of
-from playground.runs.chaos.swarm import Names, Swarm
+from playground.runs.chaos.swarm import Names, Swarm, minority_of
 from playground.runs.chaos.timescales import running_timeouts, stated_timeouts
 from playground.runs.script import Line, Watchful
 from playground.session.language.values import Ask
@@ -83,7 +83,7 @@ class FaultSequences(Watchful):
 
     def _in_rounds(self, rounds: Rounds) -> Lines:
         yield from self._injector.wait(0)
-        while self._injector.now < self._injector.until and not rounds.core:
+        while self._injector.now < self._injector.until and not rounds.core and not rounds.is_stuck:
             yield from rounds.play()
         self.core, self.core_time = rounds.core, rounds.core_time
         yield from self._injector.end()
@@ -112,13 +112,13 @@ class FaultSequences(Watchful):
 
     def _outlast_a_timeout(self, injector: Injector) -> Lines:
         """Keep some servers, all of them or a client away until one of the timeouts has run out."""
-        swarm, servers = self._swarm, _leader_first(injector)
+        swarm, servers = self._swarm, injector.swarm.leader_first()
         most = min(injector.longest, injector.until - injector.now) * 4 // 5
         timeouts = [*stated_timeouts(self._spec, most), *running_timeouts(self.session.world, most)[-1:]]
         timeout = swarm.any((max(timeouts), swarm.any(timeouts))) if timeouts else most // 2
         victims = [servers[:1], servers[-1:]]
         if "victims" not in self._chaos.fixed:
-            victims += [servers[-_minority(servers) :], servers[: len(servers) // 2 + 1], servers]
+            victims += [servers[-minority_of(servers) :], servers[: len(servers) // 2 + 1], servers]
         yield from injector.wait_for_a_write(PATIENCE)
         if swarm.ordinary_clients and swarm.sometimes(0.3):
             yield from _hit_a_client(injector, swarm.any(swarm.ordinary_clients))
@@ -147,7 +147,7 @@ def _restart_all(injector: Injector) -> Lines:
 
 def _restart_in_turn(injector: Injector) -> Lines:
     """A rolling restart. Whether it waits for each server to catch up is left to chance."""
-    servers = _leader_first(injector)[:: injector.swarm.any((1, -1))]
+    servers = injector.swarm.leader_first()[:: injector.swarm.any((1, -1))]
     for each in servers:
         yield from _crash(injector, (each,))
         yield from injector.pause(5 * MS, 300 * MS)
@@ -158,9 +158,9 @@ def _restart_in_turn(injector: Injector) -> Lines:
 
 def _let_the_stalest_lead(injector: Injector) -> Lines:
     """A minority misses some writes. Then the others crash, and the minority's timers get a head start."""
-    swarm, servers = injector.swarm, _leader_first(injector)
+    swarm, servers = injector.swarm, injector.swarm.leader_first()
     order = servers if swarm.sometimes(0.4) else servers[::-1]  # A deposed leader is stale in another way.
-    stale, current = order[: _minority(servers)], order[_minority(servers) :]
+    stale, current = order[: minority_of(servers)], order[minority_of(servers) :]
     yield from _take_out(injector, stale)
     yield from injector.pause(20 * MS, SECOND)
     yield from injector.wait_for_a_write(PATIENCE)
@@ -173,7 +173,7 @@ def _let_the_stalest_lead(injector: Injector) -> Lines:
 
 def _depose_the_leader(injector: Injector) -> Lines:
     """The others move on without the leader, and clients ask it before it has learned that."""
-    servers = _leader_first(injector)
+    servers = injector.swarm.leader_first()
     verb = injector.swarm.any(injector.permits("isolate", "pause"))
     yield from injector.begin(verb, servers[:1])
     yield from injector.wait(20 * MS)  # Answers that are under way do not count.
@@ -197,22 +197,14 @@ def _return_in_order(injector: Injector, servers: Names) -> Lines:
 
 def _crash(injector: Injector, servers: Names) -> Lines:
     """Where servers may not stay down, they restart at once."""
-    verbs = injector.permits("kill", "power-loss", "power-loss") or injector.permits("restart")
-    yield from injector.begin(injector.swarm.any(verbs), servers) if verbs else _take_out(injector, servers)
+    if injector.permits("kill", "power-loss"):
+        return injector.crash(servers)
+    return injector.restart(servers) if injector.permits("restart") else _take_out(injector, servers)
 
 
 def _take_out(injector: Injector, servers: Names) -> Lines:
     if verbs := injector.permits("kill", "pause", "isolate", "isolate") or injector.permits("power-loss"):
         yield from injector.begin(injector.swarm.any(verbs), servers)
-
-
-def _leader_first(injector: Injector) -> Names:
-    leader = injector.swarm.leading()
-    return tuple(sorted(injector.swarm.shuffled(injector.swarm.present()), key=lambda each: each != leader))
-
-
-def _minority(servers: Names) -> int:
-    return max(1, (len(servers) - 1) // 2)
 
 
 # ---------------------------------------------------------------- clients

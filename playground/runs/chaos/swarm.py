@@ -185,13 +185,18 @@ class Swarm(FaultGenerator, Watchful):
             (name for each in roles for name in system.inspection.in_role(self.session.world, service, each)), ""
         )
 
+    def leader_first(self) -> Names:
+        """The servers that exist now, in a random order after the leader."""
+        leader = self.leading()
+        return tuple(sorted(self.shuffled(self.present()), key=lambda each: each != leader))
+
     def _victims(self, kind: str, moment: Moment) -> Names:
         if kind.startswith("client-"):
             clients = self.shuffled(self.ordinary_clients)
             return clients[: self.between(1, (len(clients) + 1) // 2)]
         who, servers = self.any(self.drawn.victims), self.shuffled(self.present())
         first = moment.node or (self.leading() if who == "leader" or self.sometimes(0.3) else "")
-        minority = max(1, (len(servers) - 1) // 2)
+        minority = minority_of(servers)
         size = {"minority": minority, "majority": len(servers) // 2 + 1, "all": len(servers)}.get(who, 1)
         ordered = sorted(servers, key=lambda each: each != first)
         return tuple(ordered[: minority if kind in ("halves", "bridge") else size])
@@ -227,13 +232,16 @@ class Swarm(FaultGenerator, Watchful):
             if blow.end is not None:
                 self._schedule(now + (self.between(0, lasts) if kind in ("swizzle", "strobe") else lasts), blow)
 
-    def of_a_service(self, lasts: int) -> StepActions:
-        """One of the systems' own faults that the seed has drawn; empty if it has drawn none."""
-        kinds = [each for each in self.drawn.kinds if each in self._own]
-        if not kinds:
+    def own_kinds(self) -> list[str]:
+        """The kinds of the systems' own faults that the seed has drawn."""
+        return [each for each in self.drawn.kinds if each in self._own]
+
+    def of_a_service(self, lasts: int, draws: FaultDraws) -> StepActions:
+        """A fault of one of those kinds; empty if there is none."""
+        if not (kinds := self.own_kinds()):
             return ()
         kind = self.any(kinds)
-        return self._own[kind].deeds(kind, lasts, self)
+        return self._own[kind].deeds(kind, lasts, draws)
 
     def _out(self) -> set[str]:
         return {name for each in self._strikes for name in each.out}
@@ -355,6 +363,11 @@ class Swarm(FaultGenerator, Watchful):
         for each in outside:
             yield _line(self.end, _on(self.any(("kill", "pause", "isolate", "mute", "deafen", "deafen")), each))
         yield Line(0, At(self.end + self.drawn.core, ()))
+
+
+def minority_of(servers: Names) -> int:
+    """How many servers a majority can do without, but at least one."""
+    return max(1, (len(servers) - 1) // 2)
 
 
 def _line(at: int, command: Command) -> Line:

@@ -64,7 +64,8 @@ def _light_loads(work: WorkloadSpec) -> Iterator[Row]:
 
     An append overwrites nothing, so it shows what was lost before, and it is preferred.
     """
-    yield tuple(f"kind=closed concurrency=1 think={each}ms" for each in (60, 150, 300))
+    loops = (1, 60), (1, 60), (1, 150), (1, 150), (1, 300), (3, 400)
+    yield tuple(f"kind=closed concurrency={count} think={think}ms" for count, think in loops)
     yield "keys=1", "keys=1", "keys=2", "keys=4"
     more = {each: f"{each}={4 * share}" for each, share in _shares(work).items()}
     yield "", *more.values(), *[f"append={3 * sum(_shares(work).values())}"] * 5 * ("append" in more)

@@ -11,6 +11,7 @@ from playground.session.language.values import Ask
 
 if TYPE_CHECKING:
     from algorithms.machine import Record
+    from nodes.world import World
     from playground.checks.histories.history import Key
     from playground.session.spec import ServiceSpec
 
@@ -99,6 +100,14 @@ class FaultModel:
         With none, a system that has the command `get` is read by a client whose links to the other servers are cut.
         """
         return ()
+
+    def has_recovered(self, world: World, service: str) -> bool:
+        """Whether no server is catching up or waiting for anything at this instant. This must change nothing.
+
+        Between its faults, the profile `rounds` sometimes waits for that. If it waits in vain, it injects no more
+        faults, which might free a server that is stuck. The check `liveness` then gives the verdict.
+        """
+        return True
 
     def has_targets(self, settings: Any) -> bool:
         """Whether it is checked against figures, such as a latency, that hold only under the scenario's own faults."""

@@ -160,6 +160,7 @@ class PaxosFaultModel(LogFaultModel):
         ("", "snapshot_chunk=65536"),
         ("", "alpha=2"),
         ("", "", "pre_prepare=false"),
+        ("", "", "", "", "max_sessions=1"),
     )
 
     def election_timeout(self, settings: PaxosSettings) -> int | None:

@@ -173,6 +173,8 @@ class RaftFaultModel(LogFaultModel):
         ("", "snapshot_after=4 keep_entries=1", "snapshot_after=12 keep_entries=4"),
         ("", "snapshot_chunk=65536"),
         ("", "max_batch=1"),
+        ("", "", "", "pre_vote=false"),
+        ("", "", "", "", "max_sessions=1"),
     )
     # Without stickiness, a removed server deposes every leader (dissertation 4.2.3).
     unfair_with = (("members", "leader_stickiness=false"),)

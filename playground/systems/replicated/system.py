@@ -150,6 +150,14 @@ class LogFaultModel(FaultModel):
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> LogFaults:
         return LogFaults()
 
+    def has_recovered(self, world: World, service: str) -> bool:
+        """There is a leader, no change of members is half done, and every voter has applied what is committed."""
+        views = log_views(world, service)
+        for leader in (views[name] for name in in_role(world, service, "leader")[:1]):
+            applied = (views[name].last_applied if name in views else -1 for name in leader.voters)
+            return len(leader.electorates) == 1 and min(applied) >= leader.commit_index
+        return False
+
 
 def store_on_a_log(title: str, **own: Any) -> System:
     """A system with these parts of its own. The others are those of any store on a replicated log."""

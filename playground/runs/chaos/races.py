@@ -1,0 +1,284 @@
+"""Stages the races on which replication protocols most often fail, for the profile `rounds`.
+
+Each race needs four or five faults at the right steps, which random rounds rarely line up. None needs knowledge of a
+protocol: a server *speaks up* when a timer makes it send to other servers, and it *promises* when it writes and sends
+in one turn. Most races end with reads, so that the damage is visible to clients.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import NamedTuple, TypeVar
+
+from algorithms.machine import Append, Received, Save, TimerFired
+from algorithms.units import MS, SECOND
+from nodes.observation import Turn
+from playground.runs.chaos.injector import NETWORK, Injector, Lines
+from playground.runs.chaos.read_back import read_everywhere
+from playground.runs.chaos.steps import Awaited, Steps
+from playground.runs.chaos.swarm import Names, Swarm, minority_of
+
+T = TypeVar("T")
+
+PATIENCE = SECOND
+"""How long a race waits for a step that it hopes for. Then it goes on without that step."""
+GLANCE = 10 * MS
+"""The time between two looks at the clients."""
+ROUND_TRIP = 45 * MS
+"""Longer than a request, a sync and the answer usually take."""
+
+
+class Sides(NamedTuple):
+    """Two minorities, each of which is a majority together with the `middle`."""
+
+    one: Names
+    middle: Names
+    other: Names
+
+
+class AimedDraws:
+    """The `FaultDraws` for a system's own fault that should concern these servers, and not many others."""
+
+    def __init__(self, swarm: Swarm, aim: Names) -> None:
+        self._swarm, self._aim = swarm, aim
+        self.servers, self.clients, self.honest = swarm.servers, swarm.clients, swarm.honest
+
+    def between(self, least: int, most: int) -> int:
+        return least if self._swarm.sometimes(0.6) else self._swarm.between(least, most)
+
+    def any(self, among: Sequence[T]) -> T:
+        return self._swarm.any(among)
+
+    def target(self, among: Sequence[str]) -> str:
+        return self.any([each for each in among if each in self._aim] or among)
+
+    def shuffled(self, names: tuple[str, ...]) -> tuple[str, ...]:
+        return tuple(sorted(self._swarm.shuffled(names), key=lambda each: each not in self._aim))
+
+    def sometimes(self, probability: float) -> bool:
+        return self._swarm.sometimes(probability)
+
+
+class Races:
+    """Each race begins in a cluster without faults that has just served a client. The caller ends its faults."""
+
+    def __init__(self, injector: Injector, steps: Steps) -> None:
+        self._injector, self._swarm, self._steps = injector, injector.swarm, steps
+
+    def possible(self) -> list[Callable[[], Lines]]:
+        """The races that the scenario permits. One that is listed twice is worth twice the time."""
+        injector, races = self._injector, list[Callable[[], Lines]]()
+        if len(self._swarm.servers) < 3 or not injector.permits("partition"):
+            return races
+        races += [self._wake_the_old_leader, self._interrupt_catching_up]
+        if injector.permits("kill", "power-loss"):
+            races += [self._keep_one_copy] * 2
+        if self._swarm.own_kinds():
+            races += [self._split_during_a_change] * 4
+        if injector.permits("cut") and injector.permits("hold"):
+            races += [self._let_two_compete, self._delay_the_answers, self._bring_the_old_leader_back]
+            if "client-crash" in self._swarm.drawn.kinds and self._swarm.cut_clients:
+                races += [self._answer_an_earlier_life]
+        return races
+
+    # ------------------------------------------------------------ the races
+
+    def _wake_the_old_leader(self) -> Lines:
+        """The leader sleeps through its successor's first write. Then it meets those who knew, after their restart."""
+        injector, swarm, (old, middle, other) = self._injector, self._swarm, self._sides()
+        yield from injector.begin("pause", old)
+        yield from self._split(old, (*middle, *other))
+        yield from self._wait_for_writes(1)
+        if swarm.sometimes(0.75):
+            yield from injector.restart(middle)
+            yield from self._split((*old, *middle), other)
+        yield from read_everywhere(injector)
+        yield from injector.wait(GLANCE)
+        yield from injector.end(old)
+        yield from self._let_clients_see()
+
+    def _keep_one_copy(self) -> Lines:
+        """A bare majority acknowledges a write. Only one of those servers is part of the next majority."""
+        injector, swarm, (one, middle, stale) = self._injector, self._swarm, self._sides()
+        keeper, loses_power = swarm.any((one[0], middle[0])), swarm.sometimes(0.65)
+        yield from injector.partition((*one, *middle), stale)
+        if loses_power:
+            yield from injector.begin("disk slow", (keeper,), swarm.scaled(60 * MS, 240 * MS))
+        yield from self._wait_for_writes(1 if loses_power else 3)
+        yield from injector.crash(each for each in (*one, *middle) if each != keeper)
+        if loses_power:
+            yield from injector.end((keeper,))
+            yield from injector.restart((keeper,))
+        else:  # Late copies of messages can take the write away, too.
+            yield from injector.wait(2 * ROUND_TRIP)
+        yield from injector.end((NETWORK,))
+        yield from self._let_clients_see()
+
+    def _let_two_compete(self) -> Lines:
+        """Two servers speak up at once, and cannot hear each other. Between their requests the middle may restart."""
+        injector, swarm, (one, middle, other) = self._injector, self._swarm, self._sides()
+        one, middle = (middle[0], *one[1:]), (one[0], *middle[1:])  # The leader goes into the middle.
+        rivals = one[0], other[0]
+        yield from self._split((*one, *middle), (*other, *middle))
+        yield from injector.begin("pause", middle)
+        yield from self._let_speak_first(rivals)
+        yield from injector.end(middle)
+        yield from injector.restart(middle)
+        yield from injector.end(swarm.present())
+        step = yield from self._steps.wait_for(injector, lambda it: it.node in middle and self._promises(it), PATIENCE)
+        if step is not None and type(step.event) is Received:
+            for each in rivals:
+                yield from injector.hold(each, (each,), middle)
+            yield from injector.wait(ROUND_TRIP // 3)
+            if swarm.sometimes(0.6):
+                yield from injector.restart(middle)
+            yield from injector.end(each for each in rivals if each != step.event.source)
+            yield from injector.wait(ROUND_TRIP // 2)
+            yield from injector.end(rivals)
+        yield from self._let_clients_see(times=3)
+
+    def _delay_the_answers(self) -> Lines:
+        """A server asks the others for something, such as votes, and gets their answers only during its next try."""
+        injector, swarm, steps, leader = self._injector, self._swarm, self._steps, self._swarm.leading()
+        asking = None
+        if leader and swarm.sometimes(0.8):
+            asking = yield from self._favour(swarm.any([each for each in swarm.present() if each != leader]), leader)
+        if asking is None or not self._asks_all(asking):
+            asking = yield from steps.wait_for(injector, self._asks_all, PATIENCE)
+        late = asking.node if asking else ""
+        answer = yield from steps.wait_for(injector, lambda it: self._answers(it, late), ROUND_TRIP)
+        if asking is None or answer is None:
+            return
+        others, shape = tuple(each for each in swarm.present() if each != late), steps.shape(asking)
+        yield from injector.end()
+        if type(asking.event) is TimerFired or swarm.sometimes(0.3):  # It also misses what the others decide meanwhile.
+            yield from injector.hold("answers", others, (late,))
+            yield from injector.wait(GLANCE)
+            yield from injector.cut(late, (late,), others)
+            yield from self._wait_for_writes(1)
+            yield from steps.wait_for(injector, lambda it: it.node == late and self._speaks_up(it), PATIENCE // 2)
+        else:
+            yield from injector.hold("answers", others, (late,), steps.sent(answer, late)[0])
+            yield from injector.wait(ROUND_TRIP)
+            yield from injector.restart((late,))
+            yield from injector.cut("rivals", others, others)
+            yield from steps.wait_for(injector, lambda it: it.node == late and steps.shape(it) == shape, PATIENCE)
+        yield from injector.end()
+        yield from self._let_clients_see()
+
+    def _bring_the_old_leader_back(self) -> Lines:
+        """The leader takes writes that the others replace. It catches up, and leads again without a restart."""
+        injector, swarm, (old, middle, other) = self._injector, self._swarm, self._sides()
+        yield from self._split(old, (*middle, *other))
+        yield from self._wait_for_writes(swarm.between(1, 2))
+        # A retry would put the client's write into the others' log as well.
+        yield from injector.end()
+        for client in swarm.cut_clients[:1]:
+            yield from injector.cut(client, (client,), swarm.present())
+        yield from injector.wait(3 * ROUND_TRIP)
+        yield from self._favour(old[0], swarm.leading())
+        yield from self._let_clients_see()
+
+    def _split_during_a_change(self) -> Lines:
+        """One of the system's own faults favours the leader's minority, which is cut off after a few steps."""
+        injector, swarm, (one, middle, other) = self._injector, self._swarm, self._sides()
+        steps, is_early = self._steps, swarm.sometimes(0.25)
+        if is_early:
+            yield from self._split(one, (*middle, *other))
+        yield from injector.fault_of_a_service(AimedDraws(swarm, (*one, *middle)), injector.longest // 2)
+        if not is_early:
+            for _ in range(swarm.any((1, 1, 2, 3))):
+                yield from steps.wait_for(injector, lambda it: it.node == one[0] and self._promises(it), 2 * ROUND_TRIP)
+            yield from self._split(one, (*middle, *other))
+        yield from self._let_clients_see(times=4)
+
+    def _interrupt_catching_up(self) -> Lines:
+        """A server misses some writes. A few steps after its return it restarts, or loses some messages."""
+        injector, swarm, steps = self._injector, self._swarm, self._steps
+        behind = swarm.any((swarm.leading(), "")) or swarm.any(swarm.present())
+        others = tuple(each for each in swarm.present() if each != behind)
+        yield from self._split((behind,), others)
+        yield from self._wait_for_writes(swarm.any((2, 5, 8)))
+        yield from injector.end()
+        for _ in range(swarm.between(1, 5)):
+            yield from steps.wait_for(injector, lambda it: it.node == behind and steps.is_new(it), 2 * ROUND_TRIP)
+        if swarm.sometimes(0.3):
+            yield from injector.pause(MS, GLANCE)
+        if swarm.sometimes(0.6):
+            yield from injector.restart((behind,))
+        else:
+            yield from injector.cut(behind, others, (behind,), both=swarm.sometimes(0.5))
+            yield from injector.pause(2 * MS, ROUND_TRIP)
+
+    def _answer_an_earlier_life(self) -> Lines:
+        """A client restarts twice, and gets the first answers of one life when it waits for those of the next."""
+        injector, swarm, client = self._injector, self._swarm, self._swarm.any(self._swarm.cut_clients)
+        yield from injector.begin("restart", (client,))
+        yield from injector.hold("answers", swarm.present(), (client,))
+        yield from injector.pause(8 * ROUND_TRIP, 16 * ROUND_TRIP)
+        yield from injector.begin("restart", (client,))
+        yield from injector.cut(client, (client,), swarm.present())
+        yield from injector.wait_for(lambda: injector.activity.sent[client], PATIENCE)
+        yield from injector.end()
+        yield from self._let_clients_see()
+
+    # ------------------------------------------------------------ their parts
+
+    def _sides(self) -> Sides:
+        """The leader is the first of `one`."""
+        servers = self._swarm.leader_first()
+        size = minority_of(servers)
+        return Sides(servers[:size], servers[size:-size] or servers[:1], servers[-size:])
+
+    def _split(self, one: Names, other: Names) -> Lines:
+        """The first client stays with `one`. It is also the client that sends the requests of a system's own faults."""
+        clients = self._swarm.cut_clients
+        return self._injector.partition((*one, *clients[:1]), (*other, *clients[1:]))
+
+    def _let_speak_first(self, chosen: Names) -> Awaited:
+        """Silence all servers until the chosen ones have spoken up. Their words arrive when the faults end."""
+        injector, servers, silent = self._injector, self._swarm.present(), {*chosen}
+        for each in servers:
+            others = tuple(other for other in servers if other != each)
+            yield from (injector.hold if each in chosen else injector.cut)(each, (each,), others)
+
+        def is_the_last(turn: Turn) -> bool:
+            if turn.node in silent and self._speaks_up(turn):
+                silent.remove(turn.node)
+            return not silent
+
+        return (yield from self._steps.wait_for(injector, is_the_last, PATIENCE))
+
+    def _favour(self, server: str, leader: str) -> Awaited:
+        """Give this server a head start in an election. The leader stays silent."""
+        turn = yield from self._let_speak_first((server,))
+        yield from self._injector.end(each for each in self._swarm.present() if each != leader or each == server)
+        return turn
+
+    def _wait_for_writes(self, count: int) -> Lines:
+        injector = self._injector
+        yield from injector.wait(2 * GLANCE)  # Answers that are under way do not count.
+        for _ in range(count):
+            before = injector.activity.acknowledged
+            yield from injector.wait_for_a_write(PATIENCE, GLANCE // 2)
+            if injector.activity.acknowledged == before:
+                return
+
+    def _let_clients_see(self, times: int = 1) -> Lines:
+        for _ in range(times):
+            yield from read_everywhere(self._injector)
+            yield from self._wait_for_writes(1)
+        yield from read_everywhere(self._injector)
+        yield from self._injector.wait(ROUND_TRIP)
+
+    def _speaks_up(self, turn: Turn) -> bool:
+        return type(turn.event) is TimerFired and bool(self._steps.sent(turn))
+
+    def _promises(self, turn: Turn) -> bool:
+        return any(type(each) is Save or type(each) is Append for each in turn.effects) and bool(self._steps.sent(turn))
+
+    def _asks_all(self, turn: Turn) -> bool:
+        return self._promises(turn) and len(self._steps.sent(turn)) > 1
+
+    def _answers(self, turn: Turn, asker: str) -> bool:
+        return type(turn.event) is Received and turn.event.source == asker and bool(self._steps.sent(turn, asker))

@@ -1,0 +1,85 @@
+"""Watches the turns of a run for the faults that wait for a certain step, or for enough unusual ones."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Generator
+
+from algorithms.machine import Send
+from nodes.observation import Observation, Turn
+from playground.runs.chaos.injector import Injector
+from playground.runs.chaos.shapes import Shape, shape_of
+from playground.runs.script import Line
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
+
+Awaited = Generator[Line, None, Turn | None]
+"""Lines that wait for a turn, and return it if it comes."""
+
+RARE, UNUSUAL = 0.9, 0.7
+"""A step is called so if it was missing from this share of the earlier rounds."""
+
+
+class Steps:
+    """Counts the unusual steps of the servers in a round. Attach `observe` to the world.
+
+    A step is the first turn of its shape in the round. It weighs less the more of the earlier rounds have had it.
+    Steps of clients weigh nothing, because a client's trouble is no reason to end a round.
+    """
+
+    def __init__(self, spec: Spec) -> None:
+        self._names = {each.name: system_of(each.kind).message_name for each in spec.services}
+        self._clients = frozenset(spec.clients)
+        self._rounds = 1
+        self._rounds_with = Counter[Shape]()
+        self._seen: set[Shape] = set()
+        self._is_awaited: Callable[[Turn], bool] | None = None
+        self._found: Turn | None = None
+        self.weight = 0.0
+        self.latest: Turn | None = None
+        self.asking = ""
+        """A client that has just sent something in an unusual step. Whoever acts on that clears it."""
+
+    def observe(self, seen: Observation) -> None:
+        if type(seen) is not Turn or not seen.effects:
+            return
+        if self._is_awaited is not None and self._is_awaited(seen):
+            self._is_awaited, self._found = None, seen
+        if (shape := self.shape(seen)) in self._seen:
+            return
+        self._seen.add(shape)
+        rarity = 1 - self._rounds_with[shape] / self._rounds
+        if seen.node not in self._clients:
+            is_rare = rarity > RARE and self._rounds > 10
+            self.weight, self.latest = self.weight + rarity * rarity * (4 if is_rare else 1), seen
+        elif rarity > UNUSUAL and any(type(each) is Send for each in seen.effects):
+            self.asking = seen.node
+
+    def begin_round(self) -> None:
+        self._rounds += 1
+        self._rounds_with.update(self._seen)
+        self._seen, self.weight, self.latest = set(), 0.0, None
+
+    def shape(self, turn: Turn) -> Shape:
+        return shape_of(turn, self._names[turn.service])
+
+    def is_new(self, turn: Turn) -> bool:
+        """Whether a turn that is just being observed is the first of its shape in this round."""
+        return self.shape(turn) not in self._seen
+
+    def sent(self, turn: Turn | None, target: str = "") -> list[str]:
+        """The kinds of the messages that a turn has sent to other servers, or to this one."""
+        if turn is None:
+            return []
+        sends = (each for each in turn.effects if type(each) is Send and target in ("", each.target))
+        others = (each for each in sends if each.target != turn.node and each.target not in self._clients)
+        return [self._names[turn.service](each.message) for each in others]
+
+    def wait_for(self, injector: Injector, is_awaited: Callable[[Turn], bool], within: int) -> Awaited:
+        """Wait until the instant of such a turn, and return it. Its messages have not arrived yet."""
+        limit = min(injector.until, injector.now + within)
+        self._is_awaited, self._found = is_awaited, None
+        while self._found is None and injector.now < limit:
+            yield from injector.wait_for_the_next_event(limit)
+        self._is_awaited = None
+        return self._found
