@@ -4,14 +4,15 @@ The other checks wait for harm, and a broken rule does harm only after several c
 more candidates in the same term. An invariant fails in the turn in which the rule is broken. In return it knows the
 machine's state, so it cannot check other implementations.
 
-Three invariants are general, and a system only declares what they mean for it:
+Four invariants are general, and a system only declares what they mean for it:
 
 - An acknowledgement claims only what its sender holds (`claims`).
 - A server recovers from its disk what it has written there (`persistent`), and can boot after a crash between any two
   writes.
 - A cache or other derived value equals a rebuild from its source (`derived`).
+- A server that waits for something has a timer running (`timers`).
 
-A system that names a `cell` gets a fourth: a promise is saved in the turn that makes it. It adds the steps of its own
+A system that names a `cell` gets a fifth: a promise is saved in the turn that makes it. It adds the steps of its own
 proof through `receiving` and `turn`.
 """
 
@@ -21,7 +22,20 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, ClassVar, Generic, NamedTuple, TypeVar
 
-from algorithms.machine import Append, Erase, Received, Record, Save, Saved, Send, Started, Trim
+from algorithms.machine import (
+    Append,
+    CancelTimer,
+    Erase,
+    Received,
+    Record,
+    Save,
+    Saved,
+    Send,
+    SetTimer,
+    Started,
+    TimerFired,
+    Trim,
+)
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -96,6 +110,10 @@ class ProtocolInvariants(Generic[S]):
         """The server's caches, indexes and sums, each with a rebuild. This must change nothing, not even a cache."""
         return ()
 
+    def timers(self, state: S) -> Iterable[str]:
+        """The names of the timers that must be running in this state, or the server could wait for ever."""
+        return ()
+
     def promised(self, state: S) -> Any:
         """What the server has promised. It is compared after every turn; None is no promise."""
 
@@ -115,6 +133,10 @@ class ProtocolInvariants(Generic[S]):
 
     def booted(self, name: str, state: S) -> None:
         """A server has begun a life."""
+
+    def promised_before(self, node: str) -> Any:
+        """For the checks in `receiving`: what `promised` returned before this turn."""
+        return self._promises[node]
 
     def broken(self, node: str, what: str, source: str) -> None:
         """Report a finding. `what` continues a sentence that begins with the node."""
@@ -136,6 +158,8 @@ class ProtocolInvariants(Generic[S]):
                 self._promises_anew(seen, state, promise)
             is_unusual = self._follow(seen, state)
             self.turn(seen, state)
+            if type(event) is TimerFired:
+                self._must_keep_timers(seen, state)
             audits = self._audits
             audits.turns += 1
             if is_unusual or audits.turns >= audits.due:
@@ -167,6 +191,7 @@ class ProtocolInvariants(Generic[S]):
     def _follow(self, turn: Turn, state: S) -> bool:
         """Take the turn's writes and check its claims, in their order. Returns whether the turn deserves an audit."""
         claims, writes, syncs, drops, truncates = self.claims, 0, False, False, False
+        cancels = False
         effect: Any
         for effect in turn.effects:
             kind = type(effect)
@@ -176,6 +201,8 @@ class ProtocolInvariants(Generic[S]):
                     if untrue := claims[type(effect.message)](turn, state, held, effect.message):
                         listener = "itself" if effect.target == turn.node else effect.target
                         self.broken(turn.node, f"tells {listener} {untrue}", "acknowledgements")
+            elif kind is CancelTimer:
+                cancels = True
             elif kind in WRITES:
                 disk = self._disks[turn.node]
                 if kind is Append:
@@ -188,6 +215,8 @@ class ProtocolInvariants(Generic[S]):
                     syncs = True
                     if self._has_binding:
                         self._must_wait(turn, effect)
+        if cancels:
+            self._must_keep_timers(turn, state)
         return (drops or truncates or writes > 1) and self._wrote_unusually(turn, truncates)
 
     def _held_now(self, turn: Turn, syncs: bool) -> Held:
@@ -217,6 +246,18 @@ class ProtocolInvariants(Generic[S]):
             elif type(effect) is Send and (effect.at_once or not is_written) and self.is_binding(effect.message, turn):
                 self.broken(turn.node, f"answers {effect.target} before its disk has synced", "stable storage")
 
+    # ------------------------------------------------------------ timers
+
+    def _must_keep_timers(self, turn: Turn, state: S) -> None:
+        """Observers see a turn before the node carries out its effects."""
+        for name in self.timers(state):
+            is_running = (self.service, name) in self.world.nodes[turn.node].timers
+            for each in turn.effects:
+                if (type(each) is SetTimer or type(each) is CancelTimer) and each.name == name:
+                    is_running = type(each) is SetTimer
+            if not is_running:
+                self.broken(turn.node, f'needs its timer "{name}", which is not running', "timers")
+
     # ------------------------------------------------------------ recovery and derived values
 
     def _wrote_unusually(self, turn: Turn, truncates: bool) -> bool:
@@ -232,6 +273,7 @@ class ProtocolInvariants(Generic[S]):
         """Compare a server with its rebuilt values, and with a spare machine that boots from what it has written."""
         name, disk = turn.node, self._disks[turn.node]
         self._audits.pay(disk.size)
+        self._must_keep_timers(turn, state)
         for what, kept, rebuilt in self.derived(state):
             if kept != rebuilt:
                 words = _differing("keeps {} as {}, but a rebuild gives {}", what, kept, rebuilt)

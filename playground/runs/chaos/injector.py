@@ -137,9 +137,10 @@ class Injector:
         yield from self.do(begin)
 
     def end(self, nodes: Iterable[str] | None = None) -> Lines:
-        """End the faults of these nodes, or all."""
+        """End the faults of these nodes, or all. What was held back comes last, so that its answers get through."""
         wanted = None if nodes is None else tuple(nodes)
-        for each in [each for each in self._lasting if wanted is None or each.node in wanted]:
+        ending = [each for each in self._lasting if wanted is None or each.node in wanted]
+        for each in sorted(ending, key=lambda each: getattr(each.end, "fault", "") in ("release", "resume")):
             self._lasting.remove(each)
             yield self._line(each.end)
 

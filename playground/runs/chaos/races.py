@@ -22,6 +22,8 @@ T = TypeVar("T")
 
 PATIENCE = SECOND
 """How long a race waits for a step that it hopes for. Then it goes on without that step."""
+MOMENT = MS // 10
+"""Shorter than the way of any packet. Faults can come between two steps only if these have different times."""
 GLANCE = 10 * MS
 """The time between two looks at the clients."""
 ROUND_TRIP = 45 * MS
@@ -77,6 +79,7 @@ class Races:
             races += [self._split_during_a_change] * 4
         if injector.permits("cut") and injector.permits("hold"):
             races += [self._let_two_compete, self._delay_the_answers, self._bring_the_old_leader_back]
+            races += [self._leave_a_gap] * (len(self._swarm.cut_clients) > 1)
             if "client-crash" in self._swarm.drawn.kinds and self._swarm.cut_clients:
                 races += [self._answer_an_earlier_life]
         return races
@@ -120,11 +123,12 @@ class Races:
         one, middle = (middle[0], *one[1:]), (one[0], *middle[1:])  # The leader goes into the middle.
         rivals = one[0], other[0]
         yield from self._split((*one, *middle), (*other, *middle))
-        yield from injector.begin("pause", middle)
+        yield from injector.wait(GLANCE)
+        yield from injector.crash(middle)
         yield from self._let_speak_first(rivals)
-        yield from injector.end(middle)
-        yield from injector.restart(middle)
-        yield from injector.end(swarm.present())
+        yield from injector.end(each for each in swarm.present() if each != rivals[1])
+        yield from injector.wait(MOMENT)
+        yield from injector.end(rivals)
         step = yield from self._steps.wait_for(injector, lambda it: it.node in middle and self._promises(it), PATIENCE)
         if step is not None and type(step.event) is Received:
             for each in rivals:
@@ -141,7 +145,7 @@ class Races:
         """A server asks the others for something, such as votes, and gets their answers only during its next try."""
         injector, swarm, steps, leader = self._injector, self._swarm, self._steps, self._swarm.leading()
         asking = None
-        if leader and swarm.sometimes(0.8):
+        if leader and swarm.sometimes(0.7):
             asking = yield from self._favour(swarm.any([each for each in swarm.present() if each != leader]), leader)
         if asking is None or not self._asks_all(asking):
             asking = yield from steps.wait_for(injector, self._asks_all, PATIENCE)
@@ -161,7 +165,9 @@ class Races:
             yield from injector.hold("answers", others, (late,), steps.sent(answer, late)[0])
             yield from injector.wait(ROUND_TRIP)
             yield from injector.restart((late,))
-            yield from injector.cut("rivals", others, others)
+            yield from injector.begin("pause", others)
+            yield from steps.wait_for(injector, lambda it: it.node == late and self._speaks_up(it), PATIENCE)
+            yield from injector.restart(others)  # Their timers begin anew, so they do not compete.
             yield from steps.wait_for(injector, lambda it: it.node == late and steps.shape(it) == shape, PATIENCE)
         yield from injector.end()
         yield from self._let_clients_see()
@@ -200,15 +206,34 @@ class Races:
         yield from self._split((behind,), others)
         yield from self._wait_for_writes(swarm.any((2, 5, 8)))
         yield from injector.end()
-        for _ in range(swarm.between(1, 5)):
-            yield from steps.wait_for(injector, lambda it: it.node == behind and steps.is_new(it), 2 * ROUND_TRIP)
-        if swarm.sometimes(0.3):
-            yield from injector.pause(MS, GLANCE)
-        if swarm.sometimes(0.6):
-            yield from injector.restart((behind,))
-        else:
-            yield from injector.cut(behind, others, (behind,), both=swarm.sometimes(0.5))
-            yield from injector.pause(2 * MS, ROUND_TRIP)
+        for _ in range(swarm.between(1, 3)):
+            steps.begin_round()
+            for _ in range(swarm.between(1, 3)):
+                yield from steps.wait_for(injector, lambda it: it.node == behind and steps.is_new(it), 2 * ROUND_TRIP)
+            if swarm.sometimes(0.25):
+                yield from injector.pause(MS, GLANCE)
+            if swarm.sometimes(0.6):
+                yield from injector.restart((behind,))
+            else:
+                yield from injector.cut(behind, others, (behind,), both=swarm.sometimes(0.5))
+                yield from injector.pause(2 * MS, ROUND_TRIP)
+                yield from injector.end((behind,))
+
+    def _leave_a_gap(self) -> Lines:
+        """Of two requests in a row, the leader passes on only the second. Then it is cut off, before any repair."""
+        injector, swarm, servers = self._injector, self._swarm, self._swarm.leader_first()
+        leader, others, clients = servers[:1], servers[1:], swarm.shuffled(swarm.cut_clients)
+        for client in clients:
+            yield from injector.hold(client, (client,), leader)
+        yield from injector.pause(3 * ROUND_TRIP, 6 * ROUND_TRIP)
+        yield from injector.cut(servers[0], leader, others)
+        yield from injector.end(clients[:1])
+        yield from injector.wait(MOMENT)
+        yield from injector.end()
+        yield from self._steps.wait_for(injector, lambda it: it.node in others and self._promises(it), ROUND_TRIP)
+        yield from injector.pause(MS, GLANCE)
+        yield from injector.partition(leader, others)
+        yield from self._let_clients_see()
 
     def _answer_an_earlier_life(self) -> Lines:
         """A client restarts twice, and gets the first answers of one life when it waits for those of the next."""

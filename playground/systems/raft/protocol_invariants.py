@@ -5,9 +5,10 @@ They do not call the functions that they judge. A rule that a setting has switch
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Protocol
 
-from algorithms.machine import Append
+from algorithms.machine import Append, Send, SetTimer, TimerFired
 from algorithms.raft.log import describe
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import (
@@ -15,15 +16,27 @@ from algorithms.raft.messages import (
     AppendEntriesResponse,
     Configuration,
     HardState,
+    InstallSnapshot,
+    InstallSnapshotResponse,
+    LogSaved,
     RequestVote,
     RequestVoteResponse,
+    TimeoutNow,
 )
 from algorithms.raft.state import State
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.invariants import Derived, sent, source_of
 from playground.systems.raft import general
-from playground.systems.replicated.invariants import ReadInvariants
+from playground.systems.replicated.invariants import TIMED_OUT, ReadInvariants
+from playground.systems.replicated.tenure import Electorates
+
+HEARTBEAT = TimerFired("heartbeat")
+
+
+class _WithTerm(Protocol):
+    @property
+    def term(self) -> int: ...
 
 
 class RaftProtocolInvariants(ReadInvariants[State]):
@@ -43,7 +56,9 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         self.receiving[RequestVote] = self._asked_to_vote
         self.receiving[RequestVoteResponse] = self._counts
         self.receiving[AppendEntries] = self._follows
-        self.receiving[AppendEntriesResponse] = self._hears
+        self.receiving[InstallSnapshot] = self._installs
+        self.receiving[AppendEntriesResponse] = self.receiving[InstallSnapshotResponse] = self._hears
+        self.receiving[LogSaved] = self.receiving[TimeoutNow] = self._compares_terms
 
     def promised(self, state: State) -> tuple[int, str | None]:
         return state.current_term, state.voted_for
@@ -56,6 +71,18 @@ class RaftProtocolInvariants(ReadInvariants[State]):
 
     def derived(self, state: State) -> Iterable[Derived]:
         return general.derived(state, has_all_applied=state.name not in self._overwritten)
+
+    def timers(self, state: State) -> Iterator[str]:
+        if (leading := state.leading) is None:
+            yield from ["election"] * _may_be_needed(state)
+            return
+        yield from ("heartbeat", "check_quorum")
+        yield from ["transfer"] * (leading.transfer is not None)
+        yield from ["catch_up"] * (leading.change is not None and not leading.change.joint)
+
+    def electorates(self, state: State) -> Electorates:
+        configuration = state.configuration
+        return [(each, len(each) // 2 + 1) for each in (configuration.voters, configuration.old_voters) if each]
 
     def booted(self, name: str, state: State) -> None:
         super().booted(name, state)
@@ -73,10 +100,19 @@ class RaftProtocolInvariants(ReadInvariants[State]):
 
     def _asked_to_vote(self, turn: Turn, state: State, request: RequestVote) -> None:
         answer = next(sent(turn, RequestVoteResponse), None)
+        term, is_granted = self.promised_before(turn.node)[0], answer is not None and answer.vote_granted
         if answer is None and request.term <= state.current_term:
             self.broken(turn.node, f"does not tell {request.candidate_id} of term {state.current_term}", "Raft 5.1")
-        if answer is None or not answer.vote_granted:
-            return
+        if request.pre_vote and self.promised(state) != self.promised_before(turn.node):
+            self.broken(turn.node, "changes its term or its vote for a pre-vote", "Ongaro's dissertation 9.6")
+        if (request.pre_vote or not is_granted) and state.current_term == term and _resets_election(turn):
+            self.broken(turn.node, f"puts off its own election for {request.candidate_id}", "Raft Figure 2")
+        if state.current_term > term and state.settings.leader_stickiness and not request.leadership_transfer:
+            self.must_be_free(turn, state, request.candidate_id)
+        if answer is not None and is_granted:
+            self._votes_for(turn, state, request, answer)
+
+    def _votes_for(self, turn: Turn, state: State, request: RequestVote, answer: RequestVoteResponse) -> None:
         if answer.term != request.term:
             self.broken(turn.node, f"is asked about term {request.term}, and says yes to {answer.term}", "Raft 5.2")
         if (request.last_log_term, request.last_log_index) < (state.log.last_term, state.log.last_index):
@@ -84,8 +120,19 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         if not request.pre_vote and self.promised(state) != (request.term, request.candidate_id):
             self.broken(turn.node, f"grants a vote in term {request.term} that it has not recorded", "Raft 5.2")
 
+    def _campaigns(self, turn: Turn, state: State) -> None:
+        if state.role == "follower" and _may_be_needed(state):
+            self.broken(turn.node, "does not campaign, though its vote may still count", "Ongaro's dissertation 4.2.2")
+        elif state.role in ("candidate", "pre_candidate"):
+            asked = [each.target for each in turn.effects if type(each) is Send and type(each.message) is RequestVote]
+            for name in (*state.configuration.voters, *state.configuration.old_voters):
+                if name != turn.node and name not in asked:
+                    self.broken(turn.node, f"campaigns without asking the voter {name}", "Raft 5.2")
+
     def _counts(self, turn: Turn, state: State, response: RequestVoteResponse) -> None:
         pair = turn.node, source_of(turn)
+        if response.term > state.current_term and not (response.vote_granted and response.pre_vote):
+            self._compares_terms(turn, state, response)
         if response.vote_granted and not response.pre_vote:
             self._votes[pair] = max(response.term, self._votes.get(pair, 0))
         is_counted = state.role in ("candidate", "leader") and state.votes.get(pair[1])
@@ -99,6 +146,8 @@ class RaftProtocolInvariants(ReadInvariants[State]):
     def _follows(self, turn: Turn, state: State, request: AppendEntries) -> None:
         if request.term != state.current_term:
             self._refuses(turn, state, request)
+        elif state.leader == request.leader_id:
+            self.hears_leader(turn, state)
         applied = self.commit_indexes[turn.node]
         if request.prev_log_index < applied and any(type(it) is Append and it.index <= applied for it in turn.effects):
             self._overwritten.add(turn.node)
@@ -111,17 +160,46 @@ class RaftProtocolInvariants(ReadInvariants[State]):
 
     def _refuses(self, turn: Turn, state: State, request: AppendEntries) -> None:
         terms = f"of term {request.term} in term {state.current_term}"
+        if request.term > state.current_term:
+            self._compares_terms(turn, state, request)
         for answer in sent(turn, AppendEntriesResponse):
             if answer.success:
                 self.broken(turn.node, f"follows a leader {terms}", "Raft 5.1")
             elif answer.round:
                 self.broken(turn.node, f"confirms heartbeat round {answer.round} {terms}", "Ongaro's dissertation 6.4")
 
-    def _hears(self, turn: Turn, state: State, response: AppendEntriesResponse) -> None:
-        if response.term < state.current_term and turn.effects:
-            self.broken(
-                turn.node, f"acts on an answer of term {response.term} in term {state.current_term}", "Raft 5.1"
-            )
+    def _installs(self, turn: Turn, state: State, request: InstallSnapshot) -> None:
+        if request.term > state.current_term:
+            self._compares_terms(turn, state, request)
+        elif request.term < state.current_term:
+            if any(each.round or each.next_offset or each.installed for each in sent(turn, InstallSnapshotResponse)):
+                self.broken(turn.node, f"takes a snapshot from the leader of the old term {request.term}", "Raft 5.1")
+        elif state.commit_index > self.commit_indexes[turn.node]:
+            index, term = request.last_included_index, request.last_included_term
+            if (state.commit_index, state.log.term_at(index)) != (index, term):
+                self.broken(turn.node, f"installs a snapshot up to {index} that its log does not continue", "Raft 7")
+
+    def _hears(self, turn: Turn, state: State, response: AppendEntriesResponse | InstallSnapshotResponse) -> None:
+        tenure, leading, follower = self.tenures.get(turn.node), state.leading, source_of(turn)
+        if response.term != state.current_term:
+            self._compares_terms(turn, state, response)
+        elif tenure is not None:
+            tenure.hear(follower, response.round)
+            if isinstance(response, AppendEntriesResponse):
+                index = response.success * response.match_index
+            else:
+                index = response.installed * response.last_included_index
+            index = tenure.acknowledged[follower] = max(index, tenure.acknowledged.get(follower, 0))
+            if leading is not None and follower in leading.progress and leading.progress[follower].match_index > index:
+                what = f"counts on more entries of {follower} than the {index} that {follower} has acknowledged"
+                self.broken(turn.node, what, "Raft 5.3")
+
+    def _compares_terms(self, turn: Turn, state: State, message: _WithTerm) -> None:
+        terms = f"of term {message.term} in term {state.current_term}"
+        if message.term > state.current_term:
+            self.broken(turn.node, f"does not catch up with a message {terms}", "Raft 5.1")
+        elif message.term < self.promised_before(turn.node)[0] and turn.effects:
+            self.broken(turn.node, f"acts on a message {terms}", "Raft 5.1")
 
     def committed(self, turn: Turn, state: State, before: int) -> None:
         if state.leading is not None and self._configurations[turn.node].old_voters:
@@ -140,11 +218,36 @@ class RaftProtocolInvariants(ReadInvariants[State]):
 
     def turn(self, turn: Turn, state: State) -> None:
         ReadInvariants.turn(self, turn, state)
+        if state.role == "leader":
+            self._leads(turn, state)
+        elif turn.event == TIMED_OUT:
+            self._campaigns(turn, state)
+        if state.role in ("leader", "candidate") and state.voted_for != turn.node:
+            self.broken(turn.node, f"is {state.role} of term {state.current_term} without its own vote", "Raft 5.2")
         new = state.log.configuration
         if new is not self._configurations[turn.node]:
-            self._configurations[turn.node] = new
-            if state.role == "leader":
+            old, self._configurations[turn.node] = self._configurations[turn.node], new
+            if state.leading is not None:
+                self._must_be_settled(turn.node, state, old)
                 self._reconfigures(turn.node, new, state.log.configuration_at(state.commit_index))
+
+    def _leads(self, turn: Turn, state: State) -> None:
+        leading, tenure = state.leading, self.tenures.get(turn.node)
+        if leading is None or tenure is None:
+            return
+        if leading.transfer is not None and any(sent(turn, TimeoutNow)):
+            tenure.has_handed_over = True
+        if turn.event == HEARTBEAT:
+            for name in (*state.configuration.voters, *state.configuration.old_voters, *state.configuration.learners):
+                if name not in leading.progress:
+                    self.broken(turn.node, f"does not replicate its log to the member {name}", "Raft 6")
+
+    def _must_be_settled(self, name: str, state: State, old: Configuration) -> None:
+        """Until an entry of its own term is committed, a leader cannot know whether another change is under way."""
+        is_new_change = state.configuration.voters != old.voters and state.settings.commit_before_change
+        if is_new_change and state.log.term_at(state.commit_index) != state.current_term:
+            what = f"changes the voters before it has committed an entry of term {state.current_term}"
+            self.broken(name, what, "Ongaro on raft-dev, July 2015")
 
     def _commits_jointly(self, name: str, index: int, matched: Mapping[str, int]) -> None:
         joint = self._configurations[name]
@@ -156,3 +259,14 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         """Two configurations that may be in effect at once must have majorities that overlap."""
         if all(len({*committed.voters} ^ {*each}) > 1 for each in (new.voters, new.old_voters) if each):
             self.broken(name, f"appends the voters {describe(new)} while {describe(committed)} may decide", "Raft 6")
+
+
+def _may_be_needed(state: State) -> bool:
+    """Whether this server votes in a configuration that may still count. A wiped server cannot tell."""
+    counting = state.log.configurations_since(state.commit_index)
+    votes = any(state.name in each.voters or state.name in each.old_voters for each in counting)
+    return votes and state.log.last_index >= state.joins_at
+
+
+def _resets_election(turn: Turn) -> bool:
+    return any(type(each) is SetTimer and each.name == "election" for each in turn.effects)

@@ -8,13 +8,17 @@ from __future__ import annotations
 from typing import TypeVar
 
 from algorithms import kv
+from algorithms.machine import TimerFired
 from algorithms.replicated.messages import ChangeConfiguration, ClientRequest, ClientResponse
-from algorithms.replicated.server import Server
+from algorithms.replicated.server import NEVER, Server
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.invariants import ProtocolInvariants, sent
+from playground.systems.replicated.tenure import Electorates, Tenure
 
 S = TypeVar("S", bound=Server)
+
+TIMED_OUT = TimerFired("election")
 
 
 class ReadInvariants(ProtocolInvariants[S]):
@@ -30,6 +34,11 @@ class ReadInvariants(ProtocolInvariants[S]):
         """By server: the client and sequence of the change that it has begun and not answered."""
         self._ended: dict[str, dict[tuple[str, int], str]] = {}
         """By server, client and sequence: the status with which it has ended each change in this life."""
+        self.tenures: dict[str, Tenure] = {}
+        """By leader, unless it led before the checking began. In `receiving`, they are those before the turn."""
+        self._has_led: dict[str, object] = {}
+        self._heard_at: dict[str, int] = {}
+        """By follower: when it last answered its leader (local time)."""
         super().__init__(world, service)
         self.receiving[ChangeConfiguration] = self._asked_to_change
         self.receiving[ClientRequest] = self._asked
@@ -37,10 +46,31 @@ class ReadInvariants(ProtocolInvariants[S]):
     def committed(self, turn: Turn, state: S, before: int) -> None:
         """Judge a turn that has moved the commit index."""
 
+    def electorates(self, state: S) -> Electorates:
+        """Who must confirm that this server still leads."""
+        raise NotImplementedError
+
+    def hears_leader(self, turn: Turn, state: S) -> None:
+        """Note that this turn answers the current leader."""
+        self._heard_at[turn.node] = state.now
+
+    def must_be_free(self, turn: Turn, state: S, candidate: str) -> None:
+        """Judge a vote for a new leader. A lease relies on the time that followers let pass (dissertation 6.4.1)."""
+        waited = state.now - self._heard_at.get(turn.node, NEVER)
+        is_early = waited < state.settings.election_timeout_shortest and not self.world.nodes[turn.node].clock.wrong
+        if is_early or turn.node in self.tenures:
+            what = f"supports {candidate} within an election timeout of its contact with a leader"
+            self.broken(turn.node, what, "Ongaro's dissertation 4.2.3")
+
     def booted(self, name: str, state: S) -> None:
         self.commit_indexes[name], self._reads[name] = state.commit_index, {}
         self._ended[name] = {}
         self._changing.pop(name, None)
+        self.tenures.pop(name, None)
+        self._has_led[name] = state.leading
+        is_bound = self._heard_at.pop(name, None) is not None and state.settings.reads == "lease"
+        if is_bound and not self.world.nodes[name].clock.wrong:
+            self._heard_at[name] = state.now
 
     def turn(self, turn: Turn, state: S) -> None:
         node = turn.node
@@ -51,6 +81,26 @@ class ReadInvariants(ProtocolInvariants[S]):
             self._answered(turn, state)
         if node in self._changing:
             self._ends_change(turn)
+        if node in self._heard_at and (self.world.nodes[node].clock.wrong or turn.event == TIMED_OUT):
+            del self._heard_at[node]
+        if (tenure := self.tenures.get(node)) is not None:
+            tenure.follow(state)
+            if tenure.has_reads:
+                self._must_prove_reads(turn, state, tenure)
+        if state.leading is not self._has_led[node]:
+            self._has_led[node] = state.leading
+            self.tenures.pop(node, None)
+            if state.leading is not None:
+                self.tenures[node] = Tenure(state)
+                self.tenures[node].follow(state)
+
+    def _must_prove_reads(self, turn: Turn, state: S, tenure: Tenure) -> None:
+        electorates = self.electorates(state)
+        for each in sent(turn, ClientResponse):
+            if tenure.lacks_proof((each.client_id, each.sequence), state, electorates) and each.status == "ok":
+                what = "answers a read, though no quorum has confirmed since its arrival that this server leads"
+                self.broken(turn.node, what, "Ongaro's dissertation 6.4")
+        tenure.remember(electorates)
 
     def _asked_to_change(self, turn: Turn, state: S, message: ChangeConfiguration) -> None:
         identity, change = (message.client_id, message.sequence), getattr(state.leading, "change", None)
@@ -74,7 +124,11 @@ class ReadInvariants(ProtocolInvariants[S]):
 
     def _asked(self, turn: Turn, state: S, message: ClientRequest) -> None:
         request = message.request
-        if type(request.command) is kv.Get and state.settings.reads not in ("lease", "local", "log"):
+        if type(request.command) is not kv.Get or state.settings.reads in ("local", "log"):
+            return
+        if turn.node in self.tenures:
+            self.tenures[turn.node].take_read((request.client_id, request.sequence))
+        if state.settings.reads != "lease":
             # Those that are down do not count: an operator may have forced the others to go on without them.
             known = max(index for name, index in self.commit_indexes.items() if self.world.nodes[name].up)
             self._reads[turn.node].setdefault((request.client_id, request.sequence), []).append(known)

@@ -10,7 +10,8 @@ from algorithms.machine import Note, Received, Send
 from algorithms.raft.messages import TimeoutNow
 from algorithms.units import SECOND
 from nodes.observation import Turn
-from playground.runs.chaos.rounds import Rounds, Steps
+from playground.runs.chaos.rounds import Rounds
+from playground.runs.chaos.steps import Steps
 from playground.runs.run import Run
 from playground.runs.scenario import load, read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
@@ -39,7 +40,7 @@ def test_a_step_counts_once_in_a_round_and_less_the_more_rounds_have_had_it():
     assert usual[0] == 1
     assert all(later < earlier for earlier, later in pairwise(usual))
     assert weight_of(steps, turn("n1", "rare")) == 4
-    assert (steps.latest.node, steps.sent()) == ("n1", ["TimeoutNow"])
+    assert (steps.latest.node, steps.sent(steps.latest)) == ("n1", ["TimeoutNow"])
 
 
 def test_the_unusual_step_of_a_client_ends_no_round_but_marks_the_client():
@@ -63,7 +64,7 @@ def test_clients_read_what_they_have_appended():
 
 def test_the_load_is_light_unless_the_scenario_states_one():
     drawn = load("raft-random-chaos").with_profile("rounds").under(1).spec.work("raft")
-    assert (drawn.kind, drawn.concurrency, drawn.keys <= 4) == ("closed", 1, True)
+    assert (drawn.kind, drawn.concurrency <= 3, drawn.keys <= 4) == ("closed", True, True)
     assert scenario().under(1).spec.work("raft") == scenario().spec.work("raft")
 
 

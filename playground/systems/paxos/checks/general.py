@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from algorithms.paxos.messages import Accepted, AcceptorState, Configuration, Promise, Proposal
+from algorithms.paxos.messages import Accepted, AcceptorState, Chosen, Configuration, Promise, Proposal
 from algorithms.paxos.state import State
 from nodes.observation import Turn
 from playground.checks.invariants import Derived, Held
@@ -15,6 +15,10 @@ def _promises(turn: Turn, state: State, disk: Held, promise: Promise) -> str | N
     saved = disk.cell("acceptor")
     if type(saved) is not AcceptorState or saved.promised < promise.ballot:
         return f"that it has promised {promise.ballot}, but has not synced that promise"
+    reported, last = {each.slot for each in promise.accepted}, (promise.next_slot or state.acceptor.last_slot + 1) - 1
+    for slot in range(max(promise.first_slot, promise.commit_index + 1), last + 1):
+        if slot in state.accepted and slot not in reported and state.preparation is None:
+            return f"that it has accepted nothing in slot {slot}, but has a proposal there"
     return None
 
 
@@ -27,7 +31,12 @@ def _accepts(turn: Turn, state: State, disk: Held, accepted: Accepted) -> str | 
     return None
 
 
-CLAIMS = {Promise: _promises, Accepted: _accepts}
+def _teaches(turn: Turn, state: State, disk: Held, chosen: Chosen) -> str | None:
+    last = max([chosen.commit_index, *(each.slot for each in chosen.proposals)])
+    return f"that slot {last} is chosen, but does not know that" if last > state.commit_index else None
+
+
+CLAIMS = {Promise: _promises, Accepted: _accepts, Chosen: _teaches}
 
 
 def persistent(state: State) -> Mapping[str, object]:

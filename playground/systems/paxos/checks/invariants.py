@@ -2,17 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from algorithms.ballots import Ballot
+from algorithms.machine import Received
 from algorithms.paxos.machine import PaxosMachine
-from algorithms.paxos.messages import AcceptorState, Configuration, Heartbeat, HeartbeatReply, Promise
-from algorithms.paxos.state import State
+from algorithms.paxos.messages import (
+    Accept,
+    Accepted,
+    AcceptorState,
+    Configuration,
+    Heartbeat,
+    HeartbeatReply,
+    Prepare,
+    Promise,
+    Proposal,
+    TakeOver,
+)
+from algorithms.paxos.state import Leading, State
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.invariants import Derived, sent, source_of
 from playground.systems.paxos.checks import general
 from playground.systems.replicated.invariants import ReadInvariants
+from playground.systems.replicated.tenure import Electorates
 
 PAPER = "Paxos Made Simple"
 
@@ -29,8 +42,12 @@ class PaxosInvariants(ReadInvariants[State]):
         self._counted: dict[tuple[str, str], Ballot] = {}
         """By proposer and acceptor: the last ballot in which the promise was complete."""
         self._leading: dict[str, Ballot] = {}
+        self._reported: dict[str, list[tuple[str, Proposal]]] = {}
+        """By proposer in phase 1: the proposals that it had accepted itself, and those reported by each acceptor."""
         self.receiving[Promise] = self._adopts
-        self.receiving[Heartbeat] = self._follows
+        self.receiving[Prepare] = self._prepares
+        self.receiving[Heartbeat] = self.receiving[Accept] = self._follows
+        self.receiving[HeartbeatReply] = self.receiving[Accepted] = self._hears
 
     def promised(self, state: State) -> Ballot:
         return state.acceptor.promised
@@ -44,18 +61,63 @@ class PaxosInvariants(ReadInvariants[State]):
     def derived(self, state: State) -> Iterable[Derived]:
         return general.derived(state)
 
+    def timers(self, state: State) -> Iterator[str]:
+        if (leading := state.leading) is None:
+            yield from ["election"] * (state.commit_index >= state.joins_at and state.may_count())
+            yield from ["prepare"] * (state.preparation is not None)
+            return
+        yield "heartbeat"
+        yield from ["check_quorum"] * state.settings.check_quorum
+        yield from ["transfer"] * (leading.transfer is not None)
+        yield from ["catch_up"] * (leading.change is not None and not leading.change.proposed)
+
+    def electorates(self, state: State) -> Electorates:
+        slot = state.commit_index + 1
+        return [(state.configuration_for(slot).acceptors, state.quorums_for(slot).phase_2)]
+
     def promise_changed(self, turn: Turn, state: State, before: Ballot) -> None:
         if state.promised < before:
             self.broken(turn.node, f"lowers its promise from {before} to {state.promised}", f"{PAPER}, P1a")
+        elif state.role == "preparing":
+            own = state.acceptor.proposals(state.commit_index + 1, state.acceptor.last_slot)
+            self._reported[turn.node] = [(turn.node, each) for each in own]
 
-    def _follows(self, turn: Turn, state: State, heartbeat: Heartbeat) -> None:
-        promised = state.acceptor.promised
-        if heartbeat.ballot is not promised and heartbeat.ballot < promised and any(sent(turn, HeartbeatReply)):
-            self.broken(turn.node, f"follows {heartbeat.ballot}, having promised {promised}", f"{PAPER}, P1a")
+    def _prepares(self, turn: Turn, state: State, request: Prepare) -> None:
+        before = self.promised_before(turn.node)
+        if state.promised > before and state.settings.leader_stickiness and request.handover != before:
+            self.must_be_free(turn, state, source_of(turn))
+
+    def _follows(self, turn: Turn, state: State, message: Heartbeat | Accept) -> None:
+        promised, ballot = state.acceptor.promised, message.ballot
+        if ballot is not promised and ballot < promised:
+            if any(sent(turn, HeartbeatReply)) or any(sent(turn, Accepted)):
+                self.broken(turn.node, f"follows {ballot}, having promised {promised}", f"{PAPER}, P1a")
+        elif state.leader == ballot.proposer != turn.node:
+            self.hears_leader(turn, state)
+        for slot in range(self.commit_indexes[turn.node] + 1, state.commit_index + 1):
+            if slot > message.commit_index or (slot in state.accepted and state.accepted[slot].ballot != ballot):
+                what = f"takes its value of slot {slot} for chosen, which the leader of {ballot} has not said"
+                self.broken(turn.node, what, f"{PAPER} 2.3")
+
+    def _hears(self, turn: Turn, state: State, answer: HeartbeatReply | Accepted) -> None:
+        tenure, leading, source = self.tenures.get(turn.node), state.leading, source_of(turn)
+        if tenure is None or leading is None:
+            return
+        if answer.ballot == state.ballot:
+            tenure.hear(source, answer.round if isinstance(answer, HeartbeatReply) else 0)
+            if isinstance(answer, Accepted):
+                tenure.acknowledged[source] = max(answer.last_slot, tenure.acknowledged.get(source, 0))
+            return
+        slots = range(answer.first_slot, answer.last_slot + 1) if isinstance(answer, Accepted) else ()
+        unheard = (slot for slot in slots if slot > tenure.acknowledged.get(source, 0))
+        if turn.effects or any(source in leading.accepts.get(slot, ()) for slot in unheard):
+            self.broken(turn.node, f"counts an answer to {answer.ballot} for {state.ballot}", f"{PAPER} 2.2")
 
     def _adopts(self, turn: Turn, state: State, promise: Promise) -> None:
         """Judge the promises that phase 1 counts. Those that come after it, or again, change nothing."""
         preparation, pair = state.preparation, (turn.node, source_of(turn))
+        if preparation is not None and promise.ballot == state.ballot and turn.node not in self.tenures:
+            self._reported.get(turn.node, []).extend((pair[1], each) for each in promise.accepted)
         if preparation is None or pair[1] not in preparation.promised or self._counted.get(pair) == state.ballot:
             return
         self._counted[pair] = state.ballot
@@ -69,14 +131,42 @@ class PaxosInvariants(ReadInvariants[State]):
 
     def turn(self, turn: Turn, state: State) -> None:
         ReadInvariants.turn(self, turn, state)
+        if state.preparation is not None and state.acceptor.promised != state.ballot:
+            what = f"goes on with its ballot {state.ballot}, having promised {state.promised}"
+            self.broken(turn.node, what, f"{PAPER}, P1a")
         if state.leading is not None:
+            self._leads(turn, state, state.leading)
             self._leading[turn.node] = state.ballot
             if state.preparation is not None and state.commit_index < state.preparation.known:
                 what = f"leads without knowing what was chosen up to slot {state.preparation.known}"
                 self.broken(turn.node, what, f"{PAPER} 3")
 
+    def _leads(self, turn: Turn, state: State, leading: Leading) -> None:
+        if turn.node in self._reported:
+            self._must_propose_what_was_reported(turn.node, state, leading)
+        if leading.sent > state.commit_index + state.settings.alpha:
+            self.broken(turn.node, f"proposes slot {leading.sent}, whose acceptors are not known yet", f"{PAPER} 3")
+        if leading.transfer is not None and turn.node in self.tenures and any(sent(turn, TakeOver)):
+            self.tenures[turn.node].has_handed_over = True
+
+    def _must_propose_what_was_reported(self, name: str, state: State, leading: Leading) -> None:
+        """A value may also come from a higher ballot that an acceptor outside the quorum has reported."""
+        reports = self._reported.pop(name)
+        if state.preparation is None or state.settings.allow_broken_quorums:
+            return
+        reported = [each for _, each in reports]
+        for source, each in reports:
+            if source in state.preparation.promised and each.slot > state.commit_index:
+                higher = [other.value for other in reported if other.slot == each.slot and other.ballot >= each.ballot]
+                if leading.values.get(each.slot) not in higher:
+                    what = f"does not propose in slot {each.slot} the value that {source} has reported for it"
+                    self.broken(name, what, f"{PAPER}, P2c")
+
     def committed(self, turn: Turn, state: State, before: int) -> None:
         """Values may have been proposed up to alpha slots ahead, so the acceptors of these slots are fixed."""
+        has_heard_acceptor = type(turn.event) is Received and type(turn.event.message) is Accepted
+        if turn.node in self.tenures and state.leading is not None and not has_heard_acceptor:
+            self.broken(turn.node, "learns from another server while it leads", f"{PAPER} 2.3")
         slot = state.commit_index
         if type(state.chosen(slot)) is Configuration and state.configurations.newest.slot < slot + state.settings.alpha:
             what = f"lets the acceptors chosen in slot {slot} count from slot {state.configurations.newest.slot} on"

@@ -1,0 +1,119 @@
+"""Each staged race makes a bug visible to clients, and a correct system survives it."""
+
+from __future__ import annotations
+
+import pytest
+
+from algorithms.machine import Rule
+from playground.runs.chaos.races import Races
+from playground.runs.chaos.rounds import Rounds
+from playground.runs.chaos.swarm import Swarm
+from playground.runs.run import Run
+from playground.runs.scenario import read_scenario
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.session.planted_bugs.mutation import Mutation, planted
+
+FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
+
+
+def scenario(system="raft", nodes=3, only=(), fixed=()):
+    kinds = ["kill", "power-loss", "pause", "halves", "cut", "reorder", "slow-disk", *only]
+    text = f"""title = "t"
+        [cluster]
+        services = ["{system}"]
+        nodes = {nodes}
+        clients = 2
+        quiet = true
+        [workload]
+        kind = "closed"
+        think = "60ms"
+        keys = 1
+        get = 0
+        put = 0
+        cas = 0
+        until = "4s"
+        [chaos]
+        start = "500ms"
+        duration = "3s"
+        only = {kinds}
+        fixed = {[*FIXED, *fixed]}"""
+    return read_scenario(text, "t", "t").with_profile("rounds")
+
+
+def stage(monkeypatch, race, *, choosing=0):
+    """Let a run have this one race. Every choice takes the alternative at this place, and every chance is taken."""
+
+    def play(rounds):
+        yield from rounds._rest()
+        yield from getattr(Races(rounds._injector, rounds.steps), race)()
+        yield from rounds._injector.end()
+        rounds._injector.until = 0
+
+    monkeypatch.setattr(Rounds, "play", play)
+    monkeypatch.setattr(Swarm, "any", lambda _, among: among[choosing])
+    monkeypatch.setattr(Swarm, "sometimes", lambda _, probability: probability > 0.4)
+    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
+
+
+def failed(source):
+    return {each.name for each in Run(source, 1).play().result().checks if each.verdict != "pass"}
+
+
+@pytest.mark.parametrize(
+    ("race", "bug", "system", "nodes", "choosing"),
+    [
+        ("_wake_the_old_leader", "promise-not-saved", "paxos", 3, 0),
+        ("_keep_one_copy", "acknowledged-before-the-sync", "raft", 3, -1),
+        ("_let_two_compete", "vote-not-saved", "raft", 3, 0),
+        ("_bring_the_old_leader_back", "other-ballot-learned", "paxos", 3, 0),
+        ("_split_during_a_change", "joint-phase-skipped", "raft", 5, 0),
+    ],
+)
+def test_a_race_lets_clients_see_a_bug_of_the_servers(monkeypatch, race, bug, system, nodes, choosing):
+    stage(monkeypatch, race, choosing=choosing)
+    source = scenario(system, nodes, only=["members"])
+    assert failed(source) == set()
+    with with_bug(bug):
+        assert "linearizable" in failed(source)
+
+
+@pytest.mark.parametrize(
+    ("race", "system", "target", "old", "new"),
+    [
+        ("_delay_the_answers", "paxos", "paxos.proposer:take_promise", " or message.ballot != preparation.ballot", ""),
+        ("_leave_a_gap", "paxos", "paxos.leader:finish_predecessors", "adopted[slot].value if slot in adopted",
+         "adopted[slot].value if not holes"),
+        ("_answer_an_earlier_life", "raft", "replicated.client:LogClient._on_response", "(message.client_id,",
+         "(self._session.client_id,"),
+    ],
+)  # fmt: skip
+def test_a_race_reaches_a_guard_against_late_or_missing_messages(monkeypatch, race, system, target, old, new):
+    stage(monkeypatch, race)
+    assert failed(scenario(system)) == set()
+    with planted(Mutation("m", "", "", "", Rule("", ""), f"algorithms.{target}", old, new, ())):
+        assert failed(scenario(system)) & {"lemmas", "linearizable"}
+
+
+def test_a_server_is_restarted_while_it_catches_up(monkeypatch):
+    stage(monkeypatch, "_interrupt_catching_up")
+    verbs = [each.text.split()[0] for each in Run(scenario(), 1).play().result().faults]
+    assert verbs[:3] == ["partition", "heal", "restart"]
+
+
+def test_no_race_is_staged_where_faults_must_spare_a_majority(monkeypatch):
+    monkeypatch.setattr(Races, "possible", lambda _: pytest.fail("a race was considered"))
+    assert failed(scenario(fixed=["victims"])) == set()
+
+
+def test_a_cluster_that_does_not_recover_in_a_rest_gets_no_further_fault(monkeypatch):
+    def play(rounds):
+        yield from rounds._rest()
+        yield from rounds._injector.restart(("n1",)) if not rounds.is_stuck else ()
+
+    monkeypatch.setattr(Rounds, "play", play)
+    monkeypatch.setattr("playground.runs.chaos.rounds.LONGEST_REST", 1_000_000)
+    assert Run(scenario(), 1).play().result().faults
+    with planted(Mutation("m", "", "", "", Rule("", ""), "algorithms.raft.replication:_learn_commit_index",
+                          "apply_committed(state)", "pass", ())):  # fmt: skip
+        result = Run(scenario(), 1).play().result()
+    assert (result.faults, [each.name for each in result.checks if each.verdict != "pass"]) == ((), ["liveness"])

@@ -1,0 +1,117 @@
+"""Each invariant of Raft and Multi-Paxos notices its broken rule at once, before any harm is done."""
+
+from __future__ import annotations
+
+import pytest
+
+from algorithms.machine import Rule
+from playground.runs.run import Run
+from playground.runs.scenario import read_scenario
+from playground.session.planted_bugs.mutation import Mutation, planted
+
+READ = "put a 1\nwait 100ms\nget a\nwait 100ms"
+TWO_READS = "put a 1\nwait 100ms\nget a\nwait 1ms\nget a\nwait 100ms"
+DEPOSE = "isolate n1\nwait 1s"
+DEAF_FOLLOWER = "cut n1 -> n2\nwait 400ms"
+HAND_OVER = "cut n1 -> n2 of {}\ntransfer n2\nwait 400ms\nget a\nwait 100ms"
+MISS_A_SNAPSHOT = "kill n2\nwait 700ms\nevery 20ms for 200ms put a 1\nwait 300ms\nrestart n2\nwait 300ms"
+HOLE = """
+cut n1 -> all of Heartbeat
+cut n1 -> all of Accept
+put a 1 on c1
+wait 5ms
+heal n1 -> all of Accept
+put b 2 on c2
+wait 10ms
+kill n1
+wait 1s"""
+LATE_ACCEPTANCE = """
+hold all -> n1 of Accepted
+put a 1
+wait 20ms
+cut n2 -- n3
+cut n2 -> n1 of PrePrepare
+cut n3 -> n1 of PrePrepare
+restart n1
+wait until leader(paxos) == n1 within 2s
+heal
+wait 100ms"""
+SHARED, RAFT, PAXOS = "algorithms.replicated.requests", "algorithms.raft", "algorithms.paxos"
+SNAPSHOTS = "snapshot_after = 4\nkeep_entries = 1"
+
+# The words of the finding, the system, its settings, the steps, and the change.
+BUGS = [
+    *(("no quorum has confirmed", system, "", TWO_READS, f"{SHARED}:wait_for_round", "leading.round + 1",
+       "leading.round + (not waiting)") for system in ("raft", "paxos")),
+    *(("no quorum has confirmed", system, 'reads = "lease"', HAND_OVER.format(message), f"{SHARED}:has_lease",
+       " or leading.lease_given_up", "") for system, message in (("raft", "TimeoutNow"), ("paxos", "TakeOver"))),
+    ("no quorum has confirmed", "raft", 'reads = "lease"', "cut all -> n1\nwait 170ms\nget a\nwait 50ms\nheal",
+     f"{SHARED}:has_lease", "settings.election_timeout_shortest - ", "settings.election_timeout_longest - "),
+    ("within an election timeout", "raft", "pre_vote = false", DEAF_FOLLOWER, f"{RAFT}.election:_hears_leader",
+     " or state.heard_lately()", ""),
+    ("within an election timeout", "paxos", "pre_prepare = false", DEAF_FOLLOWER, f"{PAXOS}.acceptor:_hears_leader",
+     " or state.heard_lately()", ""),
+    ('needs its timer "election"', "raft", "", DEPOSE, f"{RAFT}.state:become_follower",
+     "state.effects.append(state.election_timer)", "pass"),
+    ('needs its timer "check_quorum"', "paxos", "", "wait 400ms", f"{PAXOS}.leader:check_quorum",
+     "_set_quorum_timer(state)", "pass"),
+    ("changes its term or its vote for a pre-vote", "raft", "", "", f"{RAFT}.election:_answer_pre_vote",
+     "    term = ", "    state.current_term += not state.current_term\n    term = "),
+    ("puts off its own election", "raft", "", "", f"{RAFT}.election:_answer_pre_vote",
+     "    term = ", "    state.effects.append(state.election_timer)\n    term = "),
+    ("without asking the voter", "raft", "", "", f"{RAFT}.election:_request_votes",
+     "in members(configuration)", "in members(configuration)[:2]"),
+    ("does not campaign", "raft", "", "", f"{RAFT}.election:may_campaign",
+     "return votes", 'return votes and state.name != "n1"'),
+    ("without its own vote", "raft", "", "", f"{RAFT}.election:campaign", "state.voted_for = state.name", "pass"),
+    ("does not catch up with a message", "raft", "check_quorum = false",
+     f"{DEPOSE}\nheal\ncut all -> n1 of AppendEntries\nwait 100ms", f"{RAFT}.commitment:_from_another_term",
+     "term > state.current_term", "False"),
+    ("counts on more entries", "raft", "", READ, f"{RAFT}.commitment:append_entries_response",
+     "progress.accepted(message.match_index", "progress.accepted(message.match_index + 1"),
+    ("that its log does not continue", "raft", SNAPSHOTS, MISS_A_SNAPSHOT, f"{RAFT}.snapshots:_install",
+     "log.reset(index, term,", "log.reset(index, 0,"),
+    ("does not replicate its log", "raft", "", "wait 100ms", f"{RAFT}.state:Leading.adopt",
+     "if name != self.name]", "if name != self.name][:1]"),
+    ("changes the voters before", "raft", "no_op_on_election = false", "members n1 n2\nwait 100ms",
+     f"{RAFT}.membership:_why_not_yet", "state.commit_index < leading.term_start", "False"),
+    ("does not propose in slot", "paxos", "", HOLE, f"{PAXOS}.leader:finish_predecessors",
+     "assign(leading, adopted[slot].value if slot in adopted else NoOp())",
+     "slot in adopted and assign(leading, adopted[slot].value)"),
+    ("counts an answer to", "paxos", "", LATE_ACCEPTANCE, f"{PAXOS}.leader:accepted",
+     " or message.ballot != state.ballot", ""),
+    ("whose acceptors are not known yet", "paxos", "alpha = 1", "put a 1 on c1\nput b 2 on c2\nwait 100ms",
+     f"{PAXOS}.proposer:send_open", "state.settings.alpha", "state.settings.alpha + 1"),
+    ("has not said", "paxos", "", READ, f"{PAXOS}.acceptor:accept",
+     "if message.commit_index > state.commit_index:\n        learn_accepted(state, ballot, message.commit_index)",
+     "learn_accepted(state, ballot, first)"),
+    ("has accepted nothing in slot", "paxos", "", HOLE, f"{PAXOS}.acceptor:_promise", "first, part, next_slot",
+     "first, (), next_slot"),
+    ("goes on with its ballot", "paxos", "check_quorum = false\nleader_stickiness = false\npre_prepare = false",
+     DEAF_FOLLOWER, f"{PAXOS}.acceptor:prepare",
+     'become_follower(state, f"{source} prepares {ballot}", rules.PHASE_1B)', "pass"),
+]  # fmt: skip
+
+
+def lemmas(system, settings, steps):
+    """In a quiet cluster, n1 leads after 200 ms, and n2 is the next to time out."""
+    text = f"""title = "t"
+        steps = '''wait 300ms\n{steps}'''
+        [cluster]
+        services = ["{system}"]
+        nodes = 3
+        clients = 2
+        quiet = true
+        [cluster.{system}]
+        {settings}"""
+    (found,) = (each for each in Run(read_scenario(text, "t", "t"), 1).play().result().checks if each.name == "lemmas")
+    return found
+
+
+@pytest.mark.parametrize("bug", BUGS, ids=[f"{system}: {words}" for words, system, *_ in BUGS])
+def test_a_broken_rule_is_noticed_and_the_correct_run_passes(bug):
+    words, system, settings, steps, target, old, new = bug
+    assert lemmas(system, settings, steps).verdict == "pass"
+    with planted(Mutation("m", "", "", "", Rule("", ""), target, old, new, ())):
+        found = lemmas(system, settings, steps)
+    assert [each for each in found.findings if words in each.sentence], found.detail
