@@ -30,8 +30,8 @@ from playground.session.plugin.system import (
     Requests,
     System,
 )
-from playground.systems.broker import checks
-from playground.systems.broker.checks.invariants import BrokerInvariants
+from playground.systems.broker import checks, group_variations
+from playground.systems.broker.checks.coordination import ServiceInvariants
 from playground.systems.broker.consumers import consumers
 from playground.systems.broker.faults import faults_for
 from playground.systems.broker.ledger import BrokerLedger
@@ -140,7 +140,8 @@ class BrokerChecking(Checking):
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
         assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
-        return (*checks.checkers(world, service.name, service.settings, clients), BrokerInvariants(world, service.name))
+        invariants = ServiceInvariants(world, service.name)
+        return (*checks.checkers(world, service.name, service.settings, clients), invariants)
 
 
 class BrokerFaultModel(FaultModel):
@@ -165,11 +166,13 @@ class BrokerFaultModel(FaultModel):
         ("client.max_poll_records=1", "client.fetch_max_bytes=128"),
         ("client.batch_size=64",),
         ("client.delivery_timeout=2s",),
+        *group_variations.RARE,
     )
     small_variations = (
         ("offsets_topic_num_partitions=1 transaction_topic_num_partitions=1",),
         ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
         ("broker_session_timeout=450ms",),
+        *group_variations.SMALL,
     )
 
     def workload_variations(self, service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
@@ -180,6 +183,7 @@ class BrokerFaultModel(FaultModel):
             yield f"{table}.transactors={transactors} {service}.client.{others[-1]}.transactional_id=rival"
         if workload.transactors or workload.transact:
             yield f"{table}.aborted=50"
+        yield from group_variations.of_workload(service, workload, clients)
         # Several batches of one producer are under way to one partition, and a transaction spans several.
         yield f"{table}.records=6 {table}.batch=4 {service}.client.batch_size=64"
 

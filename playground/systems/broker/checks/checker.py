@@ -14,7 +14,7 @@ from playground.checks import log_anomalies
 from playground.checks.findings import Findings
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult, with_promises
-from playground.systems.broker.checks import groups, isr_joins, record_names, replication, stalled_readers
+from playground.systems.broker.checks import groups, isr_joins, processing, record_names, replication, stalled_readers
 from playground.systems.broker.checks.client_history import Collector
 from playground.systems.broker.checks.final_read import LastReader
 from playground.systems.broker.checks.groups import GroupRules
@@ -25,7 +25,10 @@ from playground.systems.broker.checks.stalled_readers import Readers
 from playground.systems.broker.overview import hanging
 
 HANGING = "hanging-transaction"
-NAMES = (*log_anomalies.NAMES, *groups.NAMES, *replication.NAMES, *isr_joins.NAMES, *stalled_readers.NAMES, HANGING)
+NAMES = (
+    *log_anomalies.NAMES, *groups.NAMES, *replication.NAMES, *isr_joins.NAMES, *stalled_readers.NAMES, HANGING,
+    processing.PROCESSED_ONCE,
+)  # fmt: skip
 """The checks, in the order in which a report lists them."""
 LOOK = 100_000
 """The minimum virtual time between two comparisons of logs and groups (us)."""
@@ -35,6 +38,7 @@ PROMISES = {
     **replication.PROMISES,
     **isr_joins.PROMISES,
     **stalled_readers.PROMISES,
+    processing.PROCESSED_ONCE: processing.PROMISE,
     HANGING: "every open transaction has a coordinator that will end it",
 }
 
@@ -80,14 +84,14 @@ class BrokerChecker:
         self.look(world)
         history = self.collector.history
         reader = LastReader(world, self._service, self._clients, self.collector, self.replication)
-        found = record_names.find(
-            history, reader.logs(history), reader.known(self.real.reached), self.collector.retried
-        )
+        logs, known = reader.logs(history), reader.known(self.real.reached)
+        found = record_names.find(history, logs, known, self.collector.retried)
+        processed = self.collector.processing.result(logs, known, self._settings, self.replication.why_lost)
         size = f"; {len(history):,} sends and polls"
         of_history = [found.result(name, PROMISES[name]) for name in log_anomalies.NAMES]
         of_history[0] = found.result(NAMES[0], PROMISES[NAMES[0]] + size)
-        of_brokers = (self.findings.result(name, PROMISES[name]) for name in NAMES[len(of_history) : -1])
-        return with_promises((*of_history, *of_brokers, self._hanging(world)), PROMISES)
+        of_brokers = (self.findings.result(name, PROMISES[name]) for name in NAMES[len(of_history) : -2])
+        return with_promises((*of_history, *of_brokers, self._hanging(world), processed), PROMISES)
 
     def _hanging(self, world: World) -> CheckResult:
         found = Findings(world)

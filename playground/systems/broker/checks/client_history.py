@@ -30,6 +30,7 @@ from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Received, Reco
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.log_anomalies import Operation, Poll, Send
+from playground.systems.broker.checks.processing import Processing
 from playground.systems.broker.checks.retained import Log
 from playground.systems.broker.overview import client_of
 
@@ -98,11 +99,17 @@ class Collector:
         """By client and partition: when the client was last told where to continue, unless it has read there since."""
         self._began_at: dict[tuple[str, int], int] = {}
         """When each open transaction was asked for."""
+        self.processing = Processing(world, self.name)
 
     @property
     def history(self) -> list[Operation]:
-        """All sends, then all polls."""
-        return [*(each.as_send() for each in self._sends), *self._polls]
+        """All sends, then all polls. The input of a transaction that may have committed counts as seen."""
+        in_doubt = (
+            Poll(client, self.name((each.partition, each.topic_id)), each.offset, each.value or "", fresh=True)
+            for (client, _, _), (_, records) in self.processing.undecided.items()
+            for each in records
+        )
+        return [*(each.as_send() for each in self._sends), *self._polls, *in_doubt]
 
     @property
     def retried(self) -> list[Send]:
@@ -125,6 +132,7 @@ class Collector:
             self._open = {key: each for key, each in self._open.items() if key[0] != observation.node}
 
     def _turn(self, turn: Turn) -> None:
+        self.processing.turn(turn, client_of(self._world, turn.node, self._service))
         if type(turn.event) is Asked:
             self._begin(turn.node, turn.event.request_id, turn.event.command)
         elif type(turn.event) is Received:
@@ -252,7 +260,10 @@ class Collector:
         sends = self._by_hand.pop(client, [])
         committed = isinstance(command, CommitTransaction) and isinstance(result, Ok)
         aborted = isinstance(result, Failed) or (isinstance(command, AbortTransaction) and isinstance(result, Ok))
+        self._transactions += 1
         for send in sends:
+            if send.offset >= 0 and not aborted:
+                send.transaction = self._transactions
             if committed and send.offset >= 0:
                 send.outcome = "ok"
             elif aborted:

@@ -1,0 +1,255 @@
+"""The invariants of consumers and transactional producers (KIP-98, KIP-429, KIP-447).
+
+A client waits only for what is under way, so that no lost message stops it for good. It takes the steps of a
+transaction and of a rebalance in their order, and commits only what the application has finished.
+
+The parts of a client keep their state private. These checks read it all the same, and change nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.client.positions import UNKNOWN, Position
+from algorithms.broker.client.transactions import Program
+from algorithms.broker.commands import Polled
+from algorithms.broker.errors import Error
+from algorithms.broker.messages import (
+    AddOffsetsToTxnRequest,
+    AddPartitionsToTxnRequest,
+    EndTxnRequest,
+    JoinGroupRequest,
+    JoinGroupResponse,
+    OffsetCommitRequest,
+    OffsetFetchRequest,
+    ProduceRequest,
+    Request,
+    Response,
+    SyncGroupRequest,
+    TxnOffsetCommitRequest,
+)
+from algorithms.broker.topics import TopicPartition
+from algorithms.machine import Answer, CancelTimer, Failed, Received, Send, Started, TimerFired
+from nodes.observation import Turn
+from nodes.world import World
+from playground.systems.broker import overview
+from playground.systems.broker.checks.coordinator_logs import Broken, received
+from playground.systems.broker.checks.transaction_invariants import IN_DOUBT
+
+
+class _Client:
+    """What is known of one life of a client."""
+
+    def __init__(self, machine: BrokerClient) -> None:
+        self.machine = machine
+        self.asked: dict[int, tuple[Request, int | None]] = {}
+        """By correlation id: requests to coordinators that have not ended, and the operation that each would decide."""
+        self.added: set[TopicPartition | str] = set()
+        """The partitions and groups that the coordinator has added to the open transaction."""
+        self.in_doubt: set[int] = set()
+        """The operations whose commit a coordinator may have written."""
+        self.program: Program | None = None
+        self.polled_in = -1
+        """The consumer's generation when that transaction began."""
+        self.unfinished: dict[TopicPartition, tuple[Position, int]] = {}
+        """The first offset in each partition of the poll that the application processes until `busy_until`."""
+        self.busy_until = 0
+
+
+class ClientInvariants:
+    """Checks the simulated clients of one service."""
+
+    def __init__(self, world: World, service: str, broken: Broken) -> None:
+        self._world, self._service, self._broken = world, service, broken
+        self._clients: dict[str, _Client] = {}
+
+    def turn(self, turn: Turn) -> None:
+        """Check a turn of a node that is no broker."""
+        client = self._clients.get(turn.node)
+        if client is None or type(turn.event) is Started:
+            # A client that was at work before the checking began is checked from its next life on.
+            machine = overview.client_of(self._world, turn.node, self._service)
+            if machine is not None and (type(turn.event) is Started or not machine.session._correlation):
+                self._clients[turn.node] = _Client(machine)
+            return
+        if client.asked:
+            _take_ends(client, turn)
+        if client.unfinished and type(turn.event) is TimerFired and turn.event.name == "consumer busy":
+            client.unfinished = {}
+        if (program := client.machine.transactions._program) is not client.program:
+            client.program, client.polled_in = program, client.machine.consumer.generation
+        for effect in turn.effects:
+            if type(effect) is Send:
+                check = SENDING.get(type(effect.message))
+                if check is not None and (wrong := check(turn, client, effect.message)):
+                    self._broken(turn.node, *wrong)
+            elif type(effect) is Answer:
+                self._answers(turn.node, client, effect)
+
+    def _answers(self, name: str, client: _Client, answer: Answer) -> None:
+        result, machine = answer.result, client.machine
+        if answer.request_id in client.in_doubt:
+            client.in_doubt.remove(answer.request_id)
+            if type(result) is Failed:
+                self._broken(name, "reports a commit as failed, which the coordinator may have written", "KIP-98")
+        elif type(result) is Polled and machine.consumer.is_busy and result.generation:
+            positions = machine.consumer._fetcher.positions
+            own = (each for each in reversed(result.records) if each.partition in positions)
+            client.unfinished = {each.partition: (positions[each.partition], each.offset) for each in own}
+            client.busy_until = machine.session.now + machine.session.settings.process_time * len(result.records)
+
+    def look(self) -> None:
+        """Check that every client waits only for answers and timers that are still to come."""
+        for name, machine in overview.clients(self._world, self._service).items():
+            timers = {timer for service, timer in self._world.nodes[name].timers if service == self._service}
+            if what := _waits_in_vain(machine, timers):
+                self._broken(name, f"waits for {what}, but neither a request nor a timer is under way", "retries")
+
+
+def _waits_in_vain(machine: BrokerClient, timers: set[str]) -> str:
+    consumer, pending = machine.consumer, machine.session._pending
+    under_way = [each for number, each in pending.items() if f"request {number}" in timers]
+    purposes = {each.purpose.partition(" ")[0] for each in under_way}
+    for broker in consumer._fetcher._out:
+        if not any((each.purpose, each.target) == ("fetch", broker) for each in under_way):
+            return f"records from {broker}"
+    is_retrying = "transactions again" in timers or any(each.owner == "transactions" for each in under_way)
+    if machine.transactions._is_asking and not is_retrying:
+        return "the next step of its transaction"
+    if consumer._commits.is_under_way and "commit" not in purposes:
+        return "the answer to its commit"
+    if not consumer.group or not consumer.state_word:
+        return ""
+    membership = consumer._membership
+    if membership.is_asking or (membership.state != "stable" and not membership.must_join):
+        return "" if purposes & {"join", "sync"} else f"its assignment in {consumer.group}"
+    if membership.state != "stable":
+        return ""
+    if "consumer heartbeat" not in timers:
+        return "its next heartbeat"
+    is_asking = consumer._needs_offsets or "offsets" in purposes or "consumer again" in timers
+    for each in consumer._fetcher.positions.values():
+        if each.position == UNKNOWN and not (each.is_resetting or is_asking or consumer._fetcher.lost):
+            return f"the committed offset of {each.partition}"
+    return ""
+
+
+def _take_ends(client: _Client, turn: Turn) -> None:
+    """Note the request that has ended in this turn, by its first answer or by its timeout."""
+    event, error = turn.event, Error.REQUEST_TIMED_OUT
+    if type(event) is TimerFired and event.name.startswith("request "):
+        number = int(event.name.removeprefix("request "))
+    elif type(event) is Received and isinstance(event.message, Response):
+        number, error = event.message.correlation_id, event.message.error
+        if number not in client.asked or CancelTimer(f"request {number}") not in turn.effects:
+            return
+    else:
+        return
+    request, operation = client.asked.pop(number, (None, None))
+    if error in IN_DOUBT and operation is not None:
+        client.in_doubt.add(operation)
+    elif error is Error.NONE and isinstance(request, AddPartitionsToTxnRequest):
+        client.added.update(request.partitions)
+    elif error is Error.NONE and isinstance(request, AddOffsetsToTxnRequest):
+        client.added.add(request.group)
+
+
+# ---------------------------------------------------------------- requests
+
+Wrong = tuple[str, str] | None
+"""Words that continue a sentence about the client, and the source of the rule."""
+
+
+def _adds(turn: Turn, client: _Client, request: Request) -> Wrong:
+    client.asked[request.correlation_id] = request, None
+    return None
+
+
+def _produces(turn: Turn, client: _Client, request: ProduceRequest) -> Wrong:
+    for each in request.batches:
+        if each.batch.is_transactional and each.partition not in client.added:
+            return f"writes to {each.partition} before the coordinator has added it to the transaction", "KIP-98"
+    return None
+
+
+def _commits_in_transaction(turn: Turn, client: _Client, request: TxnOffsetCommitRequest) -> Wrong:
+    if request.group not in client.added:
+        return f"sends offsets of {request.group} before the coordinator has added it to the transaction", "KIP-98"
+    if client.program is not None and request.generation != client.polled_in:
+        return f"commits in generation {request.generation} what it polled in generation {client.polled_in}", "KIP-447"
+    return None
+
+
+def _ends(turn: Turn, client: _Client, request: EndTxnRequest) -> Wrong:
+    ending, producer = client.machine.transactions._ending, client.machine.producer
+    client.added.clear()
+    if request.committed and ending is not None:
+        client.asked[request.correlation_id] = request, ending.request_id
+        if producer.has_unfinished or producer.broken is not Error.NONE:
+            return "commits a transaction although not all of its records are acknowledged", "KIP-98"
+    return None
+
+
+def _commits(turn: Turn, client: _Client, request: OffsetCommitRequest) -> Wrong:
+    machine = client.machine
+    if (pending := machine.session._pending.get(request.correlation_id)) is not None:
+        client.asked[request.correlation_id] = request, int(pending.purpose.removeprefix("commit "))
+    is_busy = machine.session.now < client.busy_until
+    for each in request.offsets:
+        position = machine.consumer._fetcher.positions.get(each.partition)
+        if position is None or position.is_fresh or machine.session.settings.transactional_id:
+            continue
+        polled_from, first = client.unfinished.get(each.partition, (None, 0))
+        is_undelivered = bool(position.buffer) and position.buffer[0][0].offset < each.offset
+        if is_undelivered or (is_busy and polled_from is position and first < each.offset):
+            return f"commits offset {each.offset} of {each.partition} before the application has got there", "KIP-62"
+    return None
+
+
+def _fetches_offsets(turn: Turn, client: _Client, request: OffsetFetchRequest) -> Wrong:
+    if client.machine.session.settings.isolation_level == "read_committed" and not request.require_stable:
+        return "accepts offsets that an open transaction may still change", "KIP-447"
+    return None
+
+
+def _joins(turn: Turn, client: _Client, request: JoinGroupRequest) -> Wrong:
+    """What a member does not claim, the group's leader gives to another."""
+    (protocol,) = request.protocols
+    claimed = protocol.subscription.owned_partitions if protocol.name == "cooperative_sticky" else ()
+    kept = [each for each in client.machine.consumer._fetcher.positions if each not in claimed]
+    return (f"joins {request.group} and goes on reading {kept[0]} without claiming it", "KIP-429") if kept else None
+
+
+def _syncs(turn: Turn, client: _Client, request: SyncGroupRequest) -> Wrong:
+    """A partition has one owner. In a cooperative group it gets a new one only after the last has given it up."""
+    joined, owners = received(turn), dict[TopicPartition, str]()
+    for each in request.assignments:
+        for partition in each.partitions:
+            if owners.setdefault(partition, each.member_id) != each.member_id:
+                return f"assigns {partition} to both {owners[partition]} and {each.member_id}", "KIP-62"
+    if not isinstance(joined, JoinGroupResponse) or joined.protocol != "cooperative_sticky":
+        return None
+    for partition, owner in owners.items():
+        claims = {
+            each.member_id: each.subscription.generation
+            for each in joined.members
+            if partition in each.subscription.owned_partitions
+        }
+        if claims and claims.get(owner) != max(claims.values()):
+            return f"assigns {partition} to {owner} while another member still has it", "KIP-429"
+    return None
+
+
+SENDING: dict[type, Callable[[Turn, _Client, Any], Wrong]] = {
+    AddPartitionsToTxnRequest: _adds,
+    AddOffsetsToTxnRequest: _adds,
+    ProduceRequest: _produces,
+    TxnOffsetCommitRequest: _commits_in_transaction,
+    EndTxnRequest: _ends,
+    OffsetCommitRequest: _commits,
+    OffsetFetchRequest: _fetches_offsets,
+    JoinGroupRequest: _joins,
+    SyncGroupRequest: _syncs,
+}

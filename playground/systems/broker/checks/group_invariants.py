@@ -1,0 +1,327 @@
+"""The invariants of group coordinators (KIP-62, KIP-345, KIP-447).
+
+A coordinator serves only the members of the current generation. What it confirms is committed in its log, and the next
+coordinator would rebuild the same groups from there.
+"""
+
+from __future__ import annotations
+
+from copy import copy
+from typing import Any
+
+from algorithms.broker.discovery import GROUP, partition_of
+from algorithms.broker.errors import Error
+from algorithms.broker.groups import coordinator
+from algorithms.broker.groups.group import (
+    COMPLETING,
+    EMPTY,
+    NEVER,
+    PREPARING,
+    STABLE,
+    Group,
+    Groups,
+    GroupStored,
+    OffsetStored,
+)
+from algorithms.broker.groups.offsets import fetch_offsets
+from algorithms.broker.messages import (
+    HeartbeatRequest,
+    HeartbeatResponse,
+    JoinGroupRequest,
+    JoinGroupResponse,
+    OffsetCommitRequest,
+    OffsetCommitResponse,
+    OffsetFetchRequest,
+    OffsetFetchResponse,
+    Response,
+    SyncGroupRequest,
+    SyncGroupResponse,
+    TxnOffsetCommitRequest,
+    TxnOffsetCommitResponse,
+)
+from algorithms.broker.messages.external import ExternalSyncGroupResponse
+from algorithms.broker.messages.group import NO_GENERATION
+from algorithms.broker.records import KeyValue, RecordBatch
+from algorithms.broker.replica import Replica
+from algorithms.broker.state import State
+from algorithms.broker.topics import TopicPartition
+from algorithms.machine import Send
+from nodes.observation import Turn
+from nodes.world import World
+from playground.io.wording import difference
+from playground.systems.broker.checks.coordinator_logs import (
+    Answering,
+    Broken,
+    before,
+    has_deleted_topics,
+    last_record,
+    received,
+    replica_for,
+)
+from playground.systems.broker.checks.transaction_invariants import IN_DOUBT
+
+ANSWERS = (
+    HeartbeatResponse,
+    JoinGroupResponse,
+    SyncGroupResponse,
+    ExternalSyncGroupResponse,
+    OffsetCommitResponse,
+    TxnOffsetCommitResponse,
+    OffsetFetchResponse,
+)
+GROWTH = 1.3
+"""A log is replayed again when it has grown by this factor, so all replays cost as much as a few of the last one."""
+
+Commit = OffsetCommitRequest | TxnOffsetCommitRequest
+
+
+class GroupInvariants:
+    """Checks the group coordinators of one service."""
+
+    def __init__(self, world: World, service: str, broken: Broken) -> None:
+        self._world, self._service, self._broken = world, service, broken
+        self._replayed: dict[TopicPartition, int] = {}
+        """The end of each log when it was last replayed."""
+        self.answering: Answering = {
+            HeartbeatRequest: _keeps,
+            JoinGroupRequest: _admits,
+            SyncGroupRequest: _assigns,
+            OffsetCommitRequest: _confirms_offsets,
+            TxnOffsetCommitRequest: _confirms_offsets,
+            OffsetFetchRequest: _tells_offsets,
+        }
+
+    # ------------------------------------------------------------ new records
+
+    def appends(self, turn: Turn, state: State, replica: Replica, batch: RecordBatch) -> None:
+        """Check a new batch of the coordinator."""
+        request = received(turn)
+        if isinstance(request, Commit) and (group := _group(state, request.group)) is not None:
+            if wrong := _wrong_commit(state, replica, group, request, batch):
+                self._broken(turn.node, f"stores offsets of {group.name} from {request.client_id}, {wrong}", "KIP-447")
+            if batch.is_transactional and batch.next_offset > replica.high_watermark:
+                self._try_a_stable_fetch(state, group, batch)
+        for record in batch.records:
+            if isinstance(now := record.value, GroupStored):
+                last, _ = last_record(replica, record.key or "", batch.base_offset)
+                if isinstance(last, GroupStored) and not _follows(last, now):
+                    what = f"stores another assignment for generation {now.generation} of {now.group}"
+                    self._broken(turn.node, f"{what}, which has reached generation {last.generation}", "KIP-62")
+
+    def _try_a_stable_fetch(self, state: State, group: Group, batch: RecordBatch) -> None:
+        """A partition seldom moves in the moment before a marker arrives, so its next owner's request is tried out."""
+        for record in batch.records:
+            if isinstance(record.value, OffsetStored):
+                spare, partition = _spare(state), record.value.committed.partition
+                fetch_offsets(spare, group, "", OffsetFetchRequest("", 0, group.name, (partition,), True))
+                answers = (each.message for each in spare.effects if type(each) is Send)
+                if any(isinstance(each, Response) and each.error is Error.NONE for each in answers):
+                    what = f"would call the offset of {group.name} in {partition} stable"
+                    self._broken(state.name, f"{what}, though an open transaction may change it", "KIP-447")
+
+    # ------------------------------------------------------------ time
+
+    def checked(self, state: State) -> None:
+        """The coordinator has just looked for sessions and phases that are over."""
+        for partition, groups in state.groups.coordinated.items():
+            for group in groups.values() if partition not in state.groups.read_up_to else ():
+                for each in group.members.values():
+                    if not each.is_waiting and each.deadline <= state.now:
+                        self._broken(state.name, f"keeps {each.client} in {group.name} after its session", "KIP-62")
+
+    def look(self, state: State) -> None:
+        """Check that no group can get stuck, and now and then that its log says the same as the memory."""
+        for partition, groups in state.groups.coordinated.items():
+            replica = state.leading(partition)
+            if replica is None:
+                self._broken(state.name, f"still coordinates by {partition}, which it does not lead", "KIP-62")
+                continue
+            for group in groups.values():
+                if stuck := self._why_stuck(state, group):
+                    self._broken(state.name, stuck, "KIP-62")
+            end = replica.log.end_offset
+            if replica.high_watermark == end > GROWTH * self._replayed.get(partition, 0):
+                self._replayed[partition] = end
+                self._replay(state, replica, groups)
+
+    def _why_stuck(self, state: State, group: Group) -> str:
+        if group.state in (PREPARING, COMPLETING) and group.deadline == NEVER:
+            return f"would wait for the members of {group.name} for ever"
+        for each in group.members.values():
+            if each.deadline == NEVER:
+                return f"has begun no session for {each.client} in {group.name}"
+        is_timed = self._world.timer(state.name, self._service, "group check") is not None
+        if group.next_deadline() < (state.groups.timer_at if is_timed else NEVER):
+            return f"has no timer for the next deadline of {group.name}"
+        return ""
+
+    def _replay(self, state: State, replica: Replica, groups: dict[str, Group]) -> None:
+        """Offsets that were deleted while a commit was under way may differ, so such a log is not compared."""
+        values = (record.value for batch in replica.log.batches if not batch.control for record in batch.records)
+        if replica.log.purged_offset or has_deleted_topics(state) or any(each is None for each in values):
+            return
+        spare = _spare(state)
+        spare.groups = Groups()
+        coordinator.elected(spare, replica.partition, replica.leader_epoch)
+        is_whole = sum(len(each.records) for each in replica.log.batches) == replica.log.end_offset
+        for name, group in groups.items():
+            rebuilt = _summary(spare.groups.coordinated[replica.partition].get(name) or Group(name))
+            for what, kept in _summary(group).items():
+                if kept != rebuilt[what] and _is_comparable(what, group, is_whole):
+                    place, one, other = difference(kept, rebuilt[what])
+                    where = f"the {what} of {name}" + (f" at {place}" if place else "")
+                    self._broken(state.name, f"has {one} as {where}, but its log gives {other}", "derived values")
+
+
+def _spare(state: State) -> State:
+    """A copy of the broker whose effects go nowhere. It shares everything else."""
+    spare = copy(state)
+    spare.effects = []
+    return spare
+
+
+def _summary(group: Group) -> dict[str, Any]:
+    members = {name: (each.instance_id, each.assignment) for name, each in group.members.items()}
+    return {
+        "offsets": {str(partition): each.offset for partition, each in group.offsets.items()},
+        "pending offsets": {
+            f"{partition} of producer {producer}": each.committed.offset
+            for producer, pending in group.pending.items()
+            for partition, each in pending.items()
+        },
+        "last committers": {str(partition): each for partition, each in group.written_by.items()},
+        "membership": {"state": group.state, "generation": group.generation, "leader": group.leader, **members},
+    }
+
+
+def _is_comparable(what: str, group: Group, is_whole: bool) -> bool:
+    """A rebalance is not in the log until it ends, and compaction drops the commits of aborted transactions."""
+    if what == "membership":
+        return group.state == STABLE and all(each.is_recorded for each in group.members.values())
+    return is_whole or what != "last committers"
+
+
+def _group(state: State, name: str) -> Group | None:
+    partition = partition_of(state, GROUP, name)
+    return state.groups.coordinated.get(partition, {}).get(name) if partition is not None else None
+
+
+def _follows(last: GroupStored, now: GroupStored) -> bool:
+    """Within a generation only the ids of static members change."""
+    had, has = ([(each.instance_id, each.assignment) for each in group.members] for group in (last, now))
+    return now.generation > last.generation or (now.generation == last.generation and had == has)
+
+
+def _stranger(group: Group, request: Commit | HeartbeatRequest | SyncGroupRequest) -> str:
+    """Why the sender is no member of the current generation, as a relative clause; empty if it is one."""
+    if request.member_id not in group.members:
+        return "which is not a member"
+    if request.generation != group.generation:
+        return f"which names generation {request.generation} instead of {group.generation}"
+    return ""
+
+
+def _wrong_commit(state: State, replica: Replica, group: Group, request: Commit, batch: RecordBatch) -> str:
+    if batch.is_transactional and replica.producers.epoch_of(batch.producer_id) > batch.producer_epoch:
+        return f"whose producer epoch {batch.producer_epoch} has ended"
+    if batch.is_transactional != isinstance(request, TxnOffsetCommitRequest):
+        return "but not as part of its transaction"
+    if any(_is_overtaken(replica, batch, record) for record in batch.records) and not has_deleted_topics(state):
+        return "after those of a later request of that client"
+    if request.generation == NO_GENERATION:
+        return "" if batch.is_transactional or group.state == EMPTY else "which is not a member"
+    if not state.settings.fence_old_generations:
+        return ""
+    is_early = group.state == COMPLETING and not batch.is_transactional
+    return _stranger(group, request) or ("which has no assignment in this generation yet" if is_early else "")
+
+
+def _is_overtaken(replica: Replica, batch: RecordBatch, record: KeyValue) -> bool:
+    """Only the key's previous record counts, so the search ends where compaction may have removed that."""
+    offset = batch.base_offset
+    for earlier in before(replica, offset):
+        if earlier.base_offset + len(earlier.records) != offset:
+            return False
+        offset = earlier.base_offset
+        for each in earlier.records:
+            if each.key == record.key:
+                if not isinstance(each.value, OffsetStored) or not isinstance(record.value, OffsetStored):
+                    return False
+                last, now = each.value.written_by, record.value.written_by
+                return last[0] == now[0] and last[1] > now[1]
+    return False
+
+
+# ---------------------------------------------------------------- answers
+
+
+def _is_loading(state: State, group: str) -> str | None:
+    replica = replica_for(state, GROUP, group)
+    if replica and replica.leading and replica.high_watermark < replica.leading.epoch_start_offset:
+        return f"of {group} from records of {replica.partition} that are not committed"
+    return None
+
+
+def _keeps(turn: Turn, state: State, request: HeartbeatRequest, response: HeartbeatResponse) -> str | None:
+    group = _group(state, request.group)
+    if response.error is not Error.NONE or group is None:
+        return None
+    if stranger := _stranger(group, request):
+        return f"that all is well with {request.member_id} in {group.name}, {stranger}"
+    if group.state == PREPARING:
+        return f"that all is well in {group.name}, which waits for its members to join again"
+    if group.members[request.member_id].deadline < state.now + group.members[request.member_id].session_timeout:
+        return f"that its session in {group.name} is renewed, but has not renewed it"
+    return _is_loading(state, request.group)
+
+
+def _admits(turn: Turn, state: State, request: JoinGroupRequest, response: JoinGroupResponse) -> str | None:
+    """A member that joins a stable group without a rebalance must be known to the next coordinator."""
+    group, replica = _group(state, request.group), replica_for(state, GROUP, request.group)
+    if response.error is not Error.NONE or group is None or replica is None or group.state != STABLE:
+        return None
+    records = (record.value for batch in before(replica, replica.log.end_offset) for record in batch.records)
+    stored = (each for each in records if isinstance(each, GroupStored) and each.group == group.name)
+    if any(member.member_id == response.member_id for each in stored for member in each.members):
+        return _is_loading(state, request.group)
+    return f"that it is {response.member_id} in {group.name}, but has no record of that member"
+
+
+def _assigns(turn: Turn, state: State, request: SyncGroupRequest, response: SyncGroupResponse) -> str | None:
+    replica = replica_for(state, GROUP, request.group)
+    if response.error is not Error.NONE or replica is None:
+        return None
+    stored, _ = last_record(replica, f"group {request.group}", replica.high_watermark)
+    if isinstance(stored, GroupStored) and stored.generation == request.generation:
+        for each in stored.members:
+            is_it = each.member_id == request.member_id or "" != each.instance_id == request.instance_id
+            if is_it and each.assignment == response.partitions:
+                return None
+    return f"its partitions in generation {request.generation} of {request.group}, but that assignment is not committed"
+
+
+def _confirms_offsets(turn: Turn, state: State, request: Commit, response: Response) -> str | None:
+    """A commit whose topics do not exist is answered at once, and writes nothing."""
+    replica, is_direct = replica_for(state, GROUP, request.group), received(turn) == request
+    if response.error is not Error.NONE:
+        if not is_direct and response.error not in IN_DOUBT:
+            return f"that it refuses the offsets of {request.group} ({response.error.name}), but has written them"
+        return None
+    is_known = any(0 < each.topic_id == state.image.topic_id(each.partition.topic) for each in request.offsets)
+    if replica is None or (is_direct and not is_known):
+        return None
+    header = request.client_id, request.correlation_id
+    values = (record.value for batch in before(replica, replica.high_watermark) for record in batch.records)
+    if any(isinstance(each, OffsetStored) and each.written_by == header for each in values):
+        return None
+    return f"that the offsets of {request.group} are stored, but their record is not committed"
+
+
+def _tells_offsets(turn: Turn, state: State, request: OffsetFetchRequest, response: OffsetFetchResponse) -> str | None:
+    group = _group(state, request.group)
+    if response.error is not Error.NONE or group is None:
+        return None
+    for partition in request.partitions:
+        if partition in group.offsets and group.offsets[partition] not in response.offsets:
+            return f"the offsets of {group.name} without the one that is committed in {partition}"
+    return _is_loading(state, request.group)

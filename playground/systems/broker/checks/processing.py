@@ -1,0 +1,137 @@
+"""The check that a group processes its input: every record at least once, and in transactions at most once (KIP-447).
+
+It judges what clients were given and told. Real consumers seek and delete offsets unseen, so a run with any passes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+
+from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.commands import Consumed, OffsetsCommitted, Polled, Seek, Transacted
+from algorithms.broker.messages import FetchResponse, ListOffsetsResponse
+from algorithms.broker.settings import BrokerSettings
+from algorithms.broker.topics import TopicPartition
+from algorithms.machine import Answer, Asked, Failed, Received
+from nodes.observation import Turn
+from nodes.world import World
+from playground.checks.findings import Findings
+from playground.checks.log_anomalies import LogFacts
+from playground.checks.verdict import CheckResult
+from playground.systems.broker.checks.retained import Log
+
+PROCESSED_ONCE = "processed-once"
+PROMISE = "no group committed past a record that it never got, and no two committed transactions had the same input"
+
+
+class Processing:
+    """Follows the groups of one service. `name` gives a partition's name in the history."""
+
+    def __init__(self, world: World, name: Callable[[Log], str]) -> None:
+        self._world, self._name = world, name
+        self._has_real_clients = False
+        self.undecided: dict[tuple[str, int, int], tuple[str, tuple[Consumed, ...]]] = {}
+        """By client, life and request: the group and the input of each transaction that may have committed."""
+        self._delivered: set[tuple[str, TopicPartition, int, int]] = set()
+        """Group, partition, topic id and offset."""
+        self._inputs: dict[tuple[str, Consumed], tuple[str, int]] = {}
+        """By group and record: the client whose transaction has processed it, and when (true us)."""
+        self._twice: list[tuple[str, Consumed, tuple[str, int], tuple[str, int]]] = []
+        self._committed: dict[tuple[str, Log], tuple[int, str, int]] = {}
+        """By group and log: the highest offset whose commit was confirmed, to which client, and when (true us)."""
+        self._begins: dict[tuple[str, TopicPartition], int] = {}
+        """By group and partition: the highest offset at which `auto.offset.reset` has let a member begin."""
+        self._sought: set[tuple[str, TopicPartition]] = set()
+        self._fetched: dict[tuple[TopicPartition, int], int] = {}
+        """By partition and leader epoch: the last offset that any consumer has fetched."""
+
+    def turn(self, turn: Turn, machine: BrokerClient | None) -> None:
+        """Take a turn of a client; `machine` is None for a gateway."""
+        if machine is None:
+            self._has_real_clients = True
+            return
+        program, group, event = machine.transactions._program, machine.consumer.group, turn.event
+        life = self._world.nodes[turn.node].life
+        if program is not None and program.polled:
+            self.undecided[turn.node, life, program.request_id] = program.positions.group, program.polled
+        if group and type(event) is Received:
+            self._hears(group, event.message)
+        elif type(event) is Asked and type(event.command) is Seek:
+            self._sought.add((group, event.command.partition))
+        for effect in turn.effects:
+            if type(effect) is Answer:
+                self._ends((turn.node, life, effect.request_id), machine, effect.result)
+
+    def _hears(self, group: str, message: object) -> None:
+        if type(message) is FetchResponse:
+            for each in message.partitions:
+                for batch in each.batches:
+                    key = each.partition, batch.partition_leader_epoch
+                    self._fetched[key] = max(self._fetched.get(key, 0), batch.last_offset)
+        elif type(message) is ListOffsetsResponse:
+            for listed in message.partitions:
+                where = group, listed.partition
+                self._begins[where] = max(self._begins.get(where, 0), listed.offset)
+
+    def _ends(self, request: tuple[str, int, int], machine: BrokerClient, result: object) -> None:
+        client, group = request[0], machine.consumer.group
+        if type(result) is Polled and result.generation:
+            self._deliver(group, result.records)
+        elif type(result) is OffsetsCommitted and result.generation == machine.consumer.generation:
+            for each in result.offsets:
+                self._commit(client, group, (each.partition, each.topic_id), each.offset)
+        elif type(result) is Failed:
+            self.undecided.pop(request, None)
+        elif type(result) is Transacted and request in self.undecided:
+            group, records = self.undecided.pop(request)
+            self._deliver(group, records)
+            settings = machine.session.settings
+            for record in records:
+                self._commit(client, group, (record.partition, record.topic_id), record.offset + 1)
+                # As in Kafka, the promise needs these two settings.
+                if group and settings.isolation_level == "read_committed" and not settings.enable_auto_commit:
+                    self._process(group, record, (client, self._world.now))
+
+    def _deliver(self, group: str, records: tuple[Consumed, ...]) -> None:
+        self._delivered.update((group, each.partition, each.topic_id, each.offset) for each in records)
+
+    def _commit(self, client: str, group: str, log: Log, offset: int) -> None:
+        if group and offset > self._committed.get((group, log), (0,))[0]:
+            self._committed[group, log] = offset, client, self._world.now
+
+    def _process(self, group: str, record: Consumed, by: tuple[str, int]) -> None:
+        if (group, record) in self._inputs:
+            self._twice.append((group, record, self._inputs[group, record], by))
+        self._inputs[group, record] = by
+
+    # ------------------------------------------------------------ the verdict
+
+    def result(
+        self,
+        logs: Mapping[str, Sequence[tuple[int, str]]],
+        known: LogFacts,
+        settings: BrokerSettings,
+        why_lost: Callable[[Log, int, int, int], str],
+    ) -> CheckResult:
+        """`logs` are the committed records at the end, and `why_lost` is that of the checks of replication."""
+        found = Findings()
+        for group, record, (first, before), (second, at) in () if self._has_real_clients else self._twice:
+            may_have_expired = at - before >= settings.offsets_retention // 2
+            if not may_have_expired and (group, record.partition) not in self._sought:
+                where = f"offset {record.offset} of {record.partition}"
+                sentence = f"{first} and then {second} committed a transaction of {group} with the input at {where}"
+                found.add(PROCESSED_ONCE, sentence, tuple(dict.fromkeys((first, second))), at=at)
+        in_doubt = ((group, each) for group, records in self.undecided.values() for each in records)
+        got = self._delivered | {(group, each.partition, each.topic_id, each.offset) for group, each in in_doubt}
+        for (group, log), (end, client, at) in () if self._has_real_clients else self._committed.items():
+            name, start = self._name(log), self._begins.get((group, log[0]), 0)
+            offsets = (offset for offset, _ in logs.get(name, ()) if start <= offset < end)
+            skipped = next((each for each in offsets if (group, *log, each) not in got), None)
+            if skipped is None or name in known.compacted or (group, log[0]) in self._sought:
+                continue
+            # If the log has lost records that were read, others have taken their offsets.
+            read = ((epoch, last) for (partition, epoch), last in self._fetched.items() if partition == log[0])
+            if not any(why_lost(log, last, 0, epoch) for epoch, last in read):
+                sentence = f"{client} committed offset {end} of {name}, but {group} never processed offset {skipped}"
+                found.add(PROCESSED_ONCE, sentence, (client,), at=at)
+        return found.result(PROCESSED_ONCE, PROMISE)

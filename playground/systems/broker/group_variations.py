@@ -1,0 +1,46 @@
+"""Settings and workloads that reach more of groups and transactions. Only the profiles with sequences draw them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from playground.session.plugin.faults import write_list
+from playground.systems.broker.workload import BrokerWorkload
+
+RARE = (
+    # The transactional id soon runs out of epochs.
+    ("initial_producer_epoch=32760",),
+    # A poll is unfinished for a while, and records wait behind it.
+    ("client.process_time=3ms",),
+)
+SMALL = (
+    # Commits follow each other closely, so that they meet rebalances, elections and late copies of each other.
+    ("", "client.auto_commit_interval=30ms"),
+    ("", "", "", *(f"client.partition_assignment_strategy={each}" for each in ("range", "round_robin", "sticky"))),
+)
+PROCESSORS = "processors"
+"""The group of the clients whose transactions poll."""
+
+
+def of_workload(service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
+    """Transactions that stay open for long, and transactions that consume the workload's topic."""
+    table = f"workload.{service}"
+    if not workload.transactors:
+        return
+    yield f"{table}.stepwise=50"
+    yield f"{table}.stepwise=80"
+    if workload.poll or not workload.until:
+        return  # Only the end of the workload lets such consumers read what is left.
+    others = [each for each in workload.clients or clients if each not in workload.transactors]
+    yield _processors(service, workload, workload.transactors)
+    if len(others) > 1:
+        members = (*workload.transactors, others[-1])
+        second = f"{table}.transactors={write_list(members)} {service}.client.{others[-1]}.transactional_id=rival"
+        yield f"{second} {_processors(service, workload, members)}"
+
+
+def _processors(service: str, workload: BrokerWorkload, members: tuple[str, ...]) -> str:
+    """These clients consume, process and produce as one group, which they join again after a restart."""
+    settings = f"group_id={PROCESSORS}", f"subscribe={write_list((workload.topic,))}", "enable_auto_commit=false"
+    own = (f"{service}.client.{member}.{setting}" for member in members for setting in settings)
+    return " ".join((f"workload.{service}.poll=true", *own))
