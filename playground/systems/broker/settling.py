@@ -11,6 +11,7 @@ from nodes.world import World
 from playground.session.language.values import SetLoad
 from playground.session.load import load_of
 from playground.systems.broker import overview
+from playground.systems.broker.checks.groups import without_owner
 
 if TYPE_CHECKING:
     from playground.session.session import Session
@@ -127,10 +128,8 @@ class BrokerSettling:
             client = overview.client_of(world, leader.client, service) if leader is not None else None
             if client is None or client.consumer.group != name:
                 continue
-            topics = (topic for each in group.members.values() for topic in each.subscription(group.protocol).topics)
-            known, owned = (each for topic in topics for each in client.session.partitions(topic)), {*group.assigned()}
-            for partition in known:
-                if partition not in owned and overview.record_of(world, service, partition) is not None:
+            for partition in without_owner(group, client.session.partitions):
+                if overview.record_of(world, service, partition) is not None:
                     return f"no member of group {name} owns {partition}"
         return ""
 

@@ -8,6 +8,7 @@ The parts of a client keep their state private. These checks read it all the sam
 
 from __future__ import annotations
 
+import pickle
 from collections.abc import Callable
 from typing import Any
 
@@ -31,12 +32,16 @@ from algorithms.broker.messages import (
     TxnOffsetCommitRequest,
 )
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer, CancelTimer, Failed, Received, Send, Started, TimerFired
+from algorithms.machine import Answer, CancelTimer, Failed, Received, Send, SetTimer, Started, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
 from playground.systems.broker import overview
 from playground.systems.broker.checks.coordinator_logs import Broken, received
+from playground.systems.broker.checks.setbacks import Setbacks
 from playground.systems.broker.checks.transaction_invariants import IN_DOUBT
+
+Wrong = tuple[str, str] | None
+"""Words that continue a sentence about the client, and the source of the rule."""
 
 
 class _Client:
@@ -63,49 +68,92 @@ class ClientInvariants:
 
     def __init__(self, world: World, service: str, broken: Broken) -> None:
         self._world, self._service, self._broken = world, service, broken
-        self._clients: dict[str, _Client] = {}
+        idle = ((name, each) for name, each in overview.clients(world, service).items() if not each.transactions.state)
+        self._clients = {name: _Client(each) for name, each in idle}
+        """A client whose transactions began before the checking is checked from its next life on."""
+        self._setbacks = Setbacks()
 
     def turn(self, turn: Turn) -> None:
         """Check a turn of a node that is no broker."""
+        if type(turn.event) is Started and (machine := overview.client_of(self._world, turn.node, self._service)):
+            self._clients[turn.node] = _Client(machine)
         client = self._clients.get(turn.node)
-        if client is None or type(turn.event) is Started:
-            # A client that was at work before the checking began is checked from its next life on.
-            machine = overview.client_of(self._world, turn.node, self._service)
-            if machine is not None and (type(turn.event) is Started or not machine.session._correlation):
-                self._clients[turn.node] = _Client(machine)
+        if client is None:
             return
-        if client.asked:
-            _take_ends(client, turn)
-        if client.unfinished and type(turn.event) is TimerFired and turn.event.name == "consumer busy":
-            client.unfinished = {}
-        if (program := client.machine.transactions._program) is not client.program:
-            client.program, client.polled_in = program, client.machine.consumer.generation
+        for wrong in _follow(turn, client):
+            self._broken(turn.node, *wrong)
         for effect in turn.effects:
-            if type(effect) is Send:
-                check = SENDING.get(type(effect.message))
-                if check is not None and (wrong := check(turn, client, effect.message)):
-                    self._broken(turn.node, *wrong)
-            elif type(effect) is Answer:
-                self._answers(turn.node, client, effect)
+            if type(effect) is Send and (setback := self._setbacks.of(effect)):
+                self._try(turn, client, *setback)
 
-    def _answers(self, name: str, client: _Client, answer: Answer) -> None:
-        result, machine = answer.result, client.machine
-        if answer.request_id in client.in_doubt:
-            client.in_doubt.remove(answer.request_id)
-            if type(result) is Failed:
-                self._broken(name, "reports a commit as failed, which the coordinator may have written", "KIP-98")
-        elif type(result) is Polled and machine.consumer.is_busy and result.generation:
-            positions = machine.consumer._fetcher.positions
-            own = (each for each in reversed(result.records) if each.partition in positions)
-            client.unfinished = {each.partition: (positions[each.partition], each.offset) for each in own}
-            client.busy_until = machine.session.now + machine.session.settings.process_time * len(result.records)
+    def _try(self, turn: Turn, client: _Client, event: Received | TimerFired, words: str) -> None:
+        """Give the event to a spare copy of the client, right after this turn."""
+        spare: _Client = pickle.loads(pickle.dumps(client))
+        try:
+            effects = tuple(spare.machine.handle(event, self._world.nodes[turn.node].clock.read(turn.at)))
+        except Exception as error:
+            self._broken(turn.node, f"crashes with {error!r}, if {words}", "retries")
+            return
+        timers = self._timers(turn.node)
+        fired = [CancelTimer(event.name)] if isinstance(event, TimerFired) else []
+        for each in (*turn.effects, *fired, *effects):
+            if type(each) is SetTimer:
+                timers.add(each.name)
+            elif type(each) is CancelTimer:
+                timers.discard(each.name)
+        found = _follow(Turn(turn.at, turn.node, turn.service, event, effects), spare)
+        for what, source in (*found, *_stuck(spare.machine, timers)):
+            self._broken(turn.node, f"{what}, if {words}", source)
 
     def look(self) -> None:
         """Check that every client waits only for answers and timers that are still to come."""
         for name, machine in overview.clients(self._world, self._service).items():
-            timers = {timer for service, timer in self._world.nodes[name].timers if service == self._service}
-            if what := _waits_in_vain(machine, timers):
-                self._broken(name, f"waits for {what}, but neither a request nor a timer is under way", "retries")
+            for wrong in _stuck(machine, self._timers(name)):
+                self._broken(name, *wrong)
+
+    def _timers(self, name: str) -> set[str]:
+        return {timer for service, timer in self._world.nodes[name].timers if service == self._service}
+
+
+def _follow(turn: Turn, client: _Client) -> list[tuple[str, str]]:
+    """Take a turn of the client. Returns what is wrong with it."""
+    found: list[tuple[str, str]] = []
+    transactions = client.machine.transactions
+    if client.asked:
+        _take_ends(client, turn)
+        ending = transactions._ending
+        if ending is not None and ending.request_id in client.in_doubt and not ending.is_silent:
+            found.append(("takes a commit for refused, which the coordinator may have written", "KIP-98"))
+    if client.unfinished and type(turn.event) is TimerFired and turn.event.name == "consumer busy":
+        client.unfinished = {}
+    if transactions._program is not client.program:
+        client.program, client.polled_in = transactions._program, client.machine.consumer.generation
+    for effect in turn.effects:
+        if type(effect) is Send:
+            if (check := SENDING.get(type(effect.message))) and (wrong := check(turn, client, effect.message)):
+                found.append(wrong)
+        elif type(effect) is Answer and (wrong := _answers(client, effect)):
+            found.append(wrong)
+    return found
+
+
+def _answers(client: _Client, answer: Answer) -> Wrong:
+    result, machine = answer.result, client.machine
+    if answer.request_id in client.in_doubt:
+        client.in_doubt.remove(answer.request_id)
+        if type(result) is Failed:
+            return "reports a commit as failed, which the coordinator may have written", "KIP-98"
+    elif type(result) is Polled and machine.consumer.is_busy and result.generation:
+        positions = machine.consumer._fetcher.positions
+        own = (each for each in reversed(result.records) if each.partition in positions)
+        client.unfinished = {each.partition: (positions[each.partition], each.offset) for each in own}
+        client.busy_until = machine.session.now + machine.session.settings.process_time * len(result.records)
+    return None
+
+
+def _stuck(machine: BrokerClient, timers: set[str]) -> list[tuple[str, str]]:
+    what = _waits_in_vain(machine, timers)
+    return [(f"waits for {what}, but neither a request nor a timer is under way", "retries")] if what else []
 
 
 def _waits_in_vain(machine: BrokerClient, timers: set[str]) -> str:
@@ -157,9 +205,6 @@ def _take_ends(client: _Client, turn: Turn) -> None:
 
 
 # ---------------------------------------------------------------- requests
-
-Wrong = tuple[str, str] | None
-"""Words that continue a sentence about the client, and the source of the rule."""
 
 
 def _adds(turn: Turn, client: _Client, request: Request) -> Wrong:

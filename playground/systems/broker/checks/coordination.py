@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from algorithms.broker.messages import Request, Response
+from algorithms.broker.machine import receive
+from algorithms.broker.messages import Request, Response, WriteTxnMarkersRequest
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.state import State
 from algorithms.machine import Append, Received, Send, TimerFired
@@ -11,8 +12,10 @@ from nodes.world import World
 from playground.systems.broker import overview
 from playground.systems.broker.checks import group_invariants, transaction_invariants
 from playground.systems.broker.checks.client_invariants import ClientInvariants
+from playground.systems.broker.checks.coordinator_logs import Broken
 from playground.systems.broker.checks.group_invariants import GroupInvariants
 from playground.systems.broker.checks.invariants import BrokerInvariants
+from playground.systems.broker.checks.late_copies import LateCopies
 from playground.systems.broker.checks.transaction_invariants import TransactionInvariants
 
 LOOK = 200_000
@@ -26,22 +29,23 @@ class ServiceInvariants(BrokerInvariants):
     """All invariants of one broker service."""
 
     def __init__(self, world: World, service: str) -> None:
+        self._on_trial = ""
+        """The type of the request that a spare broker is handling; empty outside a trial."""
         super().__init__(world, service)
-        self._groups = GroupInvariants(world, service, self.broken)
-        self._transactions = TransactionInvariants(world, service, self.broken)
+        self._coordinators = _Coordinators(world, service, self.broken)
         self._of_clients = ClientInvariants(world, service, self.broken)
-        self._on_receiving = self._transactions.receiving
-        self._on_sending = self._transactions.sending
-        self._on_answering = self._groups.answering | self._transactions.answering
-        self._requests: dict[tuple[str, str, str, int], object] = {}
-        """By broker, sender, client id and correlation id. None stands for two different requests with the same ids."""
         self._inspected_at = 0
+
+    def broken(self, node: str, what: str, source: str) -> None:
+        super().broken(
+            node, f"{what}, if a late copy of a {self._on_trial} arrives" if self._on_trial else what, source
+        )
 
     def observe(self, seen: Observation) -> None:
         super().observe(seen)
         if type(seen) is Turn:
             if (state := self.states.get(seen.node)) is not None:
-                self._coordinates(seen, state)
+                self._coordinators.turn(seen, state)
             else:
                 self._of_clients.turn(seen)
 
@@ -49,21 +53,53 @@ class ServiceInvariants(BrokerInvariants):
         super().look(world)
         if world.now >= self._inspected_at + LOOK:
             self._inspected_at = world.now
-            for state in overview.brokers(world, self.service).values():
-                self._groups.look(state)
-                self._transactions.look(state)
+            brokers = [*overview.brokers(world, self.service).values()]
+            for state in brokers:
+                self._coordinators.groups.look(state)
+                self._coordinators.transactions.look(state)
             self._of_clients.look()
+            if chosen := self._coordinators.late_copies.choose(brokers):
+                self._try(*chosen)
 
-    def _coordinates(self, turn: Turn, state: State) -> None:
+    def _try(self, spare: State, event: Received) -> None:
+        request, self._on_trial = event.message, type(event.message).__name__
+        try:
+            receive(spare, event.source, request)
+        except Exception as error:
+            self.broken(spare.name, f"crashes with {error!r}", "late copies")
+        else:
+            turn = Turn(self.world.now, spare.name, self.service, event, tuple(spare.effects))
+            _Coordinators(self.world, self.service, self.broken).turn(turn, spare)
+            if isinstance(request, WriteTxnMarkersRequest):
+                self._marks(turn, spare, request)
+        self._on_trial = ""
+
+
+class _Coordinators:
+    """Passes what brokers receive, write and answer to the invariants of the two kinds of coordinators."""
+
+    def __init__(self, world: World, service: str, broken: Broken) -> None:
+        self.broken = broken
+        self.groups = GroupInvariants(world, service, broken)
+        self.transactions = TransactionInvariants(world, service, broken)
+        self.late_copies = LateCopies()
+        self._on_receiving, self._on_sending = self.transactions.receiving, self.transactions.sending
+        self._on_answering = self.groups.answering | self.transactions.answering
+        self._requests: dict[tuple[str, str, str, int], object] = {}
+        """By broker, sender, client id and correlation id. None stands for two different requests with the same ids."""
+
+    def turn(self, turn: Turn, state: State) -> None:
+        """Check a turn of a broker."""
         event = turn.event
         if type(event) is Received:
             kind = type(event.message)
             if kind in self._on_answering:
                 self._remember(turn.node, event)
+                self.late_copies.keep(event)
             if kind in self._on_receiving:
                 self._on_receiving[kind](turn, state, event.message)
         elif type(event) is TimerFired and event.name.endswith(" check"):
-            (self._groups if event.name == "group check" else self._transactions).checked(state)
+            (self.groups if event.name == "group check" else self.transactions).checked(state)
         for effect in turn.effects:
             if type(effect) is Send:
                 if type(effect.message) in ANSWERS:
@@ -99,5 +135,5 @@ class ServiceInvariants(BrokerInvariants):
                 continue
             batch = append.records[0]
             if isinstance(batch, RecordBatch) and batch.partition_leader_epoch == replica.leader_epoch:
-                part = self._groups if partition in state.groups.coordinated else self._transactions
+                part = self.groups if partition in state.groups.coordinated else self.transactions
                 part.appends(turn, state, replica, batch)

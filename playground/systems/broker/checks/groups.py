@@ -7,6 +7,9 @@ second, polls and commits as they happen.
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterable
+from functools import partial
+
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import CommitOffsets, OffsetsCommitted, Polled, Seek, Transacted
@@ -209,13 +212,15 @@ class GroupRules:
     def _look_for_orphans(self, groups: dict[str, Group]) -> None:
         """A partition may have no owner until the group's leader has learned of it, or has been replaced."""
         before, self._orphans = self._orphans, {}
-        states = overview.brokers(self._world, self._service).values()
+        images = [each.image for each in overview.brokers(self._world, self._service).values()]
         for name, group in groups.items():
             leader = group.members.get(group.leader)
             if group.state != STABLE or leader is None:
                 continue
             patience = self._patience(leader, group)
-            for partition in _without_owner(group, [each.image for each in states]):
+            for partition in without_owner(group, partial(_partitions_in, images[0])):
+                if not all(partition in image.partitions for image in images):
+                    continue
                 key = name, group.generation, partition
                 since = self._orphans[key] = before.get(key, self._world.now)
                 if 0 <= since < self._world.now - patience:
@@ -279,11 +284,14 @@ def _is_real_consumer(member: Member, group: Group) -> bool:
     return isinstance(subscription, ExternalSubscription) and subscription.protocol_type == CONSUMER
 
 
-def _without_owner(group: Group, images: list[Image]) -> list[TopicPartition]:
-    """Partitions of the group's topics that every broker knows and no member owns."""
+def without_owner(group: Group, partitions_of: Callable[[str], Iterable[TopicPartition]]) -> list[TopicPartition]:
+    """Partitions of the group's topics that no member owns. `partitions_of` lists those of a topic that count."""
     owned = dict.fromkeys(group.assigned())
     topics = dict.fromkeys(
         topic for member in group.members.values() for topic in member.subscription(group.protocol).topics
     )
-    known = (record.partition for topic in topics for record in images[0].of_topic(topic))
-    return [each for each in known if each not in owned and all(each in image.partitions for image in images)]
+    return [each for topic in topics for each in partitions_of(topic) if each not in owned]
+
+
+def _partitions_in(image: Image, topic: str) -> list[TopicPartition]:
+    return [record.partition for record in image.of_topic(topic)]

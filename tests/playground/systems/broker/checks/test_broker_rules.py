@@ -227,8 +227,8 @@ def test_a_planted_bug_is_found(name: str, bug: Callable[[Watched], None]) -> No
 
 
 def test_every_check_has_a_bug_that_it_finds() -> None:
-    """The bugs for checks of histories are in test_broker_anomalies."""
-    assert set(NAMES) == {*BUGS, *OF_HISTORIES}
+    """The bugs for checks of histories are in test_broker_anomalies and test_coordination."""
+    assert set(NAMES) == {*BUGS, *OF_HISTORIES, "processed-once"}
 
 
 def test_a_follower_may_lag_by_the_time_that_the_request_for_it_is_repeated() -> None:

@@ -1,0 +1,118 @@
+"""Tries out what a broker would do with a late copy of an old request.
+
+A link may deliver any request again, but a random copy seldom arrives in the moment in which it does harm. So some old
+requests are given to a spare copy of the broker, and the invariants are checked on that. The run does not change.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from copy import copy
+from enum import Enum
+from typing import Any
+
+from algorithms.broker.discovery import GROUP, TRANSACTION, partition_of
+from algorithms.broker.messages import (
+    AddPartitionsToTxnRequest,
+    EndTxnRequest,
+    HeartbeatRequest,
+    OffsetCommitRequest,
+    SyncGroupRequest,
+    TxnOffsetCommitRequest,
+    WriteTxnMarkersRequest,
+)
+from algorithms.broker.state import State
+from algorithms.broker.topics import TopicPartition
+from algorithms.machine import Received, Record
+
+TRIED = (
+    WriteTxnMarkersRequest,
+    OffsetCommitRequest,
+    TxnOffsetCommitRequest,
+    EndTxnRequest,
+    AddPartitionsToTxnRequest,
+    SyncGroupRequest,
+    HeartbeatRequest,
+)
+RECENT = 7
+"""How many of the latest requests of each type are kept, besides the first."""
+EARLY_TRIALS, LATER_PAUSE = 20, 8
+"""After this many trials, only one opportunity in `LATER_PAUSE` is used."""
+SHARED = ("image", "quorum", "raft", "active", "fetchers", "parked", "effects", "replicas", "_complete")
+"""The parts of a broker that are not copied: these requests do not change them, or the spare gets others."""
+
+
+class LateCopies:
+    """Keeps some old requests of one service, and chooses among them in turn."""
+
+    def __init__(self) -> None:
+        self._kept: dict[type, list[Received]] = {each: [] for each in TRIED}
+        self._opportunities = self._trials = self._turn = 0
+
+    def keep(self, event: Received) -> None:
+        """Take a request that a broker has received."""
+        kept = self._kept.get(type(event.message))
+        if kept is not None:
+            kept.append(event)
+            del kept[1:-RECENT]
+
+    def choose(self, brokers: list[State]) -> tuple[State, Received] | None:
+        """An old request, and a spare copy of a broker that would handle it now."""
+        self._opportunities += 1
+        if self._trials >= EARLY_TRIALS and self._opportunities % LATER_PAUSE:
+            return None
+        for _ in TRIED:
+            self._turn += 1
+            cycle, kind = divmod(self._turn, len(TRIED))
+            for event in self._candidates(TRIED[kind], is_old=cycle % 2 == 1):
+                for state in brokers:
+                    if partitions := _affected(state, event.message):
+                        self._trials += 1
+                        return _spare(state, partitions), event
+        return None
+
+    def _candidates(self, kind: type, is_old: bool) -> list[Received]:
+        """The first request is often of an earlier generation or epoch, and the last of the previous transaction.
+
+        A commit of offsets is of interest when a later one has overtaken it.
+        """
+        kept = self._kept[kind]
+        if is_old and kind is not WriteTxnMarkersRequest:
+            return kept
+        return kept[1:] if kind is OffsetCommitRequest else kept[::-1]
+
+
+def _affected(state: State, request: Any) -> list[TopicPartition]:
+    """The logs of this broker to which the request may write. A marker matters only where a transaction is open."""
+    if isinstance(request, WriteTxnMarkersRequest):
+        led = filter(None, map(state.leading, request.partitions))
+        return [each.partition for each in led if each.producers.is_open(request.producer_id)]
+    if isinstance(request, EndTxnRequest | AddPartitionsToTxnRequest):
+        partition = partition_of(state, TRANSACTION, request.transactional_id)
+    else:
+        partition = partition_of(state, GROUP, request.group)
+    return [partition] if partition is not None and state.leading(partition) else []
+
+
+def _spare(state: State, partitions: list[TopicPartition]) -> State:
+    """A copy of the broker that holds only these partitions."""
+    spare = copy(state)
+    vars(spare).update({name: _cloned(value) for name, value in vars(state).items() if name not in SHARED})
+    spare.effects, spare.replicas = [], {each: _cloned(state.replicas[each]) for each in partitions}
+    return spare
+
+
+def _cloned(value: Any) -> Any:
+    """A deep copy that shares whatever is immutable. That makes it far cheaper than `deepcopy` or a pickle."""
+    if value is None or isinstance(value, (int, str, tuple, Record, float, bytes, Enum)):
+        return value
+    if isinstance(value, dict):
+        return {key: _cloned(each) for key, each in value.items()}
+    if isinstance(value, list):
+        return value.copy() if value and isinstance(value[0], (int, Record)) else [_cloned(each) for each in value]
+    if isinstance(value, (deque, set)):
+        return value.copy()
+    twin = object.__new__(type(value))
+    for name in getattr(value, "__slots__", None) or vars(value):
+        setattr(twin, name, _cloned(getattr(value, name)))
+    return twin

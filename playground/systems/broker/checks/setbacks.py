@@ -1,0 +1,72 @@
+"""The setbacks that are tried out on a spare copy of a client: a request of it times out, or is refused.
+
+Some requests are so rare, or are answered so soon, that a random fault hardly ever hits one. The first few of each type
+are therefore given each of their bad endings on trial. The run does not change.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from algorithms.broker.errors import Error
+from algorithms.broker.messages import (
+    AddOffsetsToTxnRequest,
+    AddOffsetsToTxnResponse,
+    AddPartitionsToTxnRequest,
+    AddPartitionsToTxnResponse,
+    EndTxnRequest,
+    EndTxnResponse,
+    FetchRequest,
+    FetchResponse,
+    InitProducerIdRequest,
+    InitProducerIdResponse,
+    JoinGroupRequest,
+    JoinGroupResponse,
+    OffsetCommitRequest,
+    OffsetCommitResponse,
+    OffsetFetchRequest,
+    OffsetFetchResponse,
+    Request,
+    Response,
+    SyncGroupRequest,
+    SyncGroupResponse,
+    TxnOffsetCommitRequest,
+    TxnOffsetCommitResponse,
+)
+from algorithms.machine import Received, Send, TimerFired
+
+OF_GROUPS = (Error.NOT_COORDINATOR, Error.REBALANCE_IN_PROGRESS, Error.UNKNOWN_MEMBER_ID)
+OF_TRANSACTIONS = (Error.NOT_COORDINATOR, Error.PRODUCER_FENCED)
+REFUSALS: dict[type, tuple[type[Response], tuple[Error, ...]]] = {
+    FetchRequest: (FetchResponse, ()),
+    JoinGroupRequest: (JoinGroupResponse, (Error.NOT_COORDINATOR,)),
+    SyncGroupRequest: (SyncGroupResponse, OF_GROUPS),
+    OffsetCommitRequest: (OffsetCommitResponse, OF_GROUPS),
+    OffsetFetchRequest: (OffsetFetchResponse, (Error.UNSTABLE_OFFSET_COMMIT, Error.NOT_COORDINATOR)),
+    InitProducerIdRequest: (InitProducerIdResponse, ()),
+    AddPartitionsToTxnRequest: (AddPartitionsToTxnResponse, OF_TRANSACTIONS),
+    AddOffsetsToTxnRequest: (AddOffsetsToTxnResponse, OF_TRANSACTIONS),
+    TxnOffsetCommitRequest: (TxnOffsetCommitResponse, OF_GROUPS),
+    EndTxnRequest: (EndTxnResponse, OF_TRANSACTIONS),
+}
+"""By type of request: that of its response, and the errors that are tried after the timeout."""
+
+
+class Setbacks:
+    """Hands out each setback once."""
+
+    def __init__(self) -> None:
+        self._tried = Counter[type]()
+
+    def of(self, send: Send) -> tuple[Received | TimerFired, str] | None:
+        """The next bad ending for a request of this type, and words for it; None if all have been tried."""
+        request, kind = send.message, type(send.message)
+        if kind not in REFUSALS or (tried := self._tried[kind]) > len(REFUSALS[kind][1]):
+            return None
+        assert isinstance(request, Request), f"{request} is no request."
+        self._tried[kind] += 1
+        if not tried:
+            return TimerFired(f"request {request.correlation_id}"), f"its {kind.__name__} times out"
+        response, errors = REFUSALS[kind]
+        refusal = response(request.client_id, request.correlation_id, errors[tried - 1])
+        return Received(send.target, refusal), f"its {kind.__name__} is answered with {refusal.error.name}"

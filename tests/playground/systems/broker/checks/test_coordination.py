@@ -1,0 +1,124 @@
+"""Bugs of coordinators, consumers and transactional producers are found in short runs without random faults."""
+
+from __future__ import annotations
+
+import pytest
+from helpers.catching import finding
+from msgspec.structs import replace
+
+from playground.runs.run import Run
+from playground.runs.scenario import Scenario, read_scenario
+from playground.session.planted_bugs.catalogue import planted_bug
+from playground.session.planted_bugs.mutation import planted
+
+CLUSTER = """
+[cluster]
+services = ["broker"]
+nodes = 3
+clients = 3
+[cluster.broker]
+initial_topics = ["orders"]
+num_partitions = 2
+offsets_topic_num_partitions = 1
+transaction_topic_num_partitions = 1
+group_initial_rebalance_delay = "0ms"
+[cluster.broker.client]
+isolation_level = "read_committed"
+auto_commit_interval = "100ms"
+c2 = { group_id = "g", subscribe = ["orders"] }
+c3 = { group_id = "processors", subscribe = ["orders"], transactional_id = "app", enable_auto_commit = false }
+[workload]
+kind = "closed"
+think = "100ms"
+clients = ["c1", "c3"]
+transactors = ["c3"]
+poll = true
+aborted = 30
+start = "700ms"
+until = "3s"
+"""
+
+
+def scenario(steps: str = "wait 3s", workload: str = "") -> Scenario:
+    """A producer, a plain consumer, and a client that consumes in transactions."""
+    return read_scenario(f'title = "t"\nsteps = """{steps}"""\n{CLUSTER}{workload}\n[expect]\nsettle = "10s"', "t", "t")
+
+
+def found(check: str, target: str, old: str, new: str, played: Scenario) -> str:
+    bug = replace(planted_bug("late-marker-taken").mutation, target=f"algorithms.broker.{target}", old=old, new=new)
+    with planted(bug):
+        return finding(check, played)
+
+
+BUGS = {
+    "which cannot follow it": ("transactions.markers:_complete", "== PREPARE_COMMIT", "!= PREPARE_COMMIT"),
+    "without a marker in": ("transactions.markers:begin_markers", "now.partitions)", "now.partitions[1:])"),
+    "requests markers for": ("transactions.markers:_request_markers", "== PREPARE_COMMIT", "!= ''"),
+    "to abort a late transaction": ("transactions.coordinator:on_timer", "_check_later(state)", "pass"),
+    "which is not committed": (
+        "transactions.markers:_write",
+        "state.clock), then)",
+        "state.clock)); markers_written(state, then, Error.NONE)",
+    ),
+    "no committed record of that id": (
+        "transactions.changes:change",
+        "transaction.is_pending = True",
+        "transaction.is_pending = True; answer_change(state, what, Error.NONE)",
+    ),
+    "their record is not committed": (
+        "groups.offsets:commit",
+        "offsets)), then)",
+        "offsets))); state.complete(then, Error.NONE)",
+    ),
+    "that assignment is not committed": ("groups.membership:sync", "group.state == STABLE", "True"),
+    "but its log gives": ("groups.coordinator:_replay", "group.commit(committed, batch.base_offset)", "pass"),
+    "an open transaction may change it": ("groups.offsets:fetch_offsets", "request.require_stable and", "False and"),
+    "no timer for the next deadline": ("groups.coordinator:_set_timer", "first < state.groups.timer_at", "False"),
+    "a later request of that client, if a late copy": ("groups.offsets:commit", "_is_overtaken(group, request)", "0"),
+    "has ended, if a late copy": ("groups.offsets:commit_in_transaction", "> request.producer_epoch", "> 1_000"),
+    "OffsetFetchRequest times out": ("client.consumer:Consumer.unanswered", "self._needs_offsets = True", "pass"),
+    "is answered with NOT_COORDINATOR": (
+        "client.transactions:ProducerTransactions._later",
+        "in PERHAPS_DECIDED",
+        "is Error.REQUEST_TIMED_OUT",
+    ),
+    "before the coordinator has added it": (
+        "client.transactions:ProducerTransactions._end_step",
+        "= GROUP if",
+        "= OFFSETS if",
+    ),
+}
+
+
+@pytest.mark.parametrize("sentence", BUGS)
+def test_an_invariant_names_the_rule_that_a_planted_bug_breaks(sentence: str) -> None:
+    assert sentence in found("lemmas", *BUGS[sentence], scenario())
+
+
+def test_a_decided_transaction_must_have_a_timer_for_its_markers() -> None:
+    bug = "transactions.markers:_set_timer", 'state.timer("transaction markers", RETRY)', "pass"
+    steps = "wait 1500ms\ncut all -- all of WriteTxnMarkersRequest\nwait 1s"
+    assert "no timer to request the markers" in found("lemmas", *bug, scenario(steps))
+
+
+def test_a_late_marker_is_tried_while_a_stepwise_transaction_is_open() -> None:
+    with planted(planted_bug("late-marker-taken").mutation):
+        assert "with an old marker, if a late copy" in finding("lemmas", scenario("wait 3s", "stepwise = 100\nkeys = 1"))
+
+
+def test_a_group_must_not_skip_the_input_of_an_aborted_transaction() -> None:
+    bug = "client.delivery:Delivery.rewind", "if self.is_held:", "if False:"
+    assert "never processed offset" in found("processed-once", *bug, scenario())
+
+
+def test_two_transactions_must_not_commit_with_the_same_input() -> None:
+    bug = "client.delivery:Delivery.to_commit", "each.to_commit(each.consumed)", "each.to_commit(each.consumed - 1)"
+    assert "with the input at offset" in found("processed-once", *bug, scenario())
+
+
+@pytest.mark.parametrize("workload", ["", "stepwise = 50"])
+def test_correct_code_passes_when_the_coordinator_and_the_processor_restart(workload: str) -> None:
+    running = Run(scenario("wait 2s\nrestart coordinator(g)\nrestart c3\nwait 3s", workload), None)
+    for _ in running.go_on():
+        pass
+    assert [each.detail for each in running.result().checks if each.held is False] == []
