@@ -18,7 +18,7 @@ SMALL = (
     ("", "client.auto_commit_interval=30ms"),
     ("", "", "", *(f"client.partition_assignment_strategy={each}" for each in ("range", "round_robin", "sticky"))),
 )
-PROCESSORS = "processors"
+PROCESSORS = "polling-transactors"
 """The group of the clients whose transactions poll."""
 
 

@@ -12,6 +12,7 @@ from playground.session.language.values import SetLoad
 from playground.session.load import load_of
 from playground.systems.broker import overview
 from playground.systems.broker.checks.groups import without_owner
+from playground.systems.broker.group_variations import PROCESSORS
 
 if TYPE_CHECKING:
     from playground.session.session import Session
@@ -23,7 +24,8 @@ TRICKLE = 0.01
 
 
 def _has_deployed_consumers(world: World, service: str) -> bool:
-    return any(each.session.settings.group_id for each in overview.clients(world, service).values())
+    """Those that a sweep has added do not count: they poll with their workload, so it must not be slowed down."""
+    return any(it.session.settings.group_id not in ("", PROCESSORS) for it in overview.clients(world, service).values())
 
 
 def repair_time(world: World, service: str) -> int:

@@ -103,7 +103,9 @@ def test_a_decided_transaction_must_have_a_timer_for_its_markers() -> None:
 
 def test_a_late_marker_is_tried_while_a_stepwise_transaction_is_open() -> None:
     with planted(planted_bug("late-marker-taken").mutation):
-        assert "with an old marker, if a late copy" in finding("lemmas", scenario("wait 3s", "stepwise = 100\nkeys = 1"))
+        assert "with an old marker, if a late copy" in finding(
+            "lemmas", scenario("wait 3s", "stepwise = 100\nkeys = 1")
+        )
 
 
 def test_a_group_must_not_skip_the_input_of_an_aborted_transaction() -> None:
