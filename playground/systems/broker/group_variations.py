@@ -23,13 +23,9 @@ PROCESSORS = "polling-transactors"
 
 
 def of_workload(service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
-    """Transactions that stay open for long, and transactions that consume the workload's topic."""
+    """Transactions that consume the workload's topic."""
     table = f"workload.{service}"
-    if not workload.transactors:
-        return
-    yield f"{table}.stepwise=50"
-    yield f"{table}.stepwise=80"
-    if workload.poll or not workload.until:
+    if not workload.transactors or workload.poll or not workload.until:
         return  # Only the end of the workload lets such consumers read what is left.
     others = [each for each in workload.clients or clients if each not in workload.transactors]
     yield _processors(service, workload, workload.transactors)

@@ -117,7 +117,7 @@ CHANGES = {
     "broker.transactions.coordinator:elected": (
         "replica.high_watermark >= replica.log.end_offset",
         "True",
-        4006,
+        4013,
         "that are not committed",
     ),
     "keeper.zab.history:truncate": (

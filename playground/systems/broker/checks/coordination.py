@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from algorithms.broker.machine import receive
-from algorithms.broker.messages import Request, Response, WriteTxnMarkersRequest
+from algorithms.broker.messages import ProduceRequest, Request, Response, WriteTxnMarkersRequest
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.state import State
 from algorithms.machine import Append, Received, Send, TimerFired
@@ -12,7 +12,7 @@ from nodes.world import World
 from playground.systems.broker import overview
 from playground.systems.broker.checks import group_invariants, transaction_invariants
 from playground.systems.broker.checks.client_invariants import ClientInvariants
-from playground.systems.broker.checks.coordinator_logs import Broken
+from playground.systems.broker.checks.coordinator_logs import Broken, received
 from playground.systems.broker.checks.group_invariants import GroupInvariants
 from playground.systems.broker.checks.invariants import BrokerInvariants
 from playground.systems.broker.checks.late_copies import LateCopies
@@ -46,6 +46,9 @@ class ServiceInvariants(BrokerInvariants):
         if type(seen) is Turn:
             if (state := self.states.get(seen.node)) is not None:
                 self._coordinators.turn(seen, state)
+                is_in_transaction = type(request := received(seen)) is ProduceRequest and request.transactional_id
+                if is_in_transaction and (chosen := self._coordinators.late_copies.marker(state)):
+                    self._try(*chosen)
             else:
                 self._of_clients.turn(seen)
 

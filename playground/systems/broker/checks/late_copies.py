@@ -26,7 +26,6 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Received, Record
 
 TRIED = (
-    WriteTxnMarkersRequest,
     OffsetCommitRequest,
     TxnOffsetCommitRequest,
     EndTxnRequest,
@@ -36,7 +35,7 @@ TRIED = (
 )
 RECENT = 7
 """How many of the latest requests of each type are kept, besides the first."""
-EARLY_TRIALS, LATER_PAUSE = 20, 8
+EARLY_TRIALS, EARLY_MARKERS, LATER_PAUSE = 18, 8, 16
 """After this many trials, only one opportunity in `LATER_PAUSE` is used."""
 SHARED = ("image", "quorum", "raft", "active", "fetchers", "parked", "effects", "replicas", "_complete")
 """The parts of a broker that are not copied: these requests do not change them, or the spare gets others."""
@@ -46,8 +45,8 @@ class LateCopies:
     """Keeps some old requests of one service, and chooses among them in turn."""
 
     def __init__(self) -> None:
-        self._kept: dict[type, list[Received]] = {each: [] for each in TRIED}
-        self._opportunities = self._trials = self._turn = 0
+        self._kept: dict[type, list[Received]] = {each: [] for each in (*TRIED, WriteTxnMarkersRequest)}
+        self._opportunities = self._trials = self._turn = self._writes = 0
 
     def keep(self, event: Received) -> None:
         """Take a request that a broker has received."""
@@ -71,13 +70,22 @@ class LateCopies:
                         return _spare(state, partitions), event
         return None
 
+    def marker(self, state: State) -> tuple[State, Received] | None:
+        """The same for a marker. It matters only for a moment: when the broker has taken records of a transaction."""
+        self._writes += 1
+        if self._writes <= EARLY_MARKERS or not self._writes % LATER_PAUSE:
+            for event in reversed(self._kept[WriteTxnMarkersRequest]):
+                if partitions := _affected(state, event.message):
+                    return _spare(state, partitions), event
+        return None
+
     def _candidates(self, kind: type, is_old: bool) -> list[Received]:
         """The first request is often of an earlier generation or epoch, and the last of the previous transaction.
 
         A commit of offsets is of interest when a later one has overtaken it.
         """
         kept = self._kept[kind]
-        if is_old and kind is not WriteTxnMarkersRequest:
+        if is_old:
             return kept
         return kept[1:] if kind is OffsetCommitRequest else kept[::-1]
 

@@ -101,11 +101,9 @@ def test_a_decided_transaction_must_have_a_timer_for_its_markers() -> None:
     assert "no timer to request the markers" in found("lemmas", *bug, scenario(steps))
 
 
-def test_a_late_marker_is_tried_while_a_stepwise_transaction_is_open() -> None:
+def test_a_late_marker_is_tried_while_the_next_transaction_is_open() -> None:
     with planted(planted_bug("late-marker-taken").mutation):
-        assert "with an old marker, if a late copy" in finding(
-            "lemmas", scenario("wait 3s", "stepwise = 100\nkeys = 1")
-        )
+        assert "with an old marker, if a late copy" in finding("lemmas", scenario())
 
 
 def test_a_group_must_not_skip_the_input_of_an_aborted_transaction() -> None:
@@ -118,7 +116,7 @@ def test_two_transactions_must_not_commit_with_the_same_input() -> None:
     assert "with the input at offset" in found("processed-once", *bug, scenario())
 
 
-@pytest.mark.parametrize("workload", ["", "stepwise = 50"])
+@pytest.mark.parametrize("workload", ["", "records = 5"])
 def test_correct_code_passes_when_the_coordinator_and_the_processor_restart(workload: str) -> None:
     running = Run(scenario("wait 2s\nrestart coordinator(g)\nrestart c3\nwait 3s", workload), None)
     for _ in running.go_on():

@@ -221,7 +221,7 @@ def test_a_producer_gets_its_next_epoch_once_however_often_it_asks_unless_it_is_
     assert [bump(3), bump(4)] == [("invalid_producer_epoch", -1), ("producer_fenced", -1)]
 
 
-@pytest.mark.parametrize(("timeout", "complaints"), [(60_000, []), (1, ["liveness"])])
+@pytest.mark.parametrize(("timeout", "complaints"), [(60_000, []), (1, ["lemmas", "liveness"])])
 def test_a_transaction_that_a_program_leaves_open_fails_only_a_coordinator_that_overlooks_its_timeout(
     timeout: int, complaints: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
