@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
+from itertools import combinations
 from typing import TYPE_CHECKING, get_args
 
 from msgspec.structs import replace
@@ -36,7 +37,6 @@ from playground.session.plugin.system import (
     System,
 )
 from playground.systems.keeper import checks, overview
-from playground.systems.keeper.checks.invariants import KeeperInvariants
 from playground.systems.keeper.faults import KeeperFaults
 from playground.systems.keeper.forms import FORMS
 from playground.systems.keeper.ledger import KeeperLedger
@@ -71,6 +71,20 @@ GLOSSARY = {
 
 
 DEMO = KeeperWorkload(keys=2, get=5, delete=0, create=1, set=3, ephemeral=30, watched=20, careful=True, start=1_000_000)
+
+UNDONE = (
+    "multi set /k1 undone; delete /missing", "set /k1 next",
+    "multi create /gone; delete /missing", "create /gone", "delete /gone",
+    "create /tree", "create /tree/n- --sequential --ephemeral", "delete /tree",
+)  # fmt: skip
+"""Multis that fail after their first operation, and requests that depend on outstanding transactions."""
+MOVED = ("multi create /moved; delete /moved", "get /k1", "ls /", "reconnect", "set /k1 moved")
+"""Writes and reads that are still under way when their client changes servers."""
+ENDING = (
+    "lock /ending --timeout 1s", "create /early --ephemeral after 100ms", "close session", "create /late --ephemeral",
+    "sync /", "watch / --recursive after 100ms",
+)  # fmt: skip
+"""A session ends while it holds a lock, between requests whose transactions are outstanding."""
 
 
 class KeeperMachines(Machines):
@@ -138,7 +152,7 @@ class KeeperChecking(Checking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
-        return (*checks.checkers(world, service.name, clients), KeeperInvariants(world, service.name))
+        return checks.checkers(world, service.name, clients)
 
 
 class KeeperFaultModel(FaultModel):
@@ -152,20 +166,24 @@ class KeeperFaultModel(FaultModel):
         ("max_in_flight=2",),
         ("initial_zxid=4294967200",),
         ("read_only_mode=true client.can_be_read_only=true",),
-        ("client.request_timeout=500ms",),
-        ("client.lock_wait=300ms",),
+        ("client.request_timeout=500ms", "client.request_timeout=150ms"),
+        ("client.lock_wait=300ms", "client.lock_wait=30ms"),
+        ("client.checks_before_guarded_write=false",),
+        ('observers=["n3"]', 'observers=["n4","n5"]', 'observers=["n4","n5"]'),
         ("client.connect_on_demand=true",),
     )
-    small_variations = (("", "snap_count=5 keep_transactions=1", "snap_count=20 keep_transactions=5"),)
+    small_variations = (
+        ("", *(f"snap_count={count} keep_transactions={kept}" for count, kept in ((2, 0), (5, 1), (20, 5)))),
+        ("", "container_interval=10ms"),
+    )
     extra_requests = (
         '{service}: create /hidden --acl "world:anyone:cdw" then {service}: delete /hidden after 200ms',
         "{service}: lock /long --timeout 1s then {service}: unlock /long after 3s",
     )
-    rare_requests = (
-        # A multi that fails after its first operation, and a request that follows before that failure is committed.
-        "{service}: multi set /k1 undone; delete /missing then {service}: set /k1 next",
-        "{service}: multi create /gone; delete /missing then {service}: create /gone then {service}: delete /gone",
-        "{service}: create /tree then {service}: create /tree/n- --sequential --ephemeral then {service}: delete /tree",
+    # A run makes only a few extra requests, so each one stages two races.
+    rare_requests = tuple(
+        " then ".join(f"{{service}}: {each}" for each in (*one, "sync / after 50ms", *other))
+        for one, other in combinations((UNDONE, MOVED, ENDING), 2)
     )
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
@@ -180,6 +198,11 @@ class KeeperFaultModel(FaultModel):
         yield f"{table}.watched=100"
         # The steps of a client's recipes must not overlap.
         yield f"{table}.kind=closed {table}.concurrency=1 {table}.elect=3 {table}.queue=3 {table}.join=2"
+
+    def has_recovered(self, world: World, service: str) -> bool:
+        """Every server that is up serves clients, and all have the same leader."""
+        states = overview.servers(world, service).values()
+        return all(each.zab.serves for each in states) and len({each.zab.state.leader for each in states}) <= 1
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:
         return (Reconnect(server), GetData(str(key))) if f in ("create", "set", "delete") else ()

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from nodes.world import World
 from playground.systems.keeper.checks.checker import KeeperChecker
+from playground.systems.keeper.checks.invariants import KeeperInvariants
 from playground.systems.keeper.checks.names import NAMES, PROMISES
 
 __all__ = ["NAMES", "PROMISES", "KeeperChecker", "checkers"]
 
 
-def checkers(world: World, service: str, clients: tuple[str, ...]) -> tuple[KeeperChecker, ...]:
+def checkers(world: World, service: str, clients: tuple[str, ...]) -> tuple[KeeperChecker, KeeperInvariants]:
     """Checkers that follow `service` from now on; `clients` are the nodes that run its clients."""
-    return (KeeperChecker(world, service, clients),)
+    invariants = KeeperInvariants(world, service)
+    return KeeperChecker(world, service, clients, invariants.broken), invariants

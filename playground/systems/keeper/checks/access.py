@@ -9,12 +9,13 @@ from __future__ import annotations
 from algorithms.keeper.commands import Acl, AddAuth, GetAcl, GetAllChildrenNumber, GetChildren, GetData
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import AclIs, EventType, Reply, WatchEvent
-from algorithms.keeper.tree.acl import Credentials, address_of, allows, digest_of, without_passwords
+from algorithms.keeper.tree.acl import Credentials, address_of, digest_of
 from algorithms.machine import Record
 from playground.checks.findings import Findings
 from playground.systems.keeper.checks.names import ACCESS
 from playground.systems.keeper.checks.sequence import Sequence, ZnodeVersion
 from playground.systems.keeper.checks.sessions import single_reads
+from playground.systems.keeper.checks.specification import permits
 
 PROTECTED = GetData | GetChildren | GetAcl | GetAllChildrenNumber
 
@@ -26,14 +27,24 @@ class AccessRules:
         self._sequence, self._findings = sequence, findings
         self._sent: dict[str, Credentials] = {}
         self._known: dict[str, Credentials] = {}
+        self._logins: dict[str, dict[tuple[str, str], None]] = {}
+        """By client: the logins that were confirmed to it on any connection."""
 
     def begun(self, client: str) -> None:
-        """Take a new connection, on which the client has to authenticate again."""
+        """Take a new connection. The client has to authenticate again, before it sends anything else."""
         self._sent[client] = self._known[client] = (("ip", address_of(client)),)
+
+    def forget(self, client: str) -> None:
+        """Take a client that begins without logins: after a restart, or as a real client's connection."""
+        self._logins.pop(client, None)
+
+    def credentials(self, client: str) -> Credentials:
+        """Those that the client has sent on its present connection."""
+        return self._sent.get(client, ())
 
     def sent(self, client: str, operation: Record) -> None:
         """Take a request of the client."""
-        if isinstance(operation, AddAuth):
+        if isinstance(operation, AddAuth) and operation.scheme == "digest" and ":" in operation.auth:
             self._sent[client] = (*self._sent.get(client, ()), (operation.scheme, digest_of(operation.auth)))
 
     def acl_at(self, event: EventType, path: str, zxid: int) -> tuple[Acl, ...]:
@@ -43,23 +54,31 @@ class AccessRules:
 
     def must_be_notified(self, client: str, event: EventType, path: str, zxid: int) -> bool:
         """Whether the client's server certainly knows that the client may read the znode."""
-        return allows(self.acl_at(event, path, zxid), "r", self._known.get(client, ()))
+        return permits(self.acl_at(event, path, zxid), "r", self._known.get(client, ()))
 
     # ------------------------------------------------------------ events and replies
 
     def event(self, client: str, event: WatchEvent) -> None:
         """Take a watch event that the client received."""
         zxid = event.zxid.number
-        if not allows(self.acl_at(event.event, event.path, zxid), "r", self._sent.get(client, ())):
+        if not permits(self.acl_at(event.event, event.path, zxid), "r", self._sent.get(client, ())):
             what = f"{client} got the event {event.event.value} of {event.path} at {event.zxid}"
             self._findings.add(ACCESS, f"{what}, but the ACL does not let it read the znode", (client,))
 
     def reply(self, client: str, operation: Record, reply: Reply) -> None:
         """Take a reply that the client received."""
+        if reply.error is Error.NOAUTH and isinstance(operation, GetData | GetChildren):
+            held = self._sequence.held(operation.path, reply.zxid.number)
+            known_as = (*self._known.get(client, ()), *self._logins.get(client, ()))
+            if held is not None and permits(held.acl, "r", known_as):
+                what = f"{client} was denied {operation.path} at {reply.zxid}, though the ACL lets it read the znode"
+                self._findings.add(ACCESS, what, (client,))
         if reply.error is not Error.OK:
             return
         if isinstance(operation, AddAuth):
-            self._known[client] = (*self._known.get(client, ()), (operation.scheme, digest_of(operation.auth)))
+            login = operation.scheme, digest_of(operation.auth)
+            self._known[client] = (*self._known.get(client, ()), login)
+            self._logins.setdefault(client, {})[login] = None
         for read, its_reply in single_reads(operation, reply):
             if isinstance(read, PROTECTED) and its_reply.error is Error.OK:
                 held = self._sequence.held(read.path, reply.zxid.number)
@@ -71,8 +90,9 @@ class AccessRules:
     def _too_much(self, client: str, operation: PROTECTED, reply: Reply, held: ZnodeVersion) -> str:
         known_as = self._sent.get(client, ())
         if not isinstance(operation, GetAcl):
-            return "" if allows(held.acl, "r", known_as) else "data that only others may read"
-        hidden = isinstance(reply.result, AclIs) and reply.result.acl == without_passwords(held.acl)
-        if not allows(held.acl, "ra", known_as):
+            return "" if permits(held.acl, "r", known_as) else "data that only others may read"
+        shown = reply.result.acl if isinstance(reply.result, AclIs) else ()
+        hidden = all(each.id.endswith(":x") for each in shown if each.scheme == "digest")
+        if not permits(held.acl, "r", known_as) and not permits(held.acl, "a", known_as):
             return "the ACL, which only others may read,"
-        return "" if hidden or allows(held.acl, "a", known_as) else "the hashes of others' passwords in the ACL"
+        return "" if hidden or permits(held.acl, "a", known_as) else "the hashes of others' passwords in the ACL"

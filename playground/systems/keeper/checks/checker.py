@@ -7,25 +7,44 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from algorithms.keeper.messages import ClientRequest, ConnectRequest, ConnectResponse, Gone, Reply, WatchEvent
+from algorithms.keeper.commands import RemoveWatches, Sync, Write
+from algorithms.keeper.errors import Error
+from algorithms.keeper.messages import (
+    ClientRequest,
+    ConnectRequest,
+    ConnectResponse,
+    Gone,
+    Pong,
+    ReadResource,
+    Reply,
+    SetWatches,
+    WatchEvent,
+    WriteResource,
+)
+from algorithms.keeper.zxid import ZERO, Zxid
 from algorithms.machine import Received, Record
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult, with_promises
-from playground.systems.keeper.checks import names
+from playground.systems.keeper.checks import bookkeeping, names
 from playground.systems.keeper.checks.access import AccessRules
 from playground.systems.keeper.checks.client_logs import Tapes
+from playground.systems.keeper.checks.commands import Broken, CommandRules
 from playground.systems.keeper.checks.failures import FailureRules
 from playground.systems.keeper.checks.locks import LockRules
 from playground.systems.keeper.checks.names import NAMES, PROMISES
 from playground.systems.keeper.checks.outcomes import Endings
 from playground.systems.keeper.checks.read_only import ReadOnlyRules
 from playground.systems.keeper.checks.recipes import RecipeRules
+from playground.systems.keeper.checks.resources import ResourceRules
 from playground.systems.keeper.checks.servers import ServerRules
 from playground.systems.keeper.checks.sessions import SessionRules
+from playground.systems.keeper.checks.tenancies import TenancyRules
 from playground.systems.keeper.checks.watches import WatchRules
+from playground.systems.keeper.checks.writes import WriteRules
+from playground.systems.keeper.overview import client_of
 
 LOOK = 100_000
 """The minimum virtual time between two comparisons of trees (us)."""
@@ -34,11 +53,12 @@ ZNODES = 200
 
 
 class KeeperChecker:
-    """All checks of one keeper; `world.add_observer(judge.observe)`."""
+    """All checks of one keeper; `world.add_observer(judge.observe)`. It reports clients' invariants to `broken`."""
 
     names = NAMES
 
-    def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
+    def __init__(self, world: World, service: str, clients: tuple[str, ...], broken: Broken = lambda *_: None) -> None:
+        self._world, self._service, self._broken = world, service, broken
         self.findings = Findings(world)
         self.servers = ServerRules(world, service, self.findings)
         self.sessions = SessionRules(self.servers.sequence, self.findings)
@@ -48,10 +68,20 @@ class KeeperChecker:
         self.recipes = RecipeRules(world, service, clients, self.servers.sequence, self.findings)
         self.failures = FailureRules(self.servers.sequence, self.findings)
         self.read_only = ReadOnlyRules(world, service, self.sessions, self.findings)
+        self.writes = WriteRules(self.servers.sequence, self.findings)
+        self.commands = CommandRules(self.servers.sequence, self.findings, broken)
+        self.tenancies = TenancyRules(world, service, clients, self.servers.sequence, self.findings)
+        self.resources = ResourceRules(self.findings)
         self._endings = Endings(service, clients, self._asked, self._ended)
         self._tapes = Tapes(world, service, clients, self._heard, self._sent, self._begun)
-        self._clients = frozenset(clients)
+        self._clients = dict.fromkeys(clients)
         self._looked_at = -LOOK
+        self._committed = 0
+        """How many transactions were passed on."""
+        self._answered_at: dict[str, Zxid] = {}
+        """By client: the newest zxid of a reply or a pong, before which all watch events have arrived."""
+        self._unwatched: dict[str, None] = {}
+        """The paths whose watches a client was asked to remove."""
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
@@ -67,32 +97,69 @@ class KeeperChecker:
         self.servers.observe(observation)
         self.locks.observe(observation)
         if observation.__class__ is Turn:
+            self._server_turn(observation)
             return
         self._tapes.observe(observation)
         self._endings.observe(observation)
         if isinstance(observation, Booted):
             self.recipes.forget(observation.node)
             self.failures.forget(observation.node)
+            self.commands.forget(observation.node)
+            self.resources.forget(observation.node)
+            self.access.forget(observation.node)
+
+    def _server_turn(self, turn: Turn) -> None:
+        sequence, event = self.servers.sequence, turn.event
+        while self._committed < len(sequence.order):
+            zxid, txn = sequence.order[self._committed], sequence.txns[self._committed]
+            self._committed += 1
+            self.writes.committed(zxid, txn)
+            self.commands.committed(zxid, txn)
+        if type(event) is Received:
+            request = event.message
+            if (type(request) is WriteResource or type(request) is ReadResource) and turn.service == self._service:
+                self.resources.asked(turn, request)
 
     def _asked(self, client: str, command: Record) -> None:
         self.recipes.begun(client, command)
         self.failures.begun(client, command)
+        self.commands.begun(client, self._endings.request_id)
+        self.tenancies.begun(client, self._endings.request_id, command)
+        if type(command) is RemoveWatches:
+            self._unwatched[command.path] = None
 
     def _ended(self, client: str, command: Record, outcome: Record) -> None:
         self.locks.ended(client, command, outcome)
         self.recipes.ended(client, command, outcome)
         self.failures.ended(client, command, outcome)
         self.read_only.ended(client, command, outcome)
+        self.commands.ended(client, self._endings.request_id, command, outcome)
+        self.tenancies.ended(client, self._endings.request_id, command, outcome)
+        self.resources.ended(client, command, outcome)
 
     def _sent(self, client: str, session_id: int, payload: Record) -> None:
         if isinstance(payload, ClientRequest):
             self.sessions.sent(client, session_id, payload)
             self.access.sent(client, payload.operation)
+            if type(payload.operation) is Sync:
+                self.commands.sync_sent(client, payload.xid, self.servers.newest_proposal)
+        machine = client_of(self._world, client, self._service) if client in self._clients else None
+        if machine is None:
+            return
+        if isinstance(payload, ClientRequest):
+            self.commands.sent(machine.state, session_id, payload.xid)
+            if isinstance(payload.operation, Write):
+                self.writes.sent(client, session_id, payload.xid, payload.operation, self.access.credentials(client))
+        elif isinstance(payload, SetWatches) and payload.relative_zxid > self._answered_at.get(client, ZERO):
+            what = f"claims to have all watch events up to {payload.relative_zxid}, though no reply has said so"
+            self._broken(client, what, "acknowledgements")
 
     def _begun(self, client: str, session_id: int, cause: Record) -> None:
         self.sessions.begun(client)
         if isinstance(cause, ConnectRequest):
             self.sessions.resumed(client, cause)
+            self.access.forget(client)
+        self.commands.connected(client)
         self.watches.begun(client)
         self.access.begun(client)
         if not session_id:
@@ -102,12 +169,16 @@ class KeeperChecker:
     def _heard(self, client: str, session_id: int, payload: Record) -> None:
         if isinstance(payload, ConnectResponse):
             self.servers.origins.connected(client)
+        elif isinstance(payload, Reply | Pong) and payload.zxid > self._answered_at.get(client, ZERO):
+            self._answered_at[client] = payload.zxid
         match payload:
             case Reply():
                 request = self.sessions.answered(client, payload)
                 if request is not None:
                     self.watches.reply(client, request.operation, payload)
                     self.access.reply(client, request.operation, payload)
+                    if type(request.operation) is Sync and payload.error is Error.OK:
+                        self.commands.sync_answered(client, payload.xid, payload.zxid.number)
                     if client not in self._clients:
                         self.locks.reply(client, session_id, request.operation, payload)
             case WatchEvent():
@@ -128,11 +199,22 @@ class KeeperChecker:
             self._looked_at = world.now
             self.servers.look()
             self.recipes.look()
+            self.tenancies.look()
+            for name in self._clients:
+                self._look_at_client(name)
+
+    def _look_at_client(self, name: str) -> None:
+        machine = client_of(self._world, name, self._service)
+        is_set = bookkeeping.timers(self._world, name, self._service)
+        if machine is not None and is_set is not None:
+            for what in bookkeeping.of_client(machine.state, is_set, self._unwatched):
+                self._broken(name, what, "progress")
 
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
         self.servers.look()
         self.recipes.judge()
         self.failures.judge()
+        self.commands.judge()
         found = (self.findings.result(name, f"{PROMISES[name]}{self._size(name)}") for name in NAMES)
         return with_promises(found, PROMISES)
 

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from algorithms.keeper.state import State
+from algorithms.keeper import resource
+from algorithms.keeper.messages import ResourceResponse, WriteResource
+from algorithms.keeper.request_processor import Expected
+from algorithms.keeper.state import Reign, State
 from algorithms.keeper.tree.data_tree import Contents, DataTree
 from algorithms.keeper.txns import Txn
 from algorithms.keeper.zab.messages import (
@@ -19,6 +22,7 @@ from algorithms.keeper.zab.messages import (
 )
 from algorithms.keeper.zab.state import EPOCHS, LOG, SNAPSHOT
 from algorithms.keeper.zxid import ZERO, Zxid
+from algorithms.machine import Received
 from nodes.observation import Turn
 from playground.checks.invariants import Derived, Held
 
@@ -68,7 +72,17 @@ def _lacks_epoch(verb: str, claimed: int, saved: int) -> str | None:
     return f"that it has {verb} epoch {claimed}, but has synced only epoch {saved}" if saved < claimed else None
 
 
-CLAIMS = {PeerSegment: _acknowledges, Durable: _is_durable}
+def _is_stored(turn: Turn, state: State, disk: Held, message: ResourceResponse) -> str | None:
+    request = turn.event.message if type(turn.event) is Received else None
+    if type(request) is not WriteResource:
+        return None
+    saved = disk.cell(f"resource {request.name}")
+    if type(saved) is resource.Held and message in saved.answered:
+        return None
+    return f"its decision on a write to the resource {request.name}, but has not synced that decision"
+
+
+CLAIMS = {PeerSegment: _acknowledges, Durable: _is_durable, ResourceResponse: _is_stored}
 
 # ---------------------------------------------------------------- recovery and derived values
 
@@ -100,6 +114,22 @@ def derived(state: State) -> Iterator[Derived]:
     yield Derived("ephemerals by session", tree.ephemerals, spare.ephemerals)
     yield Derived("lists of children", _children(tree), _children(spare))
     yield Derived("unused containers and TTL znodes", tree.unused(state.clock), spare.unused(state.clock))
+
+
+def outstanding(state: State, reign: Reign) -> Iterator[Derived]:
+    """The leader decides by the tree as it will be once all its proposals are applied."""
+    zab, spare = state.zab.state, DataTree(state.settings.system_znodes)
+    spare.restore(state.tree.contents())
+    for each in zab.log.between(zab.last_committed, zab.last_logged):
+        if isinstance(each.txn, Txn):
+            spare.apply(each.txn, each.zxid)
+    rebuilt = {each.path: Expected(False) for each in state.tree.walk()} | {
+        each.path: Expected(
+            True, each.version, each.aversion, each.created, len(each.children), each.ephemeral_owner, each.acl
+        )
+        for each in spare.walk()
+    }
+    yield Derived("expected tree", {path: reign.processor.expected(path) for path in rebuilt}, rebuilt)
 
 
 def _znodes(contents: Contents) -> Mapping[str, object]:

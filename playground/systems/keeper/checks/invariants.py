@@ -1,22 +1,58 @@
-"""The steps of Zab's proof that concern epochs (Junqueira, Reed, Serafini 2011, sections 4 and 5)."""
+"""The steps of Zab's proof (Junqueira, Reed, Serafini 2011, sections 4 and 5), and the other invariants of servers."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from itertools import dropwhile
 
+from algorithms.channels.channels import Channels
 from algorithms.channels.segment import Segment
+from algorithms.keeper.forwarding import Revalidate, Touched
 from algorithms.keeper.machine import KeeperMachine
-from algorithms.keeper.messages import ConnectRequest
-from algorithms.keeper.state import State
-from algorithms.keeper.zab.messages import Epochs, Transaction
+from algorithms.keeper.messages import ConnectRequest, Ping, WriteResource
+from algorithms.keeper.state import Reign, State
+from algorithms.keeper.txns import Txn
+from algorithms.keeper.zab.messages import (
+    Ack,
+    AckEpoch,
+    AckNewLeader,
+    Epochs,
+    Forwarded,
+    LeaderInfo,
+    Notification,
+    PeerSegment,
+    Transaction,
+    Vote,
+)
 from algorithms.keeper.zab.state import EPOCHS, Leading
-from algorithms.keeper.zxid import ZERO, Zxid
+from algorithms.keeper.zxid import ZERO, Zxid, zxid_of
 from algorithms.machine import Append, Effect, Save, Trim
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import Derived, ProtocolInvariants, source_of
-from playground.systems.keeper.checks import general
+from playground.checks.invariants import Derived, ProtocolInvariants, sent, source_of
+from playground.io.wording import difference
+from playground.systems.keeper.checks import bookkeeping, general
+from playground.systems.keeper.checks.leases import Leases
+
+LOOK = 100_000
+"""The minimum virtual time between two looks at the servers' memory (us)."""
+SESSIONS = "Hunt, Konar, Junqueira, Reed 2010, 4.4"
+
+
+class Life:
+    """What is remembered of one life of a server."""
+
+    def __init__(self, state: State) -> None:
+        zab = state.zab.state
+        self.logged, self.end = len(zab.log.transactions), zab.last_logged
+        """The length and the end of its log before the turn that is being judged."""
+        self.phase = zab.phase
+        self.leases = Leases(state)
+        self.fences = {name: each.token for name, each in state.resources.held.items()}
+        self.acks: dict[str, Zxid] = {}
+        """By follower: the newest zxid that it has acknowledged to this server."""
+        self.connections: dict[tuple[Channels, str], int] = {}
+        """By peer: the newest connection that this server has accepted."""
 
 
 class KeeperInvariants(ProtocolInvariants[State]):
@@ -27,14 +63,20 @@ class KeeperInvariants(ProtocolInvariants[State]):
     claims = general.CLAIMS
 
     def __init__(self, world: World, service: str) -> None:
-        self._logged: dict[str, int] = {}
-        """By server: the length of its log before the turn that is being judged."""
-        self._reigning: dict[str, int] = {}
-        """By server: the last epoch in which it has led."""
+        self._lives: dict[str, Life] = {}
         super().__init__(world, service)
         self._initial: dict[int, Zxid] = {}
         """By epoch: the end of its initial history."""
-        self.receiving[Segment] = self._connects
+        self._promisers: dict[tuple[int, str | None], list[str]] = {}
+        """By epoch and leader: the voters that have accepted the epoch from that leader."""
+        self._joiners: dict[int, list[str]] = {}
+        """By epoch: the voters that have made it their current one."""
+        self._proposals: dict[tuple[type, bool], int] = {}
+        self._looked_at = -LOOK
+        self.receiving = {
+            Segment: self._from_client, PeerSegment: self._from_peer, Notification: self._votes,
+            WriteResource: self._fences,
+        }  # fmt: skip
 
     def promised(self, state: State) -> tuple[int, int]:
         zab = state.zab.state
@@ -53,34 +95,172 @@ class KeeperInvariants(ProtocolInvariants[State]):
         zab, (accepted, current) = state.zab.state, before
         if not zab.votes:
             return
+        if zab.accepted_epoch > accepted:
+            self._promisers.setdefault((zab.accepted_epoch, zab.leader), []).append(turn.node)
+            if zab.leading is not None:
+                self._chooses(state, zab.leading)
+        if zab.current_epoch != current:
+            self._joiners.setdefault(zab.current_epoch, []).append(turn.node)
         if zab.accepted_epoch < accepted or current != zab.current_epoch < zab.accepted_epoch:
             self.broken(turn.node, f"joins an epoch before {accepted}, which it has accepted", "Zab, phase 1")
         elif zab.current_epoch != current and zab.leading is not None:
             self._begins(turn.node, zab.leading, current)
+            self._needs_majority(state, "begins", self._promisers.get((zab.current_epoch, turn.node), []), "promised")
         elif zab.current_epoch != current:
             self._joins(turn, zab.current_epoch, zab.last_logged)
 
     def booted(self, name: str, state: State) -> None:
-        zab = state.zab.state
-        self._logged[name], self._reigning[name] = len(zab.log.transactions), zab.current_epoch
+        self._lives[name] = Life(state)
 
     def turn(self, turn: Turn, state: State) -> None:
-        name, zab = turn.node, state.zab.state
-        before, self._logged[name] = self._logged[name], len(zab.log.transactions)
-        if self._logged[name] < before and not any(type(each) in (Append, Trim) for each in turn.effects):
-            self.broken(name, "shortens its log, but not on its disk", "ZOOKEEPER-1154")
-        if state.reign is not None and self._reigning[name] != zab.current_epoch:
-            self._reigning[name] = zab.current_epoch
-            if state.tree.sessions.keys() - state.reign.tracker.expires_at.keys():
-                self.broken(name, "inherits sessions that can never expire", "Hunt, Konar, Junqueira, Reed 2010, 4.4")
+        zab, life = state.zab.state, self._lives[turn.node]
+        if len(zab.log.transactions) != life.logged:
+            self._logs(turn, state, life)
+        if zab.phase != life.phase:
+            life.phase = zab.phase
+            if zab.phase == "broadcast":
+                self._serves(state, life)
+        if zab.last_committed is not state.tree.last_zxid and zab.last_committed != state.tree.last_zxid:
+            what = f"has delivered up to {zab.last_committed}, but its tree is at {state.tree.last_zxid}"
+            self.broken(turn.node, what, "derived values")
 
-    def _connects(self, turn: Turn, state: State, segment: Segment) -> None:
+    def look(self, world: World) -> None:
+        """Check what the servers keep in memory, at most every `LOOK`."""
+        if world.now < self._looked_at + LOOK:
+            return
+        self._looked_at = world.now
+        running = {name: state for name, state in self.states.items() if world.machine(name, self.service) is not None}
+        for name, state in running.items():
+            if (is_set := bookkeeping.timers(world, name, self.service)) is not None:
+                self._report(name, bookkeeping.of_server(state, is_set), "progress")
+            if (leader := running.get(state.zab.state.leader or "")) is not None:
+                self._report(name, bookkeeping.unanswered(state, leader), "progress")
+
+    def _report(self, name: str, wrongs: Iterable[str], source: str) -> None:
+        for what in wrongs:
+            self.broken(name, what, source)
+
+    def _logs(self, turn: Turn, state: State, life: Life) -> None:
+        log = state.zab.state.log
+        if len(log.transactions) < life.logged and not any(type(each) in (Append, Trim) for each in turn.effects):
+            self.broken(turn.node, "shortens its log, but not on its disk", "ZOOKEEPER-1154")
+        if state.reign is not None:
+            for each in log.transactions[life.logged :]:
+                if type(each.txn) is Txn and each.zxid > life.end:
+                    self._report(turn.node, life.leases.proposed(state.reign, each.txn), SESSIONS)
+                    self._expects(state, state.reign, each.txn)
+        life.logged, life.end = len(log.transactions), log.last_zxid
+
+    def _expects(self, state: State, reign: Reign, txn: Txn) -> None:
+        """Copying the tree is costly. So only the first, second, fourth and so on of a kind of proposal is examined."""
+        kind = type(txn.body), bool(getattr(txn.body, "errors", ()) or getattr(txn.body, "paths", ()))
+        count = self._proposals[kind] = self._proposals.get(kind, 0) + 1
+        if count & (count - 1) == 0:
+            for what, kept, rebuilt in general.outstanding(state, reign):
+                if kept != rebuilt:
+                    place, one, other = difference(kept, rebuilt)
+                    words = f"keeps {one} as its {what} at {place}, but its proposals give {other}"
+                    self.broken(state.name, words, "derived values")
+
+    # ------------------------------------------------------------ what arrives
+
+    def _from_client(self, turn: Turn, state: State, segment: Segment) -> None:
         request = segment.carried
-        if type(request) is ConnectRequest and request.last_zxid_seen > state.tree.last_zxid:
+        if segment.fresh:
+            self._accepts(turn, state.channels, segment)
+        if type(request) is Ping:
+            self._report(turn.node, self._lives[turn.node].leases.pinged(source_of(turn), segment), SESSIONS)
+        elif type(request) is ConnectRequest and request.last_zxid_seen > state.tree.last_zxid:
             client = source_of(turn)
             if (client, -segment.connection) in state.connections:
                 what = f"admits {client}, which has seen {request.last_zxid_seen}, at {state.tree.last_zxid}"
-                self.broken(turn.node, what, "Hunt, Konar, Junqueira, Reed 2010, 4.4")
+                self.broken(turn.node, what, SESSIONS)
+
+    def _from_peer(self, turn: Turn, state: State, message: PeerSegment) -> None:
+        segment, leading = message.segment, state.zab.state.leading
+        if segment.fresh:
+            self._accepts(turn, state.zab.state.channels, segment)
+        carried = segment.carried
+        if leading is None:
+            if type(carried) is LeaderInfo and self._lives[turn.node].phase == "discovery":
+                self._promises_once(turn, carried.epoch)
+            return
+        if type(carried) is Ack or type(carried) is AckNewLeader:
+            self._believes(turn, leading, carried.zxid if type(carried) is Ack else ZERO)
+        elif type(carried) is Forwarded and isinstance(carried.message, Touched | Revalidate):
+            wrongs = self._lives[turn.node].leases.told(source_of(turn), segment, carried.message)
+            self._report(turn.node, wrongs, SESSIONS)
+
+    def _accepts(self, turn: Turn, channels: Channels, segment: Segment) -> None:
+        """A late copy of a connection's first segment must not bring that connection back."""
+        source, newest = source_of(turn), self._lives[turn.node].connections
+        peer = f"{source}:{segment.port}" if segment.port else source
+        if channels.counts(peer, -segment.connection) is not None:
+            if segment.connection < newest.get((channels, peer), 0):
+                self.broken(turn.node, f"accepts an old connection of {peer} after a newer one", "Zab, section 2")
+            newest[channels, peer] = segment.connection
+
+    def _believes(self, turn: Turn, leading: Leading, acknowledged: Zxid) -> None:
+        """The leader counts on no more than a follower has acknowledged, by ACK or as its initial history."""
+        source, acks = source_of(turn), self._lives[turn.node].acks
+        if acknowledged > (newest := acks.get(source, ZERO)):
+            acks[source] = newest = acknowledged
+        learner = leading.learners.get(source)
+        if learner and learner.acked and learner.acked > newest and learner.acked > (learner.sent or ZERO):
+            what = f"counts on {source} to have {learner.acked}, which it has not acknowledged"
+            self.broken(turn.node, what, "Zab, phase 3")
+
+    def _votes(self, turn: Turn, state: State, message: Notification) -> None:
+        """A vote is for the newest history that the voter knows of. Any other server would have to step down again."""
+        zab = state.zab.state
+        if zab.role != "looking" or zab.vote is None:
+            return
+        for other in (Vote(turn.node, zab.current_epoch, zab.last_logged), *zab.electing.received.values()):
+            if (other.current_epoch, other.zxid) > (zab.vote.current_epoch, zab.vote.zxid):
+                what = f"votes for {zab.vote.leader}, though it knows that {other.leader} has a newer history"
+                self.broken(turn.node, what, "ZooKeeper Internals, Leader Activation")
+
+    def _fences(self, turn: Turn, state: State, request: WriteResource) -> None:
+        fences, held = self._lives[turn.node].fences, state.resources.held.get(request.name)
+        newest = fences[request.name] = max(request.token, fences.get(request.name, 0))
+        if held is None or held.token < newest:
+            what = f"forgets that the resource {request.name} has seen the token {zxid_of(newest)}"
+            self.broken(turn.node, what, "Kleppmann 2016")
+
+    # ------------------------------------------------------------ epochs
+
+    def _promises_once(self, turn: Turn, epoch: int) -> None:
+        """Two leaders may propose the same epoch. If a voter's promise counted for both, both could get a majority."""
+        answers = (each.segment.carried for each in sent(turn, PeerSegment))
+        is_new = any(type(each) is Save and each.cell == EPOCHS for each in turn.effects)
+        if not is_new and any(type(each) is AckEpoch and each.counts for each in answers):
+            self.broken(turn.node, f"promises epoch {epoch}, which it had accepted before", "Zab, phase 1")
+
+    def _chooses(self, state: State, leading: Leading) -> None:
+        infos = {name: each.info for name, each in leading.learners.items()}
+        self._needs_majority(
+            state, "proposes", [state.name, *(name for name in infos if infos[name].accepted_epoch < leading.epoch)],
+            "reported an epoch before",
+        )  # fmt: skip
+
+    def _serves(self, state: State, life: Life) -> None:
+        """The initial history of an epoch is committed, and delivered, before anybody is served in that epoch."""
+        name, epoch, reign = state.name, state.zab.state.current_epoch, state.reign
+        if state.tree.last_zxid < self._initial.get(epoch, ZERO):
+            self.broken(name, f"serves clients before it has delivered {self._initial[epoch]}", "Zab, phase 2")
+        if reign is not None:
+            self._needs_majority(state, "establishes", self._joiners.get(epoch, []), "joined")
+            if state.tree.sessions.keys() - reign.tracker.expires_at.keys():
+                self.broken(name, "inherits sessions that can never expire", SESSIONS)
+            self._report(name, life.leases.must_be_renewed(reign, state.tree.sessions), SESSIONS)
+
+    def _needs_majority(self, state: State, step: str, names: list[str], done: str) -> None:
+        """If the leader is not among the `names`, the step began before the checking did."""
+        zab = state.zab.state
+        voters = [each for each in zab.voters if each in names]
+        if state.name in voters and 2 * len(voters) <= len(zab.voters):
+            what = f"{step} epoch {zab.accepted_epoch}, though only {', '.join(voters)} {done} it"
+            self.broken(state.name, what, "Zab, section 4")
 
     def _begins(self, name: str, leading: Leading, previous: int) -> None:
         self._initial[leading.epoch] = leading.initial

@@ -25,6 +25,11 @@ QUEUES = "queues"
 FENCING = "fencing-order"
 FAILURES = "failures-are-true"
 READ_ONLY = "read-only-clients"
+WRITES = "writes-as-asked"
+ONCE = "applied-once"
+SYNCS = "syncs-catch-up"
+GROUPS = "groups"
+GUARDED = "guarded-writes"
 
 PROMISES = {
     TOTAL_ORDER: "all servers delivered the same transactions in the same order, without gaps",
@@ -48,8 +53,13 @@ PROMISES = {
     BARRIERS: "no client entered or left a barrier too early, or was stuck at it",
     QUEUES: "every item was taken once or is still in its queue",
     FENCING: "no resource accepted an older token after a newer one",
-    FAILURES: "no recipe that failed gave up its znode, and none was refused for a request that did not exist",
+    FAILURES: "no command that failed took effect, and no recipe was refused for a request that did not exist",
     READ_ONLY: "no client relied on a lock at a read-only server, or stayed there without asking the other servers",
+    WRITES: "every transaction did what was asked for, or refused it for a true reason",
+    ONCE: "every write, enqueue and dequeue took effect at most once, and exactly once if it succeeded",
+    SYNCS: "every sync caught up with what its leader had proposed before",
+    GROUPS: "the members of a group were the clients that had joined it and not left",
+    GUARDED: "every resource stored the writes that it accepted, once each, and rejected only outdated ones",
 }
 
 NAMES = tuple(PROMISES)

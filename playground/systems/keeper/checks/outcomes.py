@@ -23,6 +23,8 @@ class Endings:
         self._service, self._clients = service, frozenset(clients)
         self._begun, self._ended = begun, ended
         self._asked: dict[tuple[str, int], Record] = {}
+        self.request_id = 0
+        """That of the command for which `begun` or `ended` is being called."""
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
@@ -41,8 +43,10 @@ class Endings:
             elif type(effect) is Answer:
                 command = self._asked.pop((turn.node, effect.request_id), None)
                 if command is not None:
+                    self.request_id = effect.request_id
                     self._ended(turn.node, command, effect.result)
 
     def _begin(self, client: str, request_id: int, command: Record) -> None:
         self._asked[client, request_id] = command
+        self.request_id = request_id
         self._begun(client, command)

@@ -144,7 +144,20 @@ class RecipeRules:
                 if ITEM.fullmatch(name_of(path)) and path not in self._by_hand and before is not None:
                     taken = self._removed.setdefault(self._client.get(txn.session_id, ""), [])
                     taken.append(f"{parent_of(path)} {before.data}")
+                    self._must_be_first(path, before.stat.czxid.number, sequence.order[place], txn)
         self._seen = len(sequence.txns)
+
+    def _must_be_first(self, path: str, created: int, zxid: int, txn: Txn) -> None:
+        """Check that a dequeue has left no older item behind. Only a dequeue's transaction is a single deletion."""
+        client, queue = self._client.get(txn.session_id, ""), parent_of(path)
+        directory = self._sequence.tree.get(queue)
+        if (client, queue) not in self._dequeuing or not isinstance(txn.body, DeleteTxn) or directory is None:
+            return
+        first = next(filter(ITEM.fullmatch, directory.children), "")
+        held = self._sequence.held(child_of(queue, first), zxid) if first and first < name_of(path) else None
+        if held is not None and held.stat.czxid.number < created:
+            what = f"{client} took {path} at {zxid_of(zxid)}, though {first} was before it in the queue"
+            self._findings.add(QUEUES, what, (client,))
 
     def _dequeued(self, client: str, path: str, outcome: Record) -> None:
         """Check that the client got an item exactly if it removed one, or that its outcome is unknown."""

@@ -44,6 +44,8 @@ class ZnodeVersion(NamedTuple):
     acl: tuple[Acl, ...]
     children: int
     """The sum of `name_hash` of their names. To keep every list of a long queue would take quadratic memory."""
+    kind: str = "persistent"
+    ttl: int = 0
 
 
 @lru_cache(maxsize=KEPT)
@@ -185,7 +187,9 @@ class Sequence:
             if path != ROOT:
                 self._below.setdefault(parent_of(path), []).append(path)
         znode = self.tree.get(path)
-        held = ZnodeVersion(znode.data, znode.stat, znode.acl, self._children[path]) if znode is not None else None
+        held = None
+        if znode is not None:
+            held = ZnodeVersion(znode.data, znode.stat, znode.acl, self._children[path], znode.kind, znode.ttl)
         if znode is not None and znode.ephemeral_owner:
             self._owned.setdefault(znode.ephemeral_owner, {})[path] = None
         history.zxids.append(zxid)

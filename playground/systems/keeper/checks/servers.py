@@ -47,6 +47,7 @@ class ServerRules:
         """
         self._leaders: dict[int, str] = {}
         self._proposed: dict[int, Txn] = {}
+        self.newest_proposal = 0
         self._acknowledged: dict[str, int] = {}
         """By node: the newest epoch that it has acknowledged to a leader."""
         self._digests: dict[int, tuple[str, str]] = {}
@@ -102,6 +103,8 @@ class ServerRules:
                 what = f"{node} logged {value_words(each.txn)} as {each.zxid}, which was {value_words(first)} before"
                 self._findings.add(ZXIDS, what, (node,))
             log.append((index, each))
+            if each.zxid.number > self.newest_proposal:
+                self.newest_proposal = each.zxid.number
 
     def _booted(self, node: str, state: State) -> None:
         zab = state.zab.state

@@ -1,0 +1,124 @@
+"""Invariants of what servers and clients keep in memory. Each function yields what is wrong, after the node's name.
+
+Whatever waits must have something that will end the wait: a timer, a watch, or a message under way. A timeout or the
+next fault often repairs such a state before a client notices. But the state lasts until then, so a look finds it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Container, Iterator
+
+from algorithms.keeper.client.state import Client
+from algorithms.keeper.state import Reign, State
+from nodes.world import World
+
+IsSet = Callable[[str], bool]
+"""Whether the node has set the timer of this name."""
+
+
+def timers(world: World, name: str, service: str) -> IsSet | None:
+    """The node's timers; None if it is shutting down, or if a timer that has run out may be waiting for its turn."""
+    node = world.nodes.get(name)
+    if node is None or node.inbox or node.terminating:
+        return None
+    return lambda timer: (service, timer) in node.timers
+
+
+# ---------------------------------------------------------------- servers
+
+
+def of_server(state: State, is_set: IsSet) -> Iterator[str]:
+    """What is wrong with one server."""
+    zab, reign = state.zab.state, state.reign
+    needs = (
+        ("zab notification", zab.role == "looking"),
+        ("zab finalize", zab.role == "looking" and zab.electing.finalizing),
+        ("zab ping", zab.leading is not None),
+        ("zab silence", zab.following is not None),
+        ("zab limit", zab.phase in ("discovery", "synchronisation")),
+        ("keeper touch", state.touched),
+        ("keeper expire", reign is not None and reign.tracker.expires_at),
+        ("keeper clean", reign is not None and state.tree.has_removable),
+    )
+    for timer, is_needed in needs:
+        if is_needed and not is_set(timer):
+            yield f'depends on its timer "{timer}", which is not set'
+    if (reign is not None) != state.zab.leads:
+        yield "decides on requests without leading" if reign is not None else "leads without deciding on requests"
+    elif reign is not None:
+        yield from _of_leader(state, reign)
+    yield from _of_connections(state)
+
+
+def _of_leader(state: State, reign: Reign) -> Iterator[str]:
+    alive = state.tree.sessions.keys() - reign.processor.closing.keys()
+    if differing := alive ^ reign.tracker.expires_at.keys():
+        session = min(differing)
+        yield (
+            f"has no deadline for the live session {session:#x}"
+            if session in alive
+            else (f"keeps a deadline for the session {session:#x}, which has ended")
+        )
+
+
+def _of_connections(state: State) -> Iterator[str]:
+    serves, forwarded = state.zab.serves, 0
+    for each in state.connections.values():
+        if each.waiting:
+            forwarded += sum(request.forwarded for request in each.waiting)
+        if not each.session_id:
+            continue
+        if each.read_only == serves:
+            yield f"keeps {each.peer} {'read-only with a leader' if serves else 'connected without a leader'}"
+        elif serves and each.session_id not in state.tree.sessions:
+            yield f"keeps {each.peer} connected, though its session has ended"
+        elif state.by_session.get(each.session_id) is not each:
+            yield f"keeps an outdated connection of {each.peer}"
+    if forwarded != state.in_flight:
+        yield f"counts {state.in_flight} requests under way, but has {forwarded}"
+    elif state.late and forwarded < state.settings.max_in_flight:
+        yield "holds requests back, though it has room for them"
+
+
+def unanswered(state: State, leader: State) -> Iterator[str]:
+    """The clients that wait at a server although its leader, perhaps the server itself, has nothing more to say."""
+    waiting = [each.peer for each in state.connections.values() if each.waiting or each.attempt]
+    if waiting and state.zab.serves and leader.zab.leads and _is_quiet(state, leader):
+        yield f"lets {waiting[0]} wait for an answer of the leader that is not under way"
+
+
+def _is_quiet(state: State, leader: State) -> bool:
+    ours, theirs = state.zab.state, leader.zab.state
+    if theirs.last_logged != theirs.last_committed:
+        return False
+    if ours.following is None:
+        return state is leader
+    here, there = (leader.name, ours.following.connection), (state.name, -ours.following.connection)
+    counts = ours.channels.counts(*here)
+    is_busy = ours.channels.is_busy(*here) or theirs.channels.is_busy(*there)
+    learner = theirs.leading.learners.get(state.name) if theirs.leading is not None else None
+    if counts is None or is_busy or learner is None or learner.connection != there[1] or learner.acked is None:
+        return False
+    return counts[::-1] == theirs.channels.counts(*there)
+
+
+# ---------------------------------------------------------------- clients
+
+
+def of_client(client: Client, is_set: IsSet, unwatched: Container[str]) -> Iterator[str]:
+    """What is wrong with one client. A command may have removed a recipe's watch of a path in `unwatched`."""
+    if client.is_up and not is_set("ping"):
+        yield "is connected, but has no timer for its next ping"
+    elif not client.is_up and client.status != "closed" and not is_set("connect") and not is_set("retry"):
+        yield "has no connection, and no timer for its next attempt"
+    for request_id in client.commands:
+        if not is_set(f"{'wait' if request_id in client.working else 'deadline'} {request_id}"):
+            yield "has a command that can never time out"
+    for request_id in client.resource_requests:
+        if not is_set(f"resource {request_id}"):
+            yield "waits for a resource, and has no timer to ask it again"
+    if client.requests.sent or client.requests.waiting:
+        return
+    for recipe in client.working.values():
+        if recipe.waits_for not in unwatched and all(each.path != recipe.waits_for for each in client.watches.to_set()):
+            yield f"waits for the {recipe.name} {recipe.path} with no request and no watch that could wake it"
