@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, get_args
@@ -151,7 +151,16 @@ class RingFaultModel(FaultModel):
         ("transfer_rate=20000",),
         ("indirect_probes=0", "suspicion_time=300ms"),
         ("client.try_timeout=100ms",),
+        # Most writes leave a hint, and it stays for long. Without stand-ins, the impatience makes no read stale.
+        ("sloppy_quorum=false replica_timeout=1ms hint_interval=2s",),
     )
+    small_variations = (("", "virtual_nodes=2", "virtual_nodes=4"), ("", "transfer_chunk=1"))
+
+    def workload_variations(self, service: str, workload: RingWorkload, clients: tuple[str, ...]) -> Iterator[str]:
+        table = f"workload.{service}"
+        if workload.delete:
+            # Otherwise tombstones are hardly ever collected: the next write of the key comes first.
+            yield f"{table}.delete_new_keys=true {table}.delete={3 * workload.delete} {service}.tombstone_grace=200ms"
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
         assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."

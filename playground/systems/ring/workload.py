@@ -25,6 +25,9 @@ class RingWorkload(WorkloadSpec, frozen=True):
     n: int = 0
     r: int = 0
     w: int = 0
+    delete_new_keys: bool = False
+    """Each delete is of a key of its own that nobody writes. No value can then come back, however short
+    `tombstone_grace` is."""
 
 
 class RingOperations(Operations):
@@ -33,6 +36,7 @@ class RingOperations(Operations):
     def __init__(self, workload: RingWorkload) -> None:
         self._reads = Quorum(workload.n, workload.r, 0)
         self._writes = Quorum(workload.n, 0, workload.w)
+        self._deletes_new_keys = workload.delete_new_keys
 
     def operation(self, f: str, key: str, value: str) -> Record:
         match f:
@@ -41,7 +45,7 @@ class RingOperations(Operations):
             case "put":
                 return Write(key, value, self._writes)
             case "delete":
-                return Delete(key, self._writes)
+                return Delete(f"{key}-{value.rstrip('.')}" if self._deletes_new_keys else key, self._writes)
             case _:
                 raise AssertionError(f"a ring knows no {f}")
 

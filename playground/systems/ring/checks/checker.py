@@ -29,7 +29,7 @@ from playground.systems.ring.checks.ledger import Written
 from playground.systems.ring.checks.monotonic import MONOTONIC_READS, MonotonicReads
 from playground.systems.ring.checks.movement import LEAST_MOVED, LeastMoved
 from playground.systems.ring.checks.quorums import DISTINCT_REPLICAS, Quorums
-from playground.systems.ring.checks.reads import FRESH_READS, NO_RESURRECTION, Reads
+from playground.systems.ring.checks.reads import FRESH_READS, NO_RESURRECTION, STRICT_READS, Reads
 from playground.systems.ring.checks.replicas import REPLICAS_CONVERGE, REPLICAS_PLACED, Convergence, replicas_placed
 from playground.systems.ring.checks.revivals import Revivals
 from playground.systems.ring.checks.sentences import moment
@@ -47,6 +47,7 @@ PROMISES = {
     DURABLE_COPIES: "an acknowledged write always has a durable copy on some disk",
     LEAST_MOVED: "a membership change moves at most the necessary data, plus 10% and one chunk",
     FAILURES: "a write that a client reports as failed is never stored",
+    STRICT_READS: "with strict quorums, no read is stale unless a disk has lost synced writes (given R ≥ W ≥ 2)",
 }
 NAMES = tuple(PROMISES)
 """The checks, in the order of a report."""
@@ -104,7 +105,9 @@ class RingChecker:
                 self._client(observation)
             else:
                 self._server(observation)
-        elif isinstance(observation, Injected):
+            return
+        self.evidence.amnesia.observe(observation)
+        if isinstance(observation, Injected):
             self._fault(observation.fault)
         elif isinstance(observation, Crashed) and observation.node not in self.evidence.clients:
             self.moved.ends(observation.node)
@@ -260,5 +263,6 @@ class RingChecker:
             self.durable.result(),
             self.moved.result(),
             self.failures.result(),
+            self.reads.strict_reads(),
         )
         return with_promises(found, PROMISES)

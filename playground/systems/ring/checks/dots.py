@@ -21,10 +21,24 @@ def knows(clock: VectorClock, dot: Dot) -> bool:
 
 def within(small: VectorClock, large: VectorClock) -> bool:
     """Whether every dot of `small` is in `large`."""
-    return all(
-        any(b.actor == a.actor and b.first <= a.first and a.last <= b.last for b in large.intervals)
-        for a in small.intervals
-    )
+    for a in small.intervals if small != large else ():
+        for b in large.intervals:
+            if b.actor == a.actor and b.first <= a.first and a.last <= b.last:
+                break
+        else:
+            return False
+    return True
+
+
+def is_union(whole: VectorClock, one: VectorClock, other: VectorClock) -> bool:
+    """Whether `whole` has the dots of both clocks and no others."""
+    merged: list[tuple[str, int, int]] = []
+    for actor, first, last in sorted((each.actor, each.first, each.last) for each in one.intervals + other.intervals):
+        if merged and merged[-1][0] == actor and first <= merged[-1][2] + 1:
+            merged[-1] = actor, merged[-1][1], max(last, merged[-1][2])
+        else:
+            merged.append((actor, first, last))
+    return merged == [(each.actor, each.first, each.last) for each in whole.intervals]
 
 
 def plus(clock: VectorClock, dot: Dot) -> VectorClock:

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.versions import Version, Versions
 from nodes.world import World
+from playground.checks.amnesia import Amnesia
 from playground.systems.ring.checks.dots import knows, together
 from playground.systems.ring.checks.holdings import Holdings
 from playground.systems.ring.checks.ledger import Ledger, Written
@@ -27,6 +28,7 @@ class Evidence:
         self.holdings = Holdings(service)
         self.ledger = Ledger(settings)
         self.tables = Tables(settings)
+        self.amnesia = Amnesia(world)
         self.calm_since: int | None = world.now
         """The time since which there are no faults (us); None while there are some."""
         self.last_write: dict[str, int] = {}

@@ -5,11 +5,27 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from algorithms.machine import Received
+from algorithms.ring.hints import Hint
 from algorithms.ring.merkle import ROOT, Tree
-from algorithms.ring.messages import Store, Stored
+from algorithms.ring.messages import (
+    Accepted,
+    Differ,
+    Fetch,
+    Fetched,
+    FetchKeys,
+    KeysFetched,
+    Prepare,
+    Promise,
+    RangesHeld,
+    StillKept,
+    Store,
+    Stored,
+)
+from algorithms.ring.proposal import NO_BALLOT, Acceptor
+from algorithms.ring.ranges import MovingSaved
 from algorithms.ring.state import State
 from algorithms.ring.storage import digest_of
-from algorithms.ring.versions import is_deleted, weight
+from algorithms.ring.versions import NOTHING, Versions, is_deleted, weight
 from nodes.observation import Turn
 from playground.checks.invariants import Derived, Held
 from playground.systems.ring.checks.dots import knows
@@ -17,27 +33,127 @@ from playground.systems.ring.checks.holdings import HINT, KEY, versions_in
 
 
 def _stores(turn: Turn, state: State, disk: Held, stored: Stored) -> str | None:
-    """A replica may acknowledge a write that it knows to be replaced, or deleted and forgotten."""
     store = turn.event.message if type(turn.event) is Received else None
     if type(store) is not Store:
         return None
-    key, is_hint = store.key, store.hint_for not in ("", turn.node)
-    held = versions_in(disk.cell(f"{HINT}{store.hint_for}/{key}" if is_hint else KEY + key))
-    for each in store.versions.siblings:
-        if held is None or not knows(held.clock, each.dot):
-            if not is_hint and state.tombstones.has_forgotten(key, store.versions):
-                return None
-            return f"that it has stored {f'a hint for {key}' if is_hint else key}, but has not synced that write"
+    if store.epoch < state.ring.epoch:
+        return f"that it has stored {store.key} for the owners of the past epoch {store.epoch}"
+    if store.hint_for in ("", turn.node):
+        return _has_stored(state, disk, store.key, store.versions)
+    if not state.settings.sloppy_quorum:
+        return f"that it has stored {store.key} in place of {store.hint_for}, though quorums are strict"
+    hint = disk.cell(f"{HINT}{store.hint_for}/{store.key}")
+    if type(hint) is not Hint or not _knows_all(hint.versions, store.versions):
+        return f"that it has stored a hint for {store.key}, but has not synced that write"
+    return None if hint.counted else f"that it has stored a hint for {store.key}, but may let that hint expire"
+
+
+def _has_stored(state: State, disk: Held, key: str, versions: Versions) -> str | None:
+    """A replica may acknowledge a write that it knows to be replaced, or deleted and forgotten."""
+    if _knows_all(versions_in(disk.cell(KEY + key)) or NOTHING, versions):
+        return None
+    is_forgotten = key not in state.storage.keys and state.tombstones.has_forgotten(key, versions)
+    return None if is_forgotten else f"that it has stored {key}, but has not synced that write"
+
+
+def _knows_all(held: Versions, versions: Versions) -> bool:
+    for each in versions.siblings:  # noqa: SIM110 (a generator would take three times as long)
+        if not knows(held.clock, each.dot):
+            return False
+    return True
+
+
+def _holds(turn: Turn, state: State, disk: Held, answer: Fetched) -> str | None:
+    """The answer to a read has all that the node holds of the key, and nothing that a power loss could take back."""
+    fetch, key, found = getattr(turn.event, "message", None), answer.key, answer.versions
+    if type(fetch) is not Fetch:
+        return None
+    if fetch.epoch < state.ring.epoch:
+        return f"what it holds of {key}, for a read of the past epoch {fetch.epoch}"
+    for each in (*state.unheard, *state.moving.unheard) if state.moving else state.unheard:
+        if fetch.narrowest < each.narrowest and each.span.has(state.storage.position(key)):
+            return f"what it holds of {key}, though the former owner {each.owner} may have a newer write"
+    targets = state.hints.targets()
+    if not targets and found is disk.cell(KEY + key):
+        return None
+    hints = [hint.versions for target in targets if (hint := state.hints.get(target, key))]
+    if not all(_knows_all(found, each) for each in (state.storage.get(key), *hints)):
+        return f"less of {key} than it holds"
+    cells = [versions_in(disk.cell(cell)) for cell in (KEY + key, *(f"{HINT}{each}/{key}" for each in targets))]
+    if not all(any(held and knows(held.clock, each.dot) for held in cells) for each in found.siblings):
+        return f"a value of {key} that it has not synced"
     return None
 
 
-CLAIMS = {Stored: _stores}
+def _takes(turn: Turn, state: State, disk: Held, answer: KeysFetched) -> str | None:
+    """The answer confirms the keys that came with the question."""
+    question = getattr(turn.event, "message", None)
+    if type(question) is not FetchKeys:
+        return None
+    if question.epoch != state.ring.epoch:
+        return f"that it has taken the keys of epoch {question.epoch}, which is not its own"
+    offered = zip(question.keys, question.versions, strict=True)
+    return next(filter(None, (_has_stored(state, disk, key, versions) for key, versions in offered)), None)
+
+
+def _compares(turn: Turn, state: State, disk: Held, answer: Differ | StillKept) -> str | None:
+    """A source of a range must be in the epoch of the move, or it could still take writes that the new owner misses."""
+    epoch = getattr(getattr(turn.event, "message", None), "epoch", state.ring.epoch)
+    return None if epoch == state.ring.epoch else f"what it holds in epoch {epoch}, which is not its own"
+
+
+def _has_ranges(turn: Turn, state: State, disk: Held, report: RangesHeld) -> str | None:
+    if state.settings.membership == "gossip":
+        return None
+    saved, units = disk.cell("moving"), len(state.moving.units) if state.moving else 0
+    if type(saved) is not MovingSaved or (saved.epoch, int(saved.held, 16).bit_count()) != (report.epoch, units):
+        return f"that it holds its ranges of epoch {report.epoch}, but has not synced all of them"
+    return None
+
+
+def _votes(turn: Turn, state: State, disk: Held, vote: Prepare | Promise | Accepted) -> str | None:
+    """A proposer promises its ballot to itself."""
+    if not isinstance(vote, Prepare) and not vote.granted:
+        return None
+    saved = disk.cell("acceptor")
+    if vote.epoch != state.ring.epoch + 1:
+        return f"its vote on epoch {vote.epoch}, though it is in epoch {state.ring.epoch}"
+    if type(saved) is not Acceptor or (saved.epoch, saved.promised) != (vote.epoch, vote.ballot):
+        return f"its vote on epoch {vote.epoch}, but has not synced that promise"
+    if type(vote) is Accepted and (saved.accepted_ballot != vote.ballot or saved.accepted is None):
+        return f"that it accepts a table for epoch {vote.epoch}, but has not synced that table"
+    if type(vote) is Promise and (saved.accepted_ballot, saved.accepted) != (vote.accepted_ballot, vote.accepted):
+        return f"of another table for epoch {vote.epoch} than the one that it has accepted"
+    return None
+
+
+CLAIMS = {
+    Stored: _stores,
+    Fetched: _holds,
+    KeysFetched: _takes,
+    Differ: _compares,
+    StillKept: _compares,
+    RangesHeld: _has_ranges,
+    Prepare: _votes,
+    Promise: _votes,
+    Accepted: _votes,
+}
 
 
 def persistent(state: State) -> Mapping[str, object]:
-    """The epoch, the keys and the hints."""
+    """The table, the vote on the next one, the keys, the hints, and what the node has of ranges that have moved."""
     hints = {target: {each.key: each for each in state.hints.of(target)} for target in state.hints.targets()}
-    return {"epoch": state.ring.epoch, "keys": state.storage.keys, "hints": hints}
+    has_voted = state.acceptor.epoch > state.ring.epoch and state.acceptor.promised != NO_BALLOT
+    moving = state.moving if state.settings.membership == "agreed" else None
+    awaited = state.everyone if state.name in state.everyone else ()
+    return {
+        "epoch": state.ring.epoch,
+        "keys": state.storage.keys,
+        "hints": hints,
+        "vote": state.acceptor if has_voted else None,
+        "new ranges": (moving.held, moving.unheard) if moving else None,
+        "unheard owners": [each for each in state.unheard if each.owner in awaited],
+    }
 
 
 def derived(state: State) -> Iterator[Derived]:

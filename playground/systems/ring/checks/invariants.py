@@ -1,43 +1,82 @@
-"""The rules by which a ring keeps one table an epoch, and gives a copy away only to nodes that have it."""
+"""The ring's protocol invariants. This module passes each turn to the parts that it concerns."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
 
-from algorithms.machine import Erase, Record, Save, TimerFired
+from algorithms.machine import Erase, Record, Save, Send, TimerFired
+from algorithms.ring import messages
+from algorithms.ring.client import RingClient
+from algorithms.ring.hints import Hint
 from algorithms.ring.machine import RingMachine
-from algorithms.ring.messages import Accept, Accepted, KeysFetched, Promise, RingResponse, StillKept, Store, Stored
+from algorithms.ring.messages import Accepted, ChangeRequest, Fetched, Promise, RingResponse, Stored
 from algorithms.ring.proposal import NO_BALLOT, Acceptor
+from algorithms.ring.ranges import MovingSaved, UnheardSaved
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring
-from nodes.observation import Turn
+from algorithms.ring.versions import Versions
+from nodes.observation import Observation, Turn
 from nodes.world import World
-from playground.checks.invariants import Derived, ProtocolInvariants, sent, source_of
-from playground.systems.ring.checks import general
-from playground.systems.ring.checks.dots import knows
-from playground.systems.ring.checks.holdings import HINT, KEY, key_of, versions_in
+from playground.checks.amnesia import Amnesia
+from playground.checks.calls import client_of
+from playground.checks.invariants import Derived, ProtocolInvariants
+from playground.systems.ring.checks import coordination, general, progress
+from playground.systems.ring.checks.clients import Clients
+from playground.systems.ring.checks.copies import Copies
+from playground.systems.ring.checks.epochs import MOVES, PAXOS, Epochs
+from playground.systems.ring.checks.forgetting import Forgetting
+from playground.systems.ring.checks.holdings import KEY
+from playground.systems.ring.checks.transfers import Transfers
 
-PAXOS = "Paxos Made Simple 2.2"
+LOOK = 500_000
+"""The least virtual time between two looks at the timers (us)."""
+
+
+class Known:
+    """What a server had after its last turn."""
+
+    __slots__ = ("exchanges", "probes", "ring", "state")
+
+    def __init__(self, state: State) -> None:
+        self.state = state
+        self.ring: Ring = state.ring
+        self.exchanges, self.probes = state.exchanges_done, state.membership.round
 
 
 class RingInvariants(ProtocolInvariants[State]):
-    """Of the agreement on the next ring, of ranges that move, of strays, hints and tombstones."""
+    """Of the agreement on the next ring, of requests, of ranges that move, of strays, hints and tombstones."""
 
     machine = RingMachine
     cell = "acceptor"
     claims = general.CLAIMS
 
     def __init__(self, world: World, service: str) -> None:
-        self._tables: dict[str, Ring] = {}
-        """By node: its table before the turn that is being judged."""
+        self._known: dict[str, Known] = {}
+        self._amnesia, self._looked_at = Amnesia(world), 0
+        shared = self._amnesia, self.broken
+        self._clients, self._copies, self._epochs = Clients(*shared), Copies(*shared), Epochs(*shared)
+        self._forgetting, self._transfers = Forgetting(*shared), Transfers(*shared)
         super().__init__(world, service)
-        self._answers: dict[str, dict[str, StillKept]] = {}
-        """By node: what each of the others has said to its latest question about tombstones."""
-        self.receiving[StillKept] = self._hears
-        self.receiving[Promise] = self._proposes
-        self.receiving[KeysFetched] = self._hands_over
-        self.receiving[Store] = self._stores
-        self.receiving[Stored] = self._counts
+        self.receiving = {
+            messages.ReadRequest: self._clients.arrives,
+            messages.WriteRequest: self._clients.arrives,
+            ChangeRequest: self._clients.arrives,
+            Promise: self._epochs.proposes,
+            messages.Accept: self._epochs.accepts,
+            Accepted: self._epochs.counts,
+            messages.HintsKept: self._epochs.hints_kept,
+            messages.Compare: self._transfers.compares,
+            messages.KeysFetched: self._transfers.confirms,
+            messages.MayForget: self._forgetting.answers,
+            messages.StillKept: self._forgetting.hears,
+        }
+        self._sending: dict[type, Callable[[Turn, State, Any], None]] = {
+            RingResponse: self._responds,
+            messages.FetchKeys: self._transfers.offers,
+            messages.Prepare: self._epochs.prepares,
+            messages.RangesHeld: self._epochs.reports,
+        }
 
     def promised(self, state: State) -> Acceptor | None:
         return None if state.acceptor.promised == NO_BALLOT else state.acceptor
@@ -58,102 +97,112 @@ class RingInvariants(ProtocolInvariants[State]):
             if is_lower or (before.accepted and not now.accepted):
                 self.broken(turn.node, f"takes back its vote on epoch {now.epoch}", PAXOS)
 
-    def _proposes(self, turn: Turn, state: State, promise: Promise) -> None:
-        accept = next(sent(turn, Accept), None)
-        if accept is None or state.proposal is None:
-            return
-        promises = state.proposal.promises.values()
-        rings = {
-            (ballot.round, ballot.proposer): each.accepted for each in promises if (ballot := each.accepted_ballot)
-        }
-        if 2 * sum(each.granted and each.ballot == accept.ballot for each in promises) <= len(state.ring.members):
-            self.broken(turn.node, f"proposes epoch {promise.epoch} without the promises of a majority", PAXOS)
-        elif rings and rings[max(rings)] not in (None, accept.ring):
-            self.broken(turn.node, f"proposes another ring for epoch {promise.epoch} than the one reported", PAXOS)
-
-    def _stores(self, turn: Turn, state: State, store: Store) -> None:
-        if store.epoch < state.ring.epoch and any(sent(turn, Stored)):
-            self.broken(turn.node, f"acknowledges a write to the owners of the past epoch {store.epoch}", "Dynamo 4.9")
-
-    def _counts(self, turn: Turn, state: State, stored: Stored) -> None:
-        """While a range moves, a write needs W of the next owners too."""
-        write = state.operations.get(stored.operation)
-        if write is not None and write.is_write and write.next_owners and any(sent(turn, RingResponse)):
-            heard = {*write.responses, *map(write.stand_ins.get, write.responses)}
-            if len(heard & {*write.next_owners}) < min(write.wanted, len(write.next_owners)):
-                self.broken(turn.node, f"acknowledges {write.key} without its next owners", "Dynamo 4.9")
-
-    def _hands_over(self, turn: Turn, state: State, message: KeysFetched) -> None:
-        """Every home has a stray that is erased, unless it has a newer ring and may have passed it on."""
-        for cell in self._erased(turn, state, KEY):
-            for home in state.homes(cell.removeprefix(KEY)):
-                theirs = self.states.get(home)
-                if theirs and theirs.ring.epoch <= state.ring.epoch and not self._has(theirs, turn.node, cell):
-                    what = f"erases {key_of(cell)} as {source_of(turn)} asked, though its replica {home} lacks it"
-                    self.broken(turn.node, what, "Dynamo 4.9")
-
-    def turn(self, turn: Turn, state: State) -> None:
-        if state.moving is not None and any(type(each) is Save and each.cell == "moving" for each in turn.effects):
-            self._takes_over(turn.node, state)
-        if state.ring is not self._tables[turn.node]:
-            self._leaves(turn, state)
-        if type(turn.event) is not TimerFired:
-            return
-        if turn.event.name == "tombstones":
-            self._forgets(turn, state)
-        elif turn.event.name == "hints":
-            for cell in self._erased(turn, state, HINT):
-                if not self._has(state, turn.node, cell):
-                    self.broken(turn.node, f"drops the undelivered hint for {key_of(cell)}", "Dynamo 4.6")
+    def observe(self, seen: Observation) -> None:
+        if type(seen) is not Turn:
+            self._amnesia.observe(seen)
+        elif seen.node not in self.states and type(client_of(self.world, seen.node, self.service)) is RingClient:
+            self._clients.turn(seen)
+        else:
+            super().observe(seen)
 
     def booted(self, name: str, state: State) -> None:
-        self._tables[name] = state.ring
+        before, self._known[name] = self._known.get(name), Known(state)
+        life = self.world.node(name).disk.durable.cells.get((self.service, "life"))
+        if before is not None and before.state is not state and progress.reuses_numbers(before.state, state, life):
+            self.broken(name, "numbers its questions as it did before its restart", "late answers")
+        self._copies.booted(name, state)
+        self._transfers.booted(name, state)
+        self._epochs.booted(name)
+        self._forgetting.booted(name)
 
-    def _leaves(self, turn: Turn, state: State) -> None:
-        """A node is switched off once it has left, so it offers its counted hints to others when it learns of that."""
-        before, self._tables[turn.node] = self._tables[turn.node], state.ring
-        stay = [member.name for member in state.ring.goal]
-        if turn.node in stay or all(member.name != turn.node for member in before.goal):
+    # ------------------------------------------------------------ the turns of servers
+
+    def turn(self, turn: Turn, state: State) -> None:
+        known, sending = self._known[turn.node], self._sending
+        if state.ring is not known.ring:
+            self._enters(turn, state, known)
+        effect: Any
+        for effect in turn.effects:
+            kind = type(effect)
+            if kind is Send:
+                if type(effect.message) in sending:
+                    sending[type(effect.message)](turn, state, effect.message)
+            elif kind is Save:
+                if type(effect.value) is Versions or type(effect.value) is Hint:
+                    self._saves(turn, state, effect.cell, effect.value)
+                else:
+                    self._completes(turn, state, known)
+                    self._saves_ranges(state, effect.value)
+            elif kind is Erase and (held := self._copies.erases(turn, state, effect.cell)) is not None:
+                self._forgetting.drops(state, effect.cell, effect.cell.removeprefix(KEY), held)
+        if state.exchanges_done != known.exchanges:
+            self._completes(turn, state, known)
+        if type(turn.event) is TimerFired:
+            self._after_timer(turn, state, known, turn.event.name)
+
+    def _enters(self, turn: Turn, state: State, known: Known) -> None:
+        before, known.ring = known.ring, state.ring
+        self._epochs.enters(turn, state, before)
+        self._transfers.ring_changed(state)
+        self._forgetting.ring_changed(turn.node)
+        if wrong := coordination.wrong_owners(state):
+            self.broken(turn.node, wrong, MOVES)
+
+    def _completes(self, turn: Turn, state: State, known: Known) -> None:
+        """A node writes the keys of an exchange first, and then what follows from its end."""
+        if state.exchanges_done != known.exchanges:
+            known.exchanges = state.exchanges_done
+            self._transfers.is_done(turn, state, self._copies)
+
+    def _saves(self, turn: Turn, state: State, cell: str, value: Versions | Hint) -> None:
+        self._copies.saves(turn, state, cell, value)
+        if type(value) is Versions and value.siblings and value.siblings[0].deleted:
+            self._forgetting.saves(state, cell)
+
+    def _saves_ranges(self, state: State, value: Record) -> None:
+        if type(value) is MovingSaved:
+            self._transfers.takes_over(state, value)
+        elif type(value) is UnheardSaved:
+            self._transfers.stops_waiting(state)
+
+    def _responds(self, turn: Turn, state: State, response: RingResponse) -> None:
+        request = self._clients.requests.get((response.client_id, response.sequence))
+        answer = getattr(turn.event, "message", None)
+        if type(answer) is Stored or type(answer) is Fetched:
+            operation = state.operations.get(answer.operation)
+            if operation is not None and (wrong := coordination.wrong_answer(state, operation, response)):
+                self.broken(turn.node, wrong, "Dynamo 4.5, 4.9")
+        elif type(request) is ChangeRequest and not self._amnesia.happened:
+            self._epochs.answers(turn, state, request, response)
+
+    def _after_timer(self, turn: Turn, state: State, known: Known, timer: str) -> None:
+        if timer == "tombstones":
+            self._forgetting.asks(turn, state)
+        elif timer == "hints":
+            self._epochs.leaves(turn, state)
+        elif state.membership.round != known.probes:
+            known.probes = state.membership.round
+            if missing := progress.unprobed(state):
+                self.broken(turn.node, f"leaves {missing} out of its round of probes", "SWIM 4.3")
+
+    # ------------------------------------------------------------ between turns
+
+    def look(self, world: World) -> None:
+        """Check that nothing waits without a timer."""
+        if world.now < self._looked_at + LOOK:
             return
-        hints = state.hints.counted()
-        has_heir = bool(hints) and any(name != hints[0].target and state.is_alive(name) for name in stay)
-        if has_heir and not any(each.hint_for for each in sent(turn, Store)):
-            what = f"leaves the ring without passing on its hint for {hints[0].key}, which counted towards W"
-            self.broken(turn.node, what, "durability of acknowledged writes")
+        self._looked_at = world.now
+        for name, state in self.states.items():
+            if getattr(world.machine(name, self.service), "state", None) is state:
+                self._must_run(name, progress.needed_timers(state))
+                if owner := progress.stuck_transfer(state):
+                    self.broken(name, f"waits for a range from {owner}, which it is not asking any more", "progress")
+        for name, timer in self._clients.timers():
+            if world.machine(name, self.service) is not None:
+                self._must_run(name, [(timer,)])
 
-    def _takes_over(self, name: str, state: State) -> None:
-        """A range comes from the owner that gives it up, or from so many others that no write has missed them all."""
-        moving = state.moving
-        if moving is None or state.settings.membership == "gossip":
-            return
-        for unit, held, sources in zip(moving.units, moving.held, moving.taken_from, strict=True):
-            unasked = [each for each in unit.owners if each not in sources]
-            if held and sources and unit.loser not in sources and len(unasked) >= max(2, state.settings.w):
-                self.broken(name, f"takes over a range without the writes of {' '.join(unasked)}", "Dynamo 4.9")
-
-    def _hears(self, turn: Turn, state: State, answer: StillKept) -> None:
-        if answer.look == state.tombstones.round:
-            self._answers.setdefault(turn.node, {})[source_of(turn)] = answer
-
-    def _forgets(self, turn: Turn, state: State) -> None:
-        """Only the silence of a home counts as consent, because the grace time covers that."""
-        answers = self._answers.pop(turn.node, {})
-        for key in (each.cell.removeprefix(KEY) for each in turn.effects if type(each) is Erase):
-            excused = (turn.node, *state.homes(key), *state.tombstones.drained)
-            for other in state.everyone:
-                consents = key not in answers[other].keys if other in answers else other in excused
-                if not consents:
-                    what = f"drops the tombstone of {key}, though {other} may have an older value"
-                    self.broken(turn.node, what, "Cassandra, gc_grace_seconds")
-
-    def _erased(self, turn: Turn, state: State, prefix: str) -> list[str]:
-        """The cells that a turn erases, as long as nothing can have expired."""
-        if 2 * max(turn.at, state.now) > min(state.settings.hint_lifetime, state.settings.tombstone_grace):
-            return []
-        return [each.cell for each in turn.effects if type(each) is Erase and each.cell.startswith(prefix)]
-
-    def _has(self, state: State, node: str, cell: str) -> bool:
-        """Whether a server knows the versions in this cell of `node`."""
-        held = versions_in(self.world.node(node).disk.durable.cells.get((self.service, cell)))
-        clock = state.storage.get(key_of(cell) or "").clock
-        return held is None or all(knows(clock, each.dot) for each in held.siblings)
+    def _must_run(self, name: str, needed: Iterable[tuple[str, ...]]) -> None:
+        running = self.world.nodes[name].timers
+        for timers in needed:
+            if (self.service, timers[0]) not in running and (self.service, timers[-1]) not in running:
+                self.broken(name, f'may wait for ever, because its timer "{timers[0]}" is not running', "progress")

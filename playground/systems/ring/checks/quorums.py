@@ -58,7 +58,7 @@ class Quorums:
         heard = tuple(self._heard.get((turn.node, operation), ()))
         self._behind.pop((response.client_id, response.sequence), None)
         _open(self._behind, (response.client_id, response.sequence)).update(dict.fromkeys(heard))
-        stand_ins = self._stand_ins.get((turn.node, operation), {})
+        stand_ins = self._stand_ins.get((turn.node, operation), {}) if self.evidence.settings.sloppy_quorum else {}
         quorum = self.evidence.ledger.quorum(asking.request.quorum)
         is_write = isinstance(asking.request, WriteRequest)
         homes = self.evidence.tables.homes_for(turn.node, asking.key, quorum.n)

@@ -15,12 +15,13 @@ from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
-from playground.systems.ring.checks.ledger import Asking, Written
+from playground.systems.ring.checks.ledger import Asking, Written, overlap
 from playground.systems.ring.checks.revivals import Revivals
 from playground.systems.ring.checks.sentences import as_hint, found, moment, names, version
 
 FRESH_READS = "fresh-reads"
 NO_RESURRECTION = "no-resurrection"
+STRICT_READS = "strict-reads"
 
 
 class Reads:
@@ -45,10 +46,37 @@ class Reads:
             else:
                 written.stale = True
                 missed += [written] if promised else []
+                self._look_for_a_loss(asking, source, versions, at, written)
             self._look_for_the_dead(asking, source, versions, at, written)
         if missed:
             nodes, where = (asking.client, source), self._where(missed[0], source, answered)
             self.found.add(FRESH_READS, _stale(asking, source, versions, missed[0]), nodes, where, at)
+            if strict := [each for each in missed if self._is_strict(asking, each)]:
+                where = self._where(strict[0], source, answered)
+                self.found.add(STRICT_READS, _stale(asking, source, versions, strict[0]), nodes, where, at)
+
+    def _is_strict(self, asking: Asking, written: Written) -> bool:
+        """Whether nothing excuses a read that misses this write.
+
+        A scenario with sloppy quorums lets `fresh-reads` fail. That must not hide the stale reads of those of its runs
+        that draw strict quorums. A move keeps the store's W copies of a write, however many the write had.
+        """
+        evidence, usual = self.evidence, self.evidence.settings
+        if usual.sloppy_quorum or evidence.last_write_wins or usual.membership == "gossip":
+            return False
+        is_strong = asking.n == written.n == usual.n and min(asking.r, written.w) >= usual.w >= 2
+        is_whole = not evidence.amnesia.happened and not evidence.tables.was_small
+        return is_strong and is_whole and overlap(asking.r, usual.w, usual.n)
+
+    def _look_for_a_loss(self, asking: Asking, source: str, versions: Versions, at: int, written: Written) -> None:
+        """A result that knows a write and has neither it nor a replacement is not stale: the write was discarded.
+
+        The end of the run would not show that, because the reader's next write seems to replace it.
+        """
+        evidence = self.evidence
+        if knows(versions.clock, written.dot) and not (evidence.last_write_wins or evidence.amnesia.happened):
+            read = f"the read of {asking.client} through {source} at {moment(at)}"
+            written.dropped = written.dropped or f"{read} shows it as replaced, though no write had replaced it"
 
     def _where(self, written: Written, coordinator: str, answered: tuple[str, ...]) -> str:
         """The nodes that had the write, and those that were read instead."""
@@ -85,6 +113,12 @@ class Reads:
         """The result with its sentence."""
         size = f"{counted(self.count, 'read')}, none missed an acknowledged write that R+W>N promised it"
         return self.found.result(FRESH_READS, size)
+
+    def strict_reads(self) -> CheckResult:
+        """The result with its sentence."""
+        is_sloppy = self.evidence.settings.sloppy_quorum
+        fine = "quorums are sloppy, so this is not promised" if is_sloppy else "no read was stale without an excuse"
+        return self.found.result(STRICT_READS, fine)
 
     def no_resurrection(self) -> CheckResult:
         """The result with its sentence. Versions that were never read count if the home nodes have them now."""

@@ -24,6 +24,8 @@ class Tables:
     def __init__(self, settings: RingSettings) -> None:
         self.settings = settings
         self.newest: Ring | None = None
+        self.was_small = False
+        """Whether the ring has ever had fewer members than a key has replicas."""
         self._hash_ring: HashRing | None = None
         self._first: dict[int, tuple[str, int, Ring]] = {}
         """By epoch: the first table seen, its node, and the time."""
@@ -36,6 +38,7 @@ class Tables:
         if self._believed.get(node) is ring:
             return False
         self._believed[node] = ring
+        self.was_small |= len(ring.members) < self.settings.n
         first = self._first.setdefault(ring.epoch, (node, at, ring))
         if first[2] != ring and not _same(first[2], ring):
             self._differ(first, node, ring, at)

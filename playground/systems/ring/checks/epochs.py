@@ -1,0 +1,161 @@
+"""The invariants of membership changes: how the next table is chosen, and how it may differ from the one before."""
+
+from __future__ import annotations
+
+from algorithms.ring.commands import AddNode, SetWeight
+from algorithms.ring.leaving import PATIENCE
+from algorithms.ring.messages import (
+    Accept,
+    Accepted,
+    Ballot,
+    ChangeRequest,
+    HintsKept,
+    Prepare,
+    Promise,
+    RangesHeld,
+    RingResponse,
+    Store,
+)
+from algorithms.ring.ranges import gains
+from algorithms.ring.state import State
+from algorithms.ring.table import Ring
+from algorithms.ring.versions import Dot
+from nodes.observation import Turn
+from playground.checks.invariants import sent, source_of
+from playground.systems.ring.checks.dots import knows, within
+from playground.systems.ring.checks.part import Part
+
+PAXOS = "Paxos Made Simple 2.2"
+MOVES = "Dynamo 4.9"
+DURABILITY = "durability of acknowledged writes"
+
+
+class Epochs(Part):
+    """Counts the votes and the reports of all nodes itself."""
+
+    def begin(self) -> None:
+        self._newest = 1
+        """The highest epoch that any node has entered."""
+        self._votes: dict[int, dict[tuple[Ballot, Ring], set[str]]] = {}
+        """By epoch, ballot and table: the members that have accepted it."""
+        self._counted: dict[int, set[tuple[str, Ballot, str]]] = {}
+        """By epoch: the acceptances that have arrived, each as its proposer, ballot and sender."""
+        self._reported: dict[int, set[str]] = {}
+        """By epoch: the nodes that have said that they hold their new ranges."""
+        self._proposed: dict[str, list[Ring]] = {}
+        """By node: the tables that it has proposed in its present epoch and life."""
+        self._held_up: dict[str, int] = {}
+        """By node: until when a leaving node has asked it not to end the move (us since the boot)."""
+
+    def booted(self, name: str) -> None:
+        self._proposed[name], self._held_up[name] = [], 0
+
+    # ------------------------------------------------------------ choosing a table
+
+    def prepares(self, turn: Turn, state: State, prepare: Prepare) -> None:
+        proposed = self._proposed[turn.node]
+        if state.proposal is None or (proposed and proposed[-1] is state.proposal.ring):
+            return
+        proposed.append(state.proposal.ring)
+        if state.proposal.ring.members != state.ring.members and state.now < self._held_up[turn.node]:
+            self.broken(turn.node, "proposes to end the move while a leaving node is passing on hints", DURABILITY)
+
+    def proposes(self, turn: Turn, state: State, promise: Promise) -> None:
+        accept = next(sent(turn, Accept), None)
+        if accept is None or state.proposal is None:
+            return
+        promises = state.proposal.promises.values()
+        rings = {
+            (ballot.round, ballot.proposer): each.accepted for each in promises if (ballot := each.accepted_ballot)
+        }
+        asked = accept.ring.epoch, accept.ballot
+        if 2 * sum(each.granted and (each.epoch, each.ballot) == asked for each in promises) <= len(state.ring.members):
+            self.broken(turn.node, f"proposes epoch {promise.epoch} without the promises of a majority", PAXOS)
+        elif rings and rings[max(rings)] not in (None, accept.ring):
+            self.broken(turn.node, f"proposes another ring for epoch {promise.epoch} than the one reported", PAXOS)
+
+    def accepts(self, turn: Turn, state: State, accept: Accept) -> None:
+        if any(each.granted for each in sent(turn, Accepted)):
+            votes = self._votes.setdefault(accept.ring.epoch, {})
+            votes.setdefault((accept.ballot, accept.ring), set()).add(turn.node)
+
+    def counts(self, turn: Turn, state: State, vote: Accepted) -> None:
+        if vote.granted and vote.epoch > self._newest:
+            self._counted.setdefault(vote.epoch, set()).add((turn.node, vote.ballot, source_of(turn)))
+
+    def answers(self, turn: Turn, state: State, request: ChangeRequest, response: RingResponse) -> None:
+        """A change that is confirmed is in the table. One that is refused cannot be chosen later."""
+        dot, node = Dot(request.client_id, request.sequence), request.change.node
+        if response.status == "refused" and any(knows(each.changes, dot) for each in self._proposed[turn.node]):
+            self.broken(turn.node, f"refuses the change of {node}, though its own proposal may still make it", PAXOS)
+        elif response.status == "ok" and not knows(state.ring.changes, dot) and not _has(state.ring, request):
+            self.broken(turn.node, f"confirms the change of {node}, which is not in its table", PAXOS)
+
+    # ------------------------------------------------------------ entering an epoch
+
+    def reports(self, turn: Turn, state: State, report: RangesHeld) -> None:
+        self._reported.setdefault(report.epoch, set()).add(turn.node)
+
+    def enters(self, turn: Turn, state: State, before: Ring) -> None:
+        ring = state.ring
+        self._proposed[turn.node] = []
+        if ring.epoch < before.epoch:
+            self.broken(turn.node, f"goes back from epoch {before.epoch} to {ring.epoch}", PAXOS)
+        if ring.epoch > self._newest:
+            self._newest = ring.epoch
+            if state.settings.membership == "agreed" and not self.amnesia.happened:
+                self._is_chosen(state, before)
+                self._follows(state, before)
+        if _stays(before, turn.node):
+            self.leaves(turn, state, begins=True)
+
+    def _is_chosen(self, state: State, before: Ring) -> None:
+        ring, members = state.ring, set(before.names)
+        counted, most = self._counted.pop(ring.epoch, set()), 0
+        for (ballot, table), voters in self._votes.pop(ring.epoch, {}).items():
+            if table == ring:
+                most = max(most, sum((state.name, ballot, each) in counted for each in voters & members))
+        if ring.epoch != before.epoch + 1 or 2 * most <= len(members):
+            self.broken(state.name, f"enters epoch {ring.epoch} before a majority has accepted its table", PAXOS)
+
+    def _follows(self, state: State, before: Ring) -> None:
+        ring, name = state.ring, state.name
+        reported = self._reported.pop(before.epoch, set())
+        if ring.members != before.members:
+            late = [each for each in gains(before.members, ring.members, state.settings) if each not in reported]
+            if late or ring.members != before.coming:
+                who = late[0] if late else "every new owner"
+                self.broken(name, f"changes the owners in epoch {ring.epoch} before {who} holds its ranges", MOVES)
+        if lost := [each for each in (*before.names, *before.departed) if each not in (*ring.names, *ring.departed)]:
+            self.broken(name, f"forgets the former member {lost[0]} in epoch {ring.epoch}", MOVES)
+        if not within(before.changes, ring.changes) or (ring.goal != before.goal and ring.changes == before.changes):
+            self.broken(name, f"enters epoch {ring.epoch}, whose table would let a request be made twice", PAXOS)
+
+    # ------------------------------------------------------------ leaving
+
+    def hints_kept(self, turn: Turn, state: State, message: HintsKept) -> None:
+        if message.epoch >= state.ring.epoch:
+            self._held_up[turn.node] = state.now + PATIENCE * state.settings.hint_interval
+
+    def leaves(self, turn: Turn, state: State, begins: bool = False) -> None:
+        """A node is switched off once it has left. Until then it holds up the move and offers its counted hints."""
+        hints = [] if _stays(state.ring, turn.node) else state.hints.counted()
+        if not hints:
+            return
+        has_heir = any(each.name != hints[0].target and state.is_alive(each.name) for each in state.ring.goal)
+        is_silent = turn.node in state.ring.names and not any(sent(turn, HintsKept))
+        if is_silent or (begins and has_heir and not any(each.hint_for for each in sent(turn, Store))):
+            what = f"leaves the ring without passing on its hint for {hints[0].key}, which counted towards W"
+            self.broken(turn.node, what, DURABILITY)
+
+
+def _stays(ring: Ring, name: str) -> bool:
+    return any(member.name == name for member in ring.goal)
+
+
+def _has(ring: Ring, request: ChangeRequest) -> bool:
+    change = request.change
+    weights = [member.weight for member in ring.goal if member.name == change.node]
+    if isinstance(change, SetWeight):
+        return weights == [change.weight]
+    return bool(weights) == isinstance(change, AddNode)

@@ -1,0 +1,18 @@
+"""What the parts of the ring's protocol invariants share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from playground.checks.amnesia import Amnesia
+
+
+class Part:
+    """The invariants of one protocol of the ring. `RingInvariants` passes it the turns that concern it."""
+
+    def __init__(self, amnesia: Amnesia, broken: Callable[[str, str, str], None]) -> None:
+        self.amnesia, self.broken = amnesia, broken
+        self.begin()
+
+    def begin(self) -> None:
+        """Set up the part's own records."""

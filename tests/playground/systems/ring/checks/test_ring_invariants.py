@@ -1,0 +1,114 @@
+"""Each of the ring's invariants names a planted bug, in a run whose steps lead to it."""
+
+from __future__ import annotations
+
+import pytest
+
+from algorithms.machine import Rule
+from playground.runs.run import Run
+from playground.runs.scenario import read_scenario
+from playground.session.planted_bugs.mutation import Mutation, planted
+
+STRICT = "sloppy_quorum = false"
+HINTED = 'let home = replica(x, 3)\nkill home\nwait 700ms\nput x "a" on c1\nwait 300ms'
+KEYS = "\n".join(f'put k{number} "a" on c1' for number in range(12))
+RUNS = {
+    "writes": ('put x "a" on c1\nwait 50ms\nput x "b" on c2\nwait 50ms\nget x on c1\nwait 50ms\nput x "c" on c1', ""),
+    "slow disks": ('disk all slow 100ms\nput x "a" on c1\nwait 130ms\nput x "b" on c1\nwait 30ms\nget x on c2', ""),
+    "restarts": ('put x "a" on c1\nwait 50ms\nrestart c1 n1\nwait 50ms\nput x "b" on c1', ""),
+    "hint": (f"{HINTED}\nget x on c2", ""),
+    "strict hint": (HINTED, STRICT),
+    "hint grows": (
+        'let home = replica(x, 3)\ncut * -> home\nput x "a" on c1\nwait until hints(ring) > 0 within 2s\nheal\n'
+        'delay home -> * 2s\nwait 600ms\ncut * -> home\nput x "b" on c1\nwait 2500ms',
+        'anti_entropy = false\nprobe_interval = "100s"\nclient.coordinator = "n2"',
+    ),
+    "hint of a departed node": (f"kill n5\nwait 700ms\n{KEYS}\nwait 1s\nremove node n5\nwait 2s", STRICT),
+    "hint and tombstone": (f"{HINTED}\ndelete x on c1\nwait 1s", 'tombstone_grace = "200ms"'),
+    "join": (f"{KEYS}\nwait 100ms\nadd node n6\nwait 2s", ""),
+    "join with late copies": (
+        f"{KEYS}\nwait 100ms\nduplicate * -> * 100%\nadd node n6 --weight 3\nwait 2s",
+        "transfer_chunk = 1",
+    ),
+    "write during a join": ("disk all slow 50ms\nadd node n6 --weight 9\n" + 'put x "a" on c1\nwait 30ms\n' * 16, ""),
+    "change without a majority": ("kill n3 n4 n5\nweight n1 2\nwait 1500ms", ""),
+    "silent server": ('cut * -> c1\nput x "a" on c1\nwait 3500ms', ""),
+    "dead node": ("kill n3 n4 n5\nwait 3s", ""),
+    "missed write": (
+        'let one = replica(x, 1)\nlet other = replica(x, 2)\nkill other\nput x "a" on c1\nwait 1s\nkill one\n'
+        "restart other\nlet last = replica(x, 3)\ndisk last slow 300ms\nput y 1 on c2\nwait 10ms\nget x on c1\nwait 1s",
+        f"{STRICT}\nhinted_handoff = false\nanti_entropy = false",
+    ),
+}
+"""By name: the steps, and the ring's settings."""
+
+BUGS = [
+    ("writes", "versions:join", "not covers(other.clock, each.dot)", "False", "than the join of what it had"),
+    ("writes", "client:RingClient._succeed", "message.versions.clock", "NEVER_SEEN", "without replacing all"),
+    ("writes", "client:RingClient._succeed", "live_values(message.versions)", "live_values(message.versions)[:1]",
+     "reports other values"),
+    ("hint grows", "handoff:delivered", "hint.versions == parcel.sent[message.key]", "True", "the undelivered hint"),
+    ("slow disks", "reads:fetch", "state.send(", "state.send_at_once(", "that it has not synced"),
+    ("restarts", "client:RingClient._start", '{self._name}.{life}', "{self._name}", "for two different requests"),
+    ("restarts", "machine:boot", "state.tombstones.round = life", "_ = life", "numbers its questions as it did"),
+    ("hint", "writes:store", "counted=True", "counted=False", "may let that hint expire"),
+    ("strict hint", "writes:_replace", " if state.settings.sloppy_quorum else None", "", "though quorums are strict"),
+    ("hint of a departed node", "handoff:_turn_into_strays", "state.join(hint.key, hint.versions)", "pass",
+     "drops the undelivered hint"),
+    ("hint and tombstone", "tombstones:_needs_tombstone", "return state.hints.keeps(key)\n", "return False\n",
+     "keeps a copy that needs it"),
+    ("hint and tombstone", "tombstones:_may_go", "not any(key in keys for keys in tombstones.kept.values())", "True",
+     "may have an older value"),
+    ("join", "anti_entropy:differ", "if ours.get(key) != digest]\n    if not", "if key in ours]\n    if not",
+     "ends an exchange without"),
+    ("join", "range_transfer:_mark_held", " and _is_complete(state, moving, place)", "", "takes over a range without"),
+    ("join", "range_transfer:resume", "if moving.done:", "if any(moving.held):", "has not synced all of them"),
+    ("join", "ranges:Moving.load", "bits >> place & 1", "bits", "would resume its move"),
+    ("join", "epochs:settle_if_all_hold", "all(node in", "any(True or node in", "holds its ranges"),
+    ("join", "agreement:accepted", "len(proposal.accepts)", "len(proposal.accepts) + 1", "before a majority has"),
+    ("join", "epochs:_settled", ", ring.changes)", ")", "would let a request be made twice"),
+    ("join with late copies", "strays:confirmed", " or parcel.number != message.step", "", "takes a late answer"),
+    ("write during a join", "coordinator:restart_all", "_find_owners(state, operation)", "pass", "the former owners"),
+    ("change without a majority", "epochs:proposal_timed_out", '"uncertain"', '"refused"', "may still make it"),
+    ("silent server", "client:RingClient._give_up", "self._is_uncertain(request)", "False", "was not refused"),
+    ("dead node", "swim:_shuffled", "name != state.name", "name != state.name and state.is_alive(name)",
+     "out of its round of probes"),
+    ("dead node", "anti_entropy:timed_out", "pop(number, None)", "get(number)", "may wait for ever"),
+    ("missed write", "reads:_found", "join(found, versions, state.last_write_wins)", "found or versions",
+     "than the join of the replicas' answers"),
+]  # fmt: skip
+"""The run, a function, a piece of it, what replaces that, and what the finding says."""
+
+
+def failures(run: str) -> dict[str, str]:
+    steps, settings = RUNS[run]
+    text = f'title = "t"\nsteps = """\nwait 200ms\n{steps}\nwait 300ms\n"""\n[cluster]\nservices = ["ring"]\n'
+    text += f"clients = 2\n[cluster.ring]\nvirtual_nodes = 4\n{settings}"
+    checks = Run(read_scenario(text, "t", "t")).play().result().checks
+    failed = (each for each in checks if each.verdict == "fail")
+    return {each.name: " ".join(one.sentence for one in each.findings) for each in failed}
+
+
+def failures_with(run: str, function: str, old: str, new: str) -> dict[str, str]:
+    with planted(Mutation("m", "", "", "", Rule("", ""), f"algorithms.ring.{function}", old, new, ())):
+        return failures(run)
+
+
+@pytest.mark.parametrize("run", RUNS)
+def test_a_correct_ring_keeps_its_invariants(run: str) -> None:
+    assert not failures(run).keys() & {"lemmas", "strict-reads", "acknowledged-writes"}
+
+
+@pytest.mark.parametrize(("run", "function", "old", "new", "sentence"), BUGS, ids=[each[-1] for each in BUGS])
+def test_an_invariant_names_a_planted_bug(run: str, function: str, old: str, new: str, sentence: str) -> None:
+    assert sentence in failures_with(run, function, old, new)["lemmas"]
+
+
+def test_a_stale_read_under_strict_quorums_has_a_check_of_its_own() -> None:
+    found = failures_with("missed write", "reads:_found", "join(found, versions, state.last_write_wins)", "NOTHING")
+    assert "found no value" in found["strict-reads"]
+
+
+def test_a_discarded_sibling_is_lost_even_if_the_next_write_seems_to_replace_it() -> None:
+    found = failures_with("writes", "versions:join", "not covers(other.clock, each.dot)", "False")
+    assert "is lost" in found["acknowledged-writes"]
