@@ -19,17 +19,20 @@ from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.search import never
 from playground.checks.verdict import CheckResult
+from playground.systems.balancer import promises
 
 ANSWERED_ONCE, NO_SILENT_LOSS, QUEUES_DRAIN = "answered-once", "no-silent-loss", "queues-drain"
 NEWEST_POOL, RETRIES_ROTATE = "newest-pool", "retries-rotate"
 
-PROMISES = {
+WATCHED = {
     ANSWERED_ONCE: "a balancer answers no request twice between restarts",
     NO_SILENT_LOSS: "a balancer that stays up answers every request that it receives, if only with an error",
     QUEUES_DRAIN: "a worker with jobs is working, and a balancer counts only the jobs that it still waits for",
     NEWEST_POOL: "a balancer does not replace a client's pool by one that the client had sent before it",
     RETRIES_ROTATE: "a retry does not go to the worker that has just failed while another one is in rotation",
 }
+"""The checks of this module, which the dashboard also makes."""
+PROMISES = WATCHED | promises.PROMISES
 """What each check promises, in the order of a report."""
 
 
@@ -55,8 +58,8 @@ class BalancerChecker:
     It may start in the middle of a run, and then leaves out the requests and jobs that it has not seen arrive.
     """
 
-    names = tuple(PROMISES)
-    rules = len(PROMISES)
+    names = tuple(WATCHED)
+    rules = len(WATCHED)
 
     def __init__(self, world: World, service: str) -> None:
         self.findings = Findings(world)
@@ -169,4 +172,4 @@ class BalancerChecker:
 
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
         """The verdicts so far."""
-        return tuple(self.findings.result(name, promise) for name, promise in PROMISES.items())
+        return tuple(self.findings.result(name, promise) for name, promise in WATCHED.items())

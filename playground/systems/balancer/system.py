@@ -32,6 +32,7 @@ from playground.session.plugin.system import (
 from playground.session.workload import WorkloadSpec
 from playground.systems.balancer.checks import PROMISES, BalancerChecker
 from playground.systems.balancer.ledger import BalancerLedger, section, views
+from playground.systems.balancer.promises import PromiseChecker
 from playground.systems.balancer.sentences import BALANCER
 from playground.systems.replicated.verbs import Members
 
@@ -169,11 +170,14 @@ class BalancerChecking(Checking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
-        return (BalancerChecker(world, service.name),)
+        fronts = balancers(service.members or world.names, service.settings)
+        return BalancerChecker(world, service.name), PromiseChecker(world, service.name, fronts)
 
 
 class BalancerFaultModel(FaultModel):
     rare_variations = (("retries=0", "retry_budget=0"), ("try_timeout=50ms",), ("unhealthy_after=1",))
+    small_variations = (("", "queue_limit=1"), ("", "work_time=150ms"))
+    rare_requests = ("{service}: members all", "{service}: members all then {service}: members all after 20ms")
 
 
 SYSTEM = System(
