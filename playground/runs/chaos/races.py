@@ -55,7 +55,8 @@ class AimedDraws:
         return self.any([each for each in among if each in self._aim] or among)
 
     def shuffled(self, names: tuple[str, ...]) -> tuple[str, ...]:
-        return tuple(sorted(self._swarm.shuffled(names), key=lambda each: each not in self._aim))
+        rest = (each for each in self._swarm.shuffled(names) if each not in self._aim)
+        return (*(each for each in self._aim if each in names), *rest)
 
     def sometimes(self, probability: float) -> bool:
         return self._swarm.sometimes(probability)
@@ -72,7 +73,7 @@ class Races:
         injector, races = self._injector, list[Callable[[], Lines]]()
         if len(self._swarm.servers) < 3 or not injector.permits("partition"):
             return races
-        races += [self._wake_the_old_leader, self._interrupt_catching_up]
+        races += [self._wake_the_old_leader, *[self._interrupt_catching_up] * 2]
         if injector.permits("kill", "power-loss"):
             races += [self._keep_one_copy] * 2
         if self._swarm.own_kinds():
@@ -199,7 +200,7 @@ class Races:
         yield from self._let_clients_see(times=4)
 
     def _interrupt_catching_up(self) -> Lines:
-        """A server misses some writes. A few steps after its return it restarts, or loses some messages."""
+        """A server misses some writes. A few steps after its return it restarts, or is cut off again."""
         injector, swarm, steps = self._injector, self._swarm, self._steps
         behind = swarm.any((swarm.leading(), "")) or swarm.any(swarm.present())
         others = tuple(each for each in swarm.present() if each != behind)
@@ -212,12 +213,12 @@ class Races:
                 yield from steps.wait_for(injector, lambda it: it.node == behind and steps.is_new(it), 2 * ROUND_TRIP)
             if swarm.sometimes(0.25):
                 yield from injector.pause(MS, GLANCE)
-            if swarm.sometimes(0.6):
+            if swarm.sometimes(0.45):
                 yield from injector.restart((behind,))
-            else:
-                yield from injector.cut(behind, others, (behind,), both=swarm.sometimes(0.5))
-                yield from injector.pause(2 * MS, ROUND_TRIP)
-                yield from injector.end((behind,))
+                continue
+            yield from injector.cut(behind, others, (behind,), both=swarm.sometimes(0.5))
+            yield from injector.pause(2 * MS, ROUND_TRIP) if swarm.sometimes(0.6) else self._wait_for_writes(8)
+            yield from injector.end((behind,))
 
     def _leave_a_gap(self) -> Lines:
         """Of two requests in a row, the leader passes on only the second. Then it is cut off, before any repair."""

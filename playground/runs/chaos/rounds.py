@@ -55,7 +55,7 @@ class Rounds:
         self._impatience = odds((0.2, 0.5))
         """The probability that an acknowledged write ends the round."""
         self._races = [] if spares_majority else Races(injector, self.steps).possible()
-        self._staging = bool(self._races) * odds((0, 0.1, 0.5, 0.9))
+        self._staging = bool(self._races) * odds((0, 0.1, 0.4, 0.8))
         """The probability that a race takes the place of a round."""
         self._resting = odds((0, 0.05, 0.25))
         self._models = [(each.name, system_of(each.kind).fault_model) for each in spec.services]
@@ -77,8 +77,7 @@ class Rounds:
         elif self._idle_rounds > WITHOUT_SERVICE or swarm.sometimes(self._resting):
             yield from self._rest()
         elif swarm.sometimes(self._staging):
-            yield from self._rest()
-            yield from self._stage_a_race() if not self.is_stuck else ()
+            yield from self._stage_races()
         else:
             yield from self._begin()
             self.steps.begin_round()
@@ -97,10 +96,16 @@ class Rounds:
     def _has_recovered(self) -> bool:
         return all(model.has_recovered(self._swarm.session.world, name) for name, model in self._models)
 
-    def _stage_a_race(self) -> Lines:
-        yield from self._echo()
-        self.steps.begin_round()
-        yield from self._swarm.any(self._races)()
+    def _stage_races(self) -> Lines:
+        """One or more, each between two rests."""
+        yield from self._rest()
+        while not self.is_stuck and self._injector.now < self._injector.until:
+            yield from self._echo()
+            self.steps.begin_round()
+            yield from self._swarm.any(self._races)()
+            yield from self._rest()
+            if not self._swarm.sometimes(self._staging):
+                return
 
     def _leave_a_core(self) -> Lines:
         """Whatever state the last rounds have left, any majority must be able to serve a client."""

@@ -113,7 +113,7 @@ def _with_leader(spec: Spec) -> str:
     return next((each.name for each in spec.services if "leader" in system_of(each.kind).inspection.roles), "")
 
 
-def service_faults(spec: Spec, requests: Sequence[Ask]) -> tuple[ServiceFaults, ...]:
+def service_faults(spec: Spec, requests: Sequence[Ask], has_rare_ones: bool = False) -> tuple[ServiceFaults, ...]:
     """The faults of single services. Of several services with the same kinds, only the first takes part.
 
     They are in the order of the registry, so the order of services in a file does not affect random choices.
@@ -121,7 +121,8 @@ def service_faults(spec: Spec, requests: Sequence[Ask]) -> tuple[ServiceFaults, 
     order = (*names(), *HOSTS)
     found: dict[tuple[str, ...], ServiceFaults] = {}
     for service in sorted(spec.services, key=lambda each: order.index(each.kind)):
-        made = system_of(service.kind).fault_model.faults(service, requests, spec.clients)
+        model = system_of(service.kind).fault_model
+        made = (model.rare_faults if has_rare_ones else model.faults)(service, requests, spec.clients)
         if made is not None:
             found.setdefault(made.kinds, made)
     return tuple(found.values())

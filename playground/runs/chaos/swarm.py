@@ -92,7 +92,8 @@ class Swarm(FaultGenerator, Watchful):
 
     @old_keywords(climate="drawn")
     def __init__(self, chaos: Chaos, drawn: SwarmDraw, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> None:
-        own = (*service_faults(spec, requests), ExtraRequests(spec, chaos.profile in SEQUENCES))
+        has_rare_ones = chaos.profile in SEQUENCES
+        own = (*service_faults(spec, requests, has_rare_ones), ExtraRequests(spec, has_rare_ones))
         chaos = Chaos(chaos.start, drawn.duration, drawn.gap, drawn.longest, drawn.kinds)
         super().__init__(chaos, Dice(seed, "chaos"), spec.nodes, spec.clients, "", own)
         if "lying-disk" not in drawn.kinds:

@@ -87,6 +87,10 @@ class FaultModel:
         """The service's own faults. `asked` are the requests in the scenario's steps."""
         return None
 
+    def rare_faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> ServiceFaults | None:
+        """What replaces `faults` in the profiles that draw `rare_variations`. It must have the same kinds."""
+        return self.faults(service, asked, clients)
+
     def workload_variations(self, service: str, workload: Any, clients: tuple[str, ...]) -> Iterable[str]:
         """Changes of the workload that reach more of the system, such as a third contender for a lock.
 

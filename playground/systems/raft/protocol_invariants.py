@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Protocol
 
-from algorithms.machine import Append, Send, SetTimer, TimerFired
+from algorithms.machine import Append, Send, SetTimer
 from algorithms.raft.log import describe
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import (
@@ -28,10 +28,8 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.invariants import Derived, sent, source_of
 from playground.systems.raft import general
-from playground.systems.replicated.invariants import TIMED_OUT, ReadInvariants
+from playground.systems.replicated.invariants import HEARTBEAT, TIMED_OUT, ReadInvariants
 from playground.systems.replicated.tenure import Electorates
-
-HEARTBEAT = TimerFired("heartbeat")
 
 
 class _WithTerm(Protocol):

@@ -18,6 +18,10 @@ class LogFaults:
 
     kinds = ("transfer", "members")
 
+    def __init__(self, is_bold: bool = False) -> None:
+        """A bold change may leave a single voter, and may be followed by one to entirely different voters."""
+        self._is_bold = is_bold
+
     @old_keywords(weather="draws")
     def begin(self, draws: FaultDraws) -> None: ...
 
@@ -28,8 +32,15 @@ class LogFaults:
         return self._members(lasts, draws)
 
     def _members(self, lasts: int, draws: FaultDraws) -> StepActions:
-        """Reduce the voters for a while, to no fewer than three."""
-        fewest = min(3, len(draws.servers))
-        voters = draws.shuffled(draws.servers)[: draws.between(fewest, len(draws.servers))]
-        fewer = Ask(Members(tuple(Named(name) for name in sorted(voters))))
-        return StepAction(fewer), StepAction(Ask(Members((Some(Choice.ALL),))), lasts)
+        """Reduce the voters for a while."""
+        servers = draws.shuffled(draws.servers)
+        count = draws.between(1 if self._is_bold else min(3, len(servers)), len(servers))
+        fewer, again = StepAction(_only(servers[:count])), Ask(Members((Some(Choice.ALL),)))
+        if self._is_bold and draws.sometimes(0.5):
+            others = servers[-draws.between(1, len(servers)) :]
+            return fewer, StepAction(_only(others), lasts // 2), StepAction(again, lasts - lasts // 2)
+        return fewer, StepAction(again, lasts)
+
+
+def _only(voters: tuple[str, ...]) -> Ask:
+    return Ask(Members(tuple(Named(name) for name in sorted(voters))))

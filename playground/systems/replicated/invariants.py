@@ -18,7 +18,7 @@ from playground.systems.replicated.tenure import Electorates, Tenure
 
 S = TypeVar("S", bound=Server)
 
-TIMED_OUT = TimerFired("election")
+TIMED_OUT, HEARTBEAT = TimerFired("election"), TimerFired("heartbeat")
 
 
 class ReadInvariants(ProtocolInvariants[S]):

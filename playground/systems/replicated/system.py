@@ -150,6 +150,9 @@ class LogFaultModel(FaultModel):
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> LogFaults:
         return LogFaults()
 
+    def rare_faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> LogFaults:
+        return LogFaults(is_bold=True)
+
     def has_recovered(self, world: World, service: str) -> bool:
         """There is a leader, no change of members is half done, and every voter has applied what is committed."""
         views = log_views(world, service)

@@ -100,7 +100,8 @@ class SynodChecking(Checking):
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
         there = next(iter(views(world, service.name).values()))
-        return SynodChecker(world, service.name, there.quorums), SynodInvariants(world, service.name)
+        keeps_asking = isinstance(service.settings, SynodSettings) and service.settings.learn_interval > 0
+        return SynodChecker(world, service.name, there.quorums), SynodInvariants(world, service.name, keeps_asking)
 
 
 class SynodFaultModel(FaultModel):

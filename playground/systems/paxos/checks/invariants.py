@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from algorithms.ballots import Ballot
-from algorithms.machine import Received
+from algorithms.machine import Received, Send
 from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.messages import (
     Accept,
@@ -24,7 +24,7 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.invariants import Derived, sent, source_of
 from playground.systems.paxos.checks import general
-from playground.systems.replicated.invariants import ReadInvariants
+from playground.systems.replicated.invariants import HEARTBEAT, TIMED_OUT, ReadInvariants
 from playground.systems.replicated.tenure import Electorates
 
 PAPER = "Paxos Made Simple"
@@ -101,7 +101,7 @@ class PaxosInvariants(ReadInvariants[State]):
 
     def _hears(self, turn: Turn, state: State, answer: HeartbeatReply | Accepted) -> None:
         tenure, leading, source = self.tenures.get(turn.node), state.leading, source_of(turn)
-        if tenure is None or leading is None:
+        if tenure is None:
             return
         if answer.ballot == state.ballot:
             tenure.hear(source, answer.round if isinstance(answer, HeartbeatReply) else 0)
@@ -110,7 +110,7 @@ class PaxosInvariants(ReadInvariants[State]):
             return
         slots = range(answer.first_slot, answer.last_slot + 1) if isinstance(answer, Accepted) else ()
         unheard = (slot for slot in slots if slot > tenure.acknowledged.get(source, 0))
-        if turn.effects or any(source in leading.accepts.get(slot, ()) for slot in unheard):
+        if turn.effects or (leading is not None and any(source in leading.accepts.get(slot, ()) for slot in unheard)):
             self.broken(turn.node, f"counts an answer to {answer.ballot} for {state.ballot}", f"{PAPER} 2.2")
 
     def _adopts(self, turn: Turn, state: State, promise: Promise) -> None:
@@ -134,14 +134,26 @@ class PaxosInvariants(ReadInvariants[State]):
         if state.preparation is not None and state.acceptor.promised != state.ballot:
             what = f"goes on with its ballot {state.ballot}, having promised {state.promised}"
             self.broken(turn.node, what, f"{PAPER}, P1a")
-        if state.leading is not None:
+        if state.leading is None and turn.event == TIMED_OUT:
+            self._speaks_up(turn, state)
+        elif state.leading is not None:
             self._leads(turn, state, state.leading)
             self._leading[turn.node] = state.ballot
             if state.preparation is not None and state.commit_index < state.preparation.known:
                 what = f"leads without knowing what was chosen up to slot {state.preparation.known}"
                 self.broken(turn.node, what, f"{PAPER} 3")
 
+    def _speaks_up(self, turn: Turn, state: State) -> None:
+        """Even a server that is no acceptor must ask. It may have become one, and no leader may be left to say so."""
+        asked = [each.target for each in turn.effects if type(each) is Send]
+        for name in _counting(state) if not state.relieved else ():
+            if name != turn.node and name not in asked:
+                self.broken(turn.node, f"misses a leader, and does not ask the acceptor {name}", f"{PAPER} 2.4")
+
     def _leads(self, turn: Turn, state: State, leading: Leading) -> None:
+        for name in _counting(state) if turn.event == HEARTBEAT else ():
+            if name != turn.node and name not in leading.progress:
+                self.broken(turn.node, f"sends nothing to {name}, which counts for an open slot", f"{PAPER} 3")
         if turn.node in self._reported:
             self._must_propose_what_was_reported(turn.node, state, leading)
         if leading.sent > state.commit_index + state.settings.alpha:
@@ -171,3 +183,8 @@ class PaxosInvariants(ReadInvariants[State]):
         if type(state.chosen(slot)) is Configuration and state.configurations.newest.slot < slot + state.settings.alpha:
             what = f"lets the acceptors chosen in slot {slot} count from slot {state.configurations.newest.slot} on"
             self.broken(turn.node, what, f"{PAPER} 3")
+
+
+def _counting(state: State) -> list[str]:
+    """The acceptors of all slots that are not known to be chosen."""
+    return [name for each in state.configurations.since(state.commit_index + 1) for name in each.acceptors]

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import ClassVar
 
-from algorithms.synod.agents import PROPOSER_CELL
+from algorithms.synod.agents import BACKOFF, LEARN, PROPOSER_CELL, RETRY
 from algorithms.synod.machine import CELL, SynodMachine
 from algorithms.synod.messages import Accept, Accepted, AcceptorState, LastRound, Prepare, Promise
 from nodes.observation import Turn
@@ -44,7 +44,8 @@ class SynodInvariants(ProtocolInvariants[SynodMachine]):
     cell = CELL
     claims: ClassVar = {Prepare: _prepares, Promise: _promises, Accepted: _accepts}
 
-    def __init__(self, world: World, service: str) -> None:
+    def __init__(self, world: World, service: str, keeps_asking: bool = False) -> None:
+        self._keeps_asking = keeps_asking
         super().__init__(world, service)
         self.receiving[Promise] = self._proposes
 
@@ -56,6 +57,13 @@ class SynodInvariants(ProtocolInvariants[SynodMachine]):
 
     def persistent(self, state: SynodMachine) -> Mapping[str, object]:
         return {"promise and proposal": state.acceptor.state, "last round": state.proposer.ballot.round}
+
+    def timers(self, state: SynodMachine) -> Iterator[str]:
+        phase = state.proposer.phase
+        if phase != "idle":
+            yield BACKOFF if phase == "waiting" else RETRY
+        if self._keeps_asking and state.acceptor.state.value is not None and state.learner.chosen is None:
+            yield LEARN
 
     def promise_changed(self, turn: Turn, state: SynodMachine, before: AcceptorState) -> None:
         now = state.acceptor.state

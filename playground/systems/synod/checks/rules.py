@@ -7,9 +7,9 @@ Each rule is judged after every turn by evidence from outside. A violation is pe
 from __future__ import annotations
 
 from algorithms.ballots import NO_BALLOT, Ballot, Quorums
-from algorithms.machine import Answer, Ok, Received, Send, Started
+from algorithms.machine import Answer, Failed, Ok, Received, Send, Started
 from algorithms.synod.machine import SynodMachine
-from algorithms.synod.messages import Accept, Accepted, AcceptorState, Prepare, Promise
+from algorithms.synod.messages import Accept, Accepted, AcceptorState, Prepare, Promise, ProposeRequest
 from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -51,6 +51,8 @@ class SynodRules:
         """Ballots that an acceptor has received. A ballot lost in a crash of its proposer, before it was on disk, does
         not count."""
         self._issued: dict[Ballot, str] = {}
+        self._sent: dict[tuple[str, int], str] = {}
+        """By client and request: the value of a proposal that the client has sent, and that has not ended."""
         self._lost = False
 
     def observe(self, observation: Observation) -> None:
@@ -174,10 +176,23 @@ class SynodRules:
     def _judge_client(self, turn: Turn) -> None:
         if isinstance(self._world.machine(turn.node, self._service), SynodMachine):
             return
+        if isinstance(turn.event, Started):
+            self._sent = {key: value for key, value in self._sent.items() if key[0] != turn.node}
         for effect in turn.effects:
-            if isinstance(effect, Answer) and isinstance(effect.result, Ok) and effect.result.value is not None:
-                value = str(effect.result.value)
-                self._told(value, f"{turn.node} was told {value} {self._when()}", turn.node)
+            if isinstance(effect, Send) and isinstance(effect.message, ProposeRequest):
+                self._sent[turn.node, effect.message.sequence] = effect.message.value
+            elif isinstance(effect, Answer):
+                self._judge_outcome(turn.node, effect)
+
+    def _judge_outcome(self, client: str, answer: Answer) -> None:
+        """No server ever refuses a proposal, so one that was sent has never failed for certain."""
+        sent = self._sent.pop((client, answer.request_id), None)
+        if isinstance(answer.result, Failed) and sent is not None:
+            sentence = f"{client} reports that its proposal of {sent} has failed, though it may still be chosen"
+            self.findings.add(VALIDITY, sentence, (client,))
+        elif isinstance(answer.result, Ok) and answer.result.value is not None:
+            value = str(answer.result.value)
+            self._told(value, f"{client} was told {value} {self._when()}", client)
 
     def _told(self, value: str, words: str, node: str) -> None:
         if all(each.value != value for each in self.evidence.choices):

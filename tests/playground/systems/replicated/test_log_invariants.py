@@ -1,4 +1,4 @@
-"""Each invariant of Raft and Multi-Paxos notices its broken rule at once, before any harm is done."""
+"""Each invariant of Raft and Paxos notices its broken rule at once, before any harm is done."""
 
 from __future__ import annotations
 
@@ -87,15 +87,20 @@ BUGS = [
      "learn_accepted(state, ballot, first)"),
     ("has accepted nothing in slot", "paxos", "", HOLE, f"{PAXOS}.acceptor:_promise", "first, part, next_slot",
      "first, (), next_slot"),
+    ("does not ask the acceptor", "paxos", "", "", f"{PAXOS}.election:_ask", "!= state.name", '== "n2"'),
+    ("which counts for an open slot", "paxos", "", "wait 100ms", f"{PAXOS}.reconfiguration:update_peers",
+     "sorted(names)", "sorted(names)[:1]"),
+    ('needs its timer "retry"', "synod", "", "isolate n1\npropose red at n1\nwait 500ms",
+     "algorithms.synod.agents:Proposer.ask_again", "set_timer(RETRY, self._settings.retry_timeout)", "acceptors"),
     ("goes on with its ballot", "paxos", "check_quorum = false\nleader_stickiness = false\npre_prepare = false",
      DEAF_FOLLOWER, f"{PAXOS}.acceptor:prepare",
      'become_follower(state, f"{source} prepares {ballot}", rules.PHASE_1B)', "pass"),
 ]  # fmt: skip
 
 
-def lemmas(system, settings, steps):
+def scenario(system, settings, steps):
     """In a quiet cluster, n1 leads after 200 ms, and n2 is the next to time out."""
-    text = f"""title = "t"
+    return f"""title = "t"
         steps = '''wait 300ms\n{steps}'''
         [cluster]
         services = ["{system}"]
@@ -104,14 +109,33 @@ def lemmas(system, settings, steps):
         quiet = true
         [cluster.{system}]
         {settings}"""
-    (found,) = (each for each in Run(read_scenario(text, "t", "t"), 1).play().result().checks if each.name == "lemmas")
+
+
+def check(system, settings, steps, name="lemmas"):
+    text = scenario(system, settings, steps)
+    (found,) = (each for each in Run(read_scenario(text, "t", "t"), 1).play().result().checks if each.name == name)
     return found
 
 
 @pytest.mark.parametrize("bug", BUGS, ids=[f"{system}: {words}" for words, system, *_ in BUGS])
 def test_a_broken_rule_is_noticed_and_the_correct_run_passes(bug):
     words, system, settings, steps, target, old, new = bug
-    assert lemmas(system, settings, steps).verdict == "pass"
+    assert check(system, settings, steps).verdict == "pass"
     with planted(Mutation("m", "", "", "", Rule("", ""), target, old, new, ())):
-        found = lemmas(system, settings, steps)
+        found = check(system, settings, steps)
     assert [each for each in found.findings if words in each.sentence], found.detail
+
+
+def test_a_proposal_that_was_sent_must_not_be_reported_as_failed():
+    steps = "isolate n1\npropose red at n1\nwait 6s"
+    assert check("synod", "", steps, "validity").verdict == "pass"
+    target = "algorithms.synod.client:Request.without_answer"
+    with planted(Mutation("m", "", "", "", Rule("", ""), target, "Unknown(", "Failed(", ())):
+        assert "its proposal of red has failed" in check("synod", "", steps, "validity").detail
+
+
+def test_a_leader_may_answer_a_read_in_the_turn_in_which_it_is_removed():
+    steps = "hold n2 -> n1 of HeartbeatReply\nmembers n2\nwait 10ms\nrelease n2 -> n1 of HeartbeatReply\nwait 1ms\n"
+    steps += "cut n2 -> n1 of HeartbeatReply\nwait 30ms\nheal\nget a\nwait 10ms\nexpect leader(paxos) != n1"
+    found = Run(read_scenario(scenario("paxos", "alpha = 2", steps), "t", "t"), 1).play().result().checks
+    assert [each.detail for each in found if each.verdict != "pass"] == []
