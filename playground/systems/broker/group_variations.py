@@ -7,12 +7,8 @@ from collections.abc import Iterator
 from playground.session.plugin.faults import write_list
 from playground.systems.broker.workload import BrokerWorkload
 
-RARE = (
-    # The transactional id soon runs out of epochs.
-    ("initial_producer_epoch=32760",),
-    # A poll is unfinished for a while, and records wait behind it.
-    ("client.process_time=3ms",),
-)
+RARE = (("initial_producer_epoch=32760",),)
+"""A transactional id soon runs out of epochs."""
 SMALL = (
     # Commits follow each other closely, so that they meet rebalances, elections and late copies of each other.
     ("", "client.auto_commit_interval=30ms"),
@@ -23,8 +19,11 @@ PROCESSORS = "polling-transactors"
 
 
 def of_workload(service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
-    """Transactions that consume the workload's topic."""
-    table = f"workload.{service}"
+    """Consumers that take time for each record, and transactions that consume the workload's topic."""
+    table, rate = f"workload.{service}", workload.rate * len(workload.clients or clients)
+    # One consumer must keep up even when other variations double the rate and send six records at once.
+    if workload.kind == "open" and rate <= 30 and max(workload.batch, workload.records) <= 6:
+        yield f"{service}.client.process_time=2ms"
     if not workload.transactors or workload.poll or not workload.until:
         return  # Only the end of the workload lets such consumers read what is left.
     others = [each for each in workload.clients or clients if each not in workload.transactors]

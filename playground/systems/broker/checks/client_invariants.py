@@ -83,7 +83,11 @@ class ClientInvariants:
         for wrong in _follow(turn, client):
             self._broken(turn.node, *wrong)
         for effect in turn.effects:
-            if type(effect) is Send and (setback := self._setbacks.of(effect)):
+            setback = self._setbacks.of(effect) if type(effect) is Send else None
+            is_busy = type(effect) is SetTimer and effect.name == "consumer busy"
+            if is_busy and "consumer commit" in self._timers(turn.node) and _has_something_to_commit(client):
+                setback = self._setbacks.while_busy()
+            if setback is not None:
                 self._try(turn, client, *setback)
 
     def _try(self, turn: Turn, client: _Client, event: Received | TimerFired, words: str) -> None:
@@ -119,6 +123,10 @@ def _follow(turn: Turn, client: _Client) -> list[tuple[str, str]]:
     """Take a turn of the client. Returns what is wrong with it."""
     found: list[tuple[str, str]] = []
     transactions = client.machine.transactions
+    response = received(turn)
+    is_stale = isinstance(response, Response) and response.client_id != client.machine.session.client_id
+    if is_stale and CancelTimer(f"request {response.correlation_id}") in turn.effects:
+        found.append(("takes an answer that is meant for another", "lives"))
     if client.asked:
         _take_ends(client, turn)
         ending = transactions._ending
@@ -149,6 +157,10 @@ def _answers(client: _Client, answer: Answer) -> Wrong:
         client.unfinished = {each.partition: (positions[each.partition], each.offset) for each in own}
         client.busy_until = machine.session.now + machine.session.settings.process_time * len(result.records)
     return None
+
+
+def _has_something_to_commit(client: _Client) -> bool:
+    return any(position.processed != position.committed for position, _ in client.unfinished.values())
 
 
 def _stuck(machine: BrokerClient, timers: set[str]) -> list[tuple[str, str]]:
@@ -260,11 +272,13 @@ def _fetches_offsets(turn: Turn, client: _Client, request: OffsetFetchRequest) -
 
 
 def _joins(turn: Turn, client: _Client, request: JoinGroupRequest) -> Wrong:
-    """What a member does not claim, the group's leader gives to another."""
+    """What a member does not claim, the group's leader gives to another. A new member has nothing to claim."""
     (protocol,) = request.protocols
-    claimed = protocol.subscription.owned_partitions if protocol.name == "cooperative_sticky" else ()
+    claimed = (
+        protocol.subscription.owned_partitions if protocol.name == "cooperative_sticky" and request.member_id else ()
+    )
     kept = [each for each in client.machine.consumer._fetcher.positions if each not in claimed]
-    return (f"joins {request.group} and goes on reading {kept[0]} without claiming it", "KIP-429") if kept else None
+    return (f"joins {request.group} and goes on reading {kept[0]}, which others may get", "KIP-429") if kept else None
 
 
 def _syncs(turn: Turn, client: _Client, request: SyncGroupRequest) -> Wrong:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from algorithms.broker.machine import receive
-from algorithms.broker.messages import ProduceRequest, Request, Response, WriteTxnMarkersRequest
+from algorithms.broker.messages import HeartbeatRequest, ProduceRequest, Request, Response, WriteTxnMarkersRequest
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.state import State
+from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append, Received, Send, TimerFired
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -35,6 +36,8 @@ class ServiceInvariants(BrokerInvariants):
         self._coordinators = _Coordinators(world, service, self.broken)
         self._of_clients = ClientInvariants(world, service, self.broken)
         self._inspected_at = 0
+        self._loading: dict[TopicPartition, int] = {}
+        """The last leader epoch of each log in which a request was tried before the coordinator had loaded it."""
 
     def broken(self, node: str, what: str, source: str) -> None:
         super().broken(
@@ -49,6 +52,8 @@ class ServiceInvariants(BrokerInvariants):
                 is_in_transaction = type(request := received(seen)) is ProduceRequest and request.transactional_id
                 if is_in_transaction and (chosen := self._coordinators.late_copies.marker(state)):
                     self._try(*chosen)
+                if state.groups.read_up_to:
+                    self._try_while_loading(state)
             else:
                 self._of_clients.turn(seen)
 
@@ -63,6 +68,15 @@ class ServiceInvariants(BrokerInvariants):
             self._of_clients.look()
             if chosen := self._coordinators.late_copies.choose(brokers):
                 self._try(*chosen)
+
+    def _try_while_loading(self, state: State) -> None:
+        """A member seldom asks a new coordinator before the followers have fetched from it."""
+        for partition in state.groups.read_up_to:
+            replica = state.leading(partition)
+            if replica is not None and replica.leader_epoch > self._loading.get(partition, -1):
+                self._loading[partition] = replica.leader_epoch
+                if chosen := self._coordinators.late_copies.latest(state, HeartbeatRequest):
+                    self._try(*chosen)
 
     def _try(self, spare: State, event: Received) -> None:
         request, self._on_trial = event.message, type(event.message).__name__

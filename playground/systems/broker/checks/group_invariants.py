@@ -38,6 +38,7 @@ from algorithms.broker.messages import (
     SyncGroupResponse,
     TxnOffsetCommitRequest,
     TxnOffsetCommitResponse,
+    WriteTxnMarkersRequest,
 )
 from algorithms.broker.messages.external import ExternalSyncGroupResponse
 from algorithms.broker.messages.group import NO_GENERATION
@@ -45,6 +46,7 @@ from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
+from algorithms.broker.transactions.markers import write_markers
 from algorithms.machine import Send
 from nodes.observation import Turn
 from nodes.world import World
@@ -58,6 +60,7 @@ from playground.systems.broker.checks.coordinator_logs import (
     received,
     replica_for,
 )
+from playground.systems.broker.checks.late_copies import spare_of
 from playground.systems.broker.checks.transaction_invariants import IN_DOUBT
 
 ANSWERS = (
@@ -69,6 +72,8 @@ ANSWERS = (
     TxnOffsetCommitResponse,
     OffsetFetchResponse,
 )
+ABORTS = 3
+"""How many transactions are aborted on trial."""
 GROWTH = 1.3
 """A log is replayed again when it has grown by this factor, so all replays cost as much as a few of the last one."""
 
@@ -82,6 +87,7 @@ class GroupInvariants:
         self._world, self._service, self._broken = world, service, broken
         self._replayed: dict[TopicPartition, int] = {}
         """The end of each log when it was last replayed."""
+        self._aborts = 0
         self.answering: Answering = {
             HeartbeatRequest: _keeps,
             JoinGroupRequest: _admits,
@@ -101,6 +107,7 @@ class GroupInvariants:
                 self._broken(turn.node, f"stores offsets of {group.name} from {request.client_id}, {wrong}", "KIP-447")
             if batch.is_transactional and batch.next_offset > replica.high_watermark:
                 self._try_a_stable_fetch(state, group, batch)
+                self._try_an_abort(state, replica, group, batch)
         for record in batch.records:
             if isinstance(now := record.value, GroupStored):
                 last, _ = last_record(replica, record.key or "", batch.base_offset)
@@ -118,6 +125,18 @@ class GroupInvariants:
                 if any(isinstance(each, Response) and each.error is Error.NONE for each in answers):
                     what = f"would call the offset of {group.name} in {partition} stable"
                     self._broken(state.name, f"{what}, though an open transaction may change it", "KIP-447")
+
+    def _try_an_abort(self, state: State, replica: Replica, group: Group, batch: RecordBatch) -> None:
+        """A transaction that has sent its offsets nearly always commits, so its abort is tried out a few times."""
+        if self._aborts >= ABORTS or replica.high_watermark < batch.base_offset:
+            return
+        self._aborts += 1
+        spare, who = spare_of(state, [replica.partition]), (batch.producer_id, batch.producer_epoch + 1)
+        write_markers(spare, "", WriteTxnMarkersRequest("", 0, "", NEVER, *who, False, (replica.partition,)))
+        groups = spare.groups.coordinated[replica.partition]
+        if groups[group.name].offsets != group.offsets:
+            self._broken(state.name, f"would keep the offsets of {group.name} if their transaction aborted", "KIP-98")
+        self._replay(spare, spare.replicas[replica.partition], groups, ", if the open transaction aborts")
 
     # ------------------------------------------------------------ time
 
@@ -147,6 +166,8 @@ class GroupInvariants:
     def _why_stuck(self, state: State, group: Group) -> str:
         if group.state in (PREPARING, COMPLETING) and group.deadline == NEVER:
             return f"would wait for the members of {group.name} for ever"
+        if group.state in (COMPLETING, STABLE) and group.leader not in group.members:
+            return f"goes on with generation {group.generation} of {group.name}, whose leader has left"
         for each in group.members.values():
             if each.deadline == NEVER:
                 return f"has begun no session for {each.client} in {group.name}"
@@ -155,7 +176,7 @@ class GroupInvariants:
             return f"has no timer for the next deadline of {group.name}"
         return ""
 
-    def _replay(self, state: State, replica: Replica, groups: dict[str, Group]) -> None:
+    def _replay(self, state: State, replica: Replica, groups: dict[str, Group], condition: str = "") -> None:
         """Offsets that were deleted while a commit was under way may differ, so such a log is not compared."""
         values = (record.value for batch in replica.log.batches if not batch.control for record in batch.records)
         if replica.log.purged_offset or has_deleted_topics(state) or any(each is None for each in values):
@@ -170,7 +191,8 @@ class GroupInvariants:
                 if kept != rebuilt[what] and _is_comparable(what, group, is_whole):
                     place, one, other = difference(kept, rebuilt[what])
                     where = f"the {what} of {name}" + (f" at {place}" if place else "")
-                    self._broken(state.name, f"has {one} as {where}, but its log gives {other}", "derived values")
+                    sentence = f"has {one} as {where}, but its log gives {other}{condition}"
+                    self._broken(state.name, sentence, "derived values")
 
 
 def _spare(state: State) -> State:
@@ -265,7 +287,7 @@ def _is_loading(state: State, group: str) -> str | None:
 def _keeps(turn: Turn, state: State, request: HeartbeatRequest, response: HeartbeatResponse) -> str | None:
     group = _group(state, request.group)
     if response.error is not Error.NONE or group is None:
-        return None
+        return None if response.error is not Error.UNKNOWN_MEMBER_ID else _is_loading(state, request.group)
     if stranger := _stranger(group, request):
         return f"that all is well with {request.member_id} in {group.name}, {stranger}"
     if group.state == PREPARING:

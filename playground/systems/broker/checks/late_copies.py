@@ -16,6 +16,7 @@ from algorithms.broker.messages import (
     AddPartitionsToTxnRequest,
     EndTxnRequest,
     HeartbeatRequest,
+    InitProducerIdRequest,
     OffsetCommitRequest,
     SyncGroupRequest,
     TxnOffsetCommitRequest,
@@ -26,6 +27,7 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Received, Record
 
 TRIED = (
+    InitProducerIdRequest,
     OffsetCommitRequest,
     TxnOffsetCommitRequest,
     EndTxnRequest,
@@ -51,7 +53,7 @@ class LateCopies:
     def keep(self, event: Received) -> None:
         """Take a request that a broker has received."""
         kept = self._kept.get(type(event.message))
-        if kept is not None:
+        if kept is not None and getattr(event.message, "transactional_id", None) != "":
             kept.append(event)
             del kept[1:-RECENT]
 
@@ -67,16 +69,21 @@ class LateCopies:
                 for state in brokers:
                     if partitions := _affected(state, event.message):
                         self._trials += 1
-                        return _spare(state, partitions), event
+                        return spare_of(state, partitions), event
         return None
 
     def marker(self, state: State) -> tuple[State, Received] | None:
         """The same for a marker. It matters only for a moment: when the broker has taken records of a transaction."""
         self._writes += 1
         if self._writes <= EARLY_MARKERS or not self._writes % LATER_PAUSE:
-            for event in reversed(self._kept[WriteTxnMarkersRequest]):
-                if partitions := _affected(state, event.message):
-                    return _spare(state, partitions), event
+            return self.latest(state, WriteTxnMarkersRequest)
+        return None
+
+    def latest(self, state: State, kind: type) -> tuple[State, Received] | None:
+        """The latest request of this type that concerns the broker, and a spare copy of that."""
+        for event in reversed(self._kept[kind]):
+            if partitions := _affected(state, event.message):
+                return spare_of(state, partitions), event
         return None
 
     def _candidates(self, kind: type, is_old: bool) -> list[Received]:
@@ -95,14 +102,14 @@ def _affected(state: State, request: Any) -> list[TopicPartition]:
     if isinstance(request, WriteTxnMarkersRequest):
         led = filter(None, map(state.leading, request.partitions))
         return [each.partition for each in led if each.producers.is_open(request.producer_id)]
-    if isinstance(request, EndTxnRequest | AddPartitionsToTxnRequest):
+    if isinstance(request, InitProducerIdRequest | EndTxnRequest | AddPartitionsToTxnRequest):
         partition = partition_of(state, TRANSACTION, request.transactional_id)
     else:
         partition = partition_of(state, GROUP, request.group)
     return [partition] if partition is not None and state.leading(partition) else []
 
 
-def _spare(state: State, partitions: list[TopicPartition]) -> State:
+def spare_of(state: State, partitions: list[TopicPartition]) -> State:
     """A copy of the broker that holds only these partitions."""
     spare = copy(state)
     vars(spare).update({name: _cloned(value) for name, value in vars(state).items() if name not in SHARED})

@@ -18,10 +18,14 @@ from algorithms.broker.messages import (
     EndTxnResponse,
     FetchRequest,
     FetchResponse,
+    HeartbeatRequest,
+    HeartbeatResponse,
     InitProducerIdRequest,
     InitProducerIdResponse,
     JoinGroupRequest,
     JoinGroupResponse,
+    MetadataRequest,
+    MetadataResponse,
     OffsetCommitRequest,
     OffsetCommitResponse,
     OffsetFetchRequest,
@@ -35,11 +39,13 @@ from algorithms.broker.messages import (
 )
 from algorithms.machine import Received, Send, TimerFired
 
+BUSY_POLLS = 3
 OF_GROUPS = (Error.NOT_COORDINATOR, Error.REBALANCE_IN_PROGRESS, Error.UNKNOWN_MEMBER_ID)
 OF_TRANSACTIONS = (Error.NOT_COORDINATOR, Error.PRODUCER_FENCED)
 REFUSALS: dict[type, tuple[type[Response], tuple[Error, ...]]] = {
     FetchRequest: (FetchResponse, ()),
     JoinGroupRequest: (JoinGroupResponse, (Error.NOT_COORDINATOR,)),
+    HeartbeatRequest: (HeartbeatResponse, OF_GROUPS),
     SyncGroupRequest: (SyncGroupResponse, OF_GROUPS),
     OffsetCommitRequest: (OffsetCommitResponse, OF_GROUPS),
     OffsetFetchRequest: (OffsetFetchResponse, (Error.UNSTABLE_OFFSET_COMMIT, Error.NOT_COORDINATOR)),
@@ -57,10 +63,15 @@ class Setbacks:
 
     def __init__(self) -> None:
         self._tried = Counter[type]()
+        self._busy_polls = 0
 
     def of(self, send: Send) -> tuple[Received | TimerFired, str] | None:
         """The next bad ending for a request of this type, and words for it; None if all have been tried."""
         request, kind = send.message, type(send.message)
+        if isinstance(request, MetadataRequest) and not self._tried[kind]:
+            self._tried[kind] = 1
+            stale = MetadataResponse(f"{request.client_id} earlier", request.correlation_id)
+            return Received(send.target, stale), "an answer to its earlier life arrives"
         if kind not in REFUSALS or (tried := self._tried[kind]) > len(REFUSALS[kind][1]):
             return None
         assert isinstance(request, Request), f"{request} is no request."
@@ -70,3 +81,8 @@ class Setbacks:
         response, errors = REFUSALS[kind]
         refusal = response(request.client_id, request.correlation_id, errors[tried - 1])
         return Received(send.target, refusal), f"its {kind.__name__} is answered with {refusal.error.name}"
+
+    def while_busy(self) -> tuple[TimerFired, str] | None:
+        """The same for a consumer whose application has just begun to process a poll."""
+        self._busy_polls += 1
+        return (TimerFired("consumer commit"), "its auto commit is due now") if self._busy_polls <= BUSY_POLLS else None

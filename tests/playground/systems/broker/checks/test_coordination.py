@@ -25,7 +25,7 @@ group_initial_rebalance_delay = "0ms"
 [cluster.broker.client]
 isolation_level = "read_committed"
 auto_commit_interval = "100ms"
-c2 = { group_id = "g", subscribe = ["orders"] }
+c2 = { group_id = "g", subscribe = ["orders"], process_time = "2ms" }
 c3 = { group_id = "processors", subscribe = ["orders"], transactional_id = "app", enable_auto_commit = false }
 [workload]
 kind = "closed"
@@ -76,6 +76,10 @@ BUGS = {
     "no timer for the next deadline": ("groups.coordinator:_set_timer", "first < state.groups.timer_at", "False"),
     "a later request of that client, if a late copy": ("groups.offsets:commit", "_is_overtaken(group, request)", "0"),
     "has ended, if a late copy": ("groups.offsets:commit_in_transaction", "> request.producer_epoch", "> 1_000"),
+    "if their transaction aborted": ("groups.offsets:end_transaction", "if committed else ()", ""),
+    "if the open transaction aborts": ("groups.coordinator:elected", 'batch.control == "COMMIT"', "True"),
+    "its earlier life arrives": ("client.session:Session.answered", "response.client_id != self.client_id", "False"),
+    "its auto commit is due now": ("client.commits:Commits._due", "commit(each.processed)", "commit(each.consumed)"),
     "OffsetFetchRequest times out": ("client.consumer:Consumer.unanswered", "self._needs_offsets = True", "pass"),
     "is answered with NOT_COORDINATOR": (
         "client.transactions:ProducerTransactions._later",
