@@ -217,7 +217,7 @@ class Races:
                 yield from injector.restart((behind,))
                 continue
             yield from injector.cut(behind, others, (behind,), both=swarm.sometimes(0.5))
-            yield from injector.pause(2 * MS, ROUND_TRIP) if swarm.sometimes(0.6) else self._wait_for_writes(8)
+            yield from injector.wait(swarm.any((swarm.scaled(2 * MS, ROUND_TRIP), swarm.between(0, 2 * PATIENCE))))
             yield from injector.end((behind,))
 
     def _leave_a_gap(self) -> Lines:

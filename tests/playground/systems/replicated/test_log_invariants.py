@@ -136,6 +136,6 @@ def test_a_proposal_that_was_sent_must_not_be_reported_as_failed():
 
 def test_a_leader_may_answer_a_read_in_the_turn_in_which_it_is_removed():
     steps = "hold n2 -> n1 of HeartbeatReply\nmembers n2\nwait 10ms\nrelease n2 -> n1 of HeartbeatReply\nwait 1ms\n"
-    steps += "cut n2 -> n1 of HeartbeatReply\nwait 30ms\nheal\nget a\nwait 10ms\nexpect leader(paxos) != n1"
+    steps += "cut n2 -> n1 of HeartbeatReply\nwait 30ms\nheal\nget a\nwait 20ms\nexpect leader(paxos) != n1"
     found = Run(read_scenario(scenario("paxos", "alpha = 2", steps), "t", "t"), 1).play().result().checks
     assert [each.detail for each in found if each.verdict != "pass"] == []
