@@ -233,7 +233,8 @@ def without_strange(table: Table, system: str, default: Any) -> Table:
     strange = {key: value for key, value in table.values.items() if key in _UNUSED and key not in asdict(default)}
     if not strange or not type(default).__module__.startswith("playground."):  # A plug-in's record never had them.
         return table
-    given = Table(strange, table.where, table.source, table.path).settings(flat_workload(), _RANGES, flattened(default))
+    released = flat_workload()(**{name: getattr(default, name) for name in _POSITIONS.split()})
+    given = Table(strange, table.where, table.source, table.path).settings(flat_workload(), _RANGES, released)
     _refuse_strange(table, system, default, given)
     own = {key: value for key, value in table.values.items() if key not in strange}
     return Table(own, table.where, table.source, table.path)
