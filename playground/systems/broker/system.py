@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, get_args
 
@@ -33,6 +33,7 @@ from playground.session.plugin.system import (
 from playground.systems.broker import checks, group_variations
 from playground.systems.broker.checks.coordination import ServiceInvariants
 from playground.systems.broker.consumers import consumers
+from playground.systems.broker.drills import DrilledFaults
 from playground.systems.broker.faults import faults_for
 from playground.systems.broker.ledger import BrokerLedger
 from playground.systems.broker.log import BrokerLog, carried
@@ -49,6 +50,7 @@ from playground.systems.broker.welcome import welcome
 from playground.systems.broker.workload import BrokerWorkload, BrokerWorkloads
 
 if TYPE_CHECKING:
+    from playground.session.language.values import Ask
     from playground.session.spec import ServiceSpec
 
 
@@ -144,8 +146,12 @@ class BrokerChecking(Checking):
         return (*checks.checkers(world, service.name, service.settings, clients), invariants)
 
 
+OFTEN_CLEANED = "log_retention_check_interval=200ms replica_high_watermark_checkpoint_interval=200ms"
+"""Checkpoints keep pace with compaction. A restart cannot correct old leader epochs from batches that are gone."""
+EAGER_CLEANING = f"segment_bytes=128 {OFTEN_CLEANED}"
+
+
 class BrokerFaultModel(FaultModel):
-    faults = staticmethod(faults_for)
     variations = (
         ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
         ("broker_session_timeout=450ms",),
@@ -166,14 +172,29 @@ class BrokerFaultModel(FaultModel):
         ("client.max_poll_records=1", "client.fetch_max_bytes=128"),
         ("client.batch_size=64",),
         ("client.delivery_timeout=2s",),
+        (OFTEN_CLEANED,),
+        (
+            f"cleanup_policy=compact {EAGER_CLEANING}",
+            f"cleanup_policy=compact {EAGER_CLEANING}",
+            f"retention_bytes=512 {EAGER_CLEANING}",
+            f"cleanup_policy=compact,delete retention_time=2s {EAGER_CLEANING}",
+        ),
+        ("replica_fetch_timeout=600ms",),
+        ("min_insync_replicas=2",),
         *group_variations.RARE,
     )
     small_variations = (
         ("offsets_topic_num_partitions=1 transaction_topic_num_partitions=1",),
         ("replica_lag_time_max=700ms", "replica_lag_time_max=200ms replica_fetch_wait_max=150ms"),
         ("broker_session_timeout=450ms",),
+        # Without these, two of five turns are idle polls and heartbeats.
+        ("", *["controller_heartbeat_interval=90ms"] * 3),
+        ("", *["client.fetch_max_wait=400ms"] * 3),
         *group_variations.SMALL,
     )
+
+    def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> DrilledFaults:
+        return DrilledFaults(faults_for(service, asked, clients))
 
     def workload_variations(self, service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
         table = f"workload.{service}"
@@ -186,6 +207,7 @@ class BrokerFaultModel(FaultModel):
         yield from group_variations.of_workload(service, workload, clients)
         # Several batches of one producer are under way to one partition, and a transaction spans several.
         yield f"{table}.records=6 {table}.batch=4 {service}.client.batch_size=64"
+        yield from (f"{table}.drills={each}" for each in (40, 70, 90, 100))
 
 
 SYSTEM = System(

@@ -23,6 +23,7 @@ class BrokerWorkload(WorkloadSpec, frozen=True):
 
     MIX = ("produce", "transact")
     RANGES = {"records": Range(0, 1_000), "round_robin": Range(0, 200), "batch": Range(1, 1_000), "aborted": PERCENT}
+    RANGES |= {"drills": PERCENT}
     CLIENT_FIELDS = ("transactors",)
 
     keys: int = 20
@@ -44,6 +45,8 @@ class BrokerWorkload(WorkloadSpec, frozen=True):
     """A transaction also polls its client's topics, and commits those offsets along with its records."""
     round_robin: int = 0
     """Single records go to this many partitions in turn, whatever their keys; with 0, the key chooses the partition."""
+    drills: int = 0
+    """The percentage of the brokers' own random faults that bring a drill: a short sequence of faults and requests."""
 
     def of(self, client: str) -> BrokerWorkload:
         return replace(self, produce=0, transact=1) if client in self.transactors else self

@@ -11,14 +11,22 @@ from itertools import pairwise
 from algorithms.broker.errors import Error
 from algorithms.broker.log.partition_log import PartitionLog
 from algorithms.broker.log.producers import Producers
-from algorithms.broker.messages import FetchRequest, ProduceRequest, ProduceResponse
+from algorithms.broker.messages import (
+    BrokerRegistrationRequest,
+    FetchRequest,
+    FetchResponse,
+    ProduceRequest,
+    ProduceResponse,
+)
 from algorithms.broker.records import RecordBatch, batch_size
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
+from algorithms.lives import Life
 from algorithms.machine import Append, Received
 from algorithms.raft.machine import RaftMachine
 from nodes.observation import Turn
 from playground.checks.invariants import Derived, Held
+from playground.systems.broker.checks import duties, metadata_changes
 
 # ---------------------------------------------------------------- acknowledgements
 
@@ -36,14 +44,39 @@ def _fetches(turn: Turn, state: State, disk: Held, request: FetchRequest) -> str
 
 def _produced(turn: Turn, state: State, disk: Held, response: ProduceResponse) -> str | None:
     """While a response waits for one partition, another may lose its leader and its records."""
-    if len(response.partitions) > 1 and not (
-        type(turn.event) is Received and type(turn.event.message) is ProduceRequest
-    ):
+    request = turn.event.message if type(turn.event) is Received else None
+    if len(response.partitions) > 1 and type(request) is not ProduceRequest:
         return None
+    is_for_all = len(response.partitions) == 1  # Only a request with acks=all is answered in a later turn.
+    if type(request) is ProduceRequest and request.client_id == response.client_id:
+        is_for_all = request.acks == -1 and request.correlation_id == response.correlation_id
     for each in response.partitions:
         replica = state.leading(each.partition) if each.error is Error.NONE else None
         if replica is not None and each.base_offset >= (end := _written_end(disk, replica.log)):
             return f"that it has offset {each.base_offset} of {each.partition}, but its log on disk ends before {end}"
+        if replica is not None and is_for_all and replica.topic_id == each.topic_id:
+            if each.base_offset >= replica.high_watermark:
+                return f"that offset {each.base_offset} of {each.partition} is committed, but it is not"
+            if not state.enough_in_sync(replica):
+                return f"that {each.partition} has committed a record, but too few replicas are in sync"
+    return None
+
+
+def _serves(turn: Turn, state: State, disk: Held, response: FetchResponse) -> str | None:
+    """Only followers get records that are not committed. A broker's client id is its name and its incarnation."""
+    for each in response.partitions:
+        is_early = each.batches and each.batches[-1].next_offset > each.high_watermark
+        if is_early and response.client_id.rpartition(".")[0] not in state.image.brokers:
+            return f"of records in {each.partition} that are not committed"
+    return None
+
+
+def _registers(turn: Turn, state: State, disk: Held, request: BrokerRegistrationRequest) -> str | None:
+    """A mark that outlives the boot would vouch for the logs after the next crash, too."""
+    if disk.cell("life") != Life(request.incarnation):
+        return f"that it is in incarnation {request.incarnation}, but has not saved that number"
+    if disk.cell("clean shutdown") is not None:
+        return "that it runs again, but has not removed the mark of its clean shutdown"
     return None
 
 
@@ -55,7 +88,13 @@ def _written_end(disk: Held, log: PartitionLog) -> int:
     return max(written, log.end_offset) if has_all else written
 
 
-CLAIMS = {FetchRequest: _fetches, ProduceResponse: _produced}
+CLAIMS = {
+    FetchRequest: _fetches,
+    FetchResponse: _serves,
+    ProduceResponse: _produced,
+    BrokerRegistrationRequest: _registers,
+    **metadata_changes.CLAIMS,
+}
 
 # ---------------------------------------------------------------- recovery and derived values
 
@@ -74,13 +113,15 @@ def persistent(state: State) -> Mapping[str, object]:
 
 
 def derived(state: State) -> Iterator[Derived]:
-    """What each replica keeps beside its batches."""
+    """What follows from the metadata, and what each replica keeps beside its batches."""
+    yield from duties.roles(state)
+    yield from duties.snapshot(state.image)
     for partition, replica in state.replicas.items():
         log = replica.log
         yield Derived(f"size of {partition}", log.size, sum(map(batch_size, log.batches)))
         in_segments = sum(each.batches for each in log.segments)
         yield Derived(f"number of batches in the segments of {partition}", in_segments, len(log.batches))
-        yield from _of_producers(replica, may_have_expired=state.now > state.settings.producer_id_expiration)
+        yield from _of_producers(state, replica)
         if _is_regular(log):
             readable = [each for each in log.batches if each.base_offset >= log.start_offset]
             cached = {each.base_offset: log.epochs.epoch_at(each.base_offset) for each in readable}
@@ -88,13 +129,16 @@ def derived(state: State) -> Iterator[Derived]:
             yield Derived(f"leader epochs of {partition}", cached, rebuilt)
 
 
-def _of_producers(replica: Replica, may_have_expired: bool) -> Iterator[Derived]:
+def _of_producers(state: State, replica: Replica) -> Iterator[Derived]:
     """A partition rightly remembers producers whose batches were cleaned away, and forgets idle ones."""
     log, kept = replica.log, replica.producers
     if log.start_offset or sum(len(each.records) for each in log.batches) != log.end_offset:
         if kept.newest_offset >= log.end_offset:
             yield Derived(f"newest batch of a producer in {replica.partition}", kept.newest_offset, None)
         return
+    may_have_expired = state.now > state.settings.producer_id_expiration
+    if not may_have_expired and state.settings.truncation == "leader_epoch":
+        yield from duties.producers(replica)
     spare = Producers()
     spare.rebuild(log.batches, 0)
     rebuilt = _summary(spare, log.end_offset, may_have_expired)

@@ -8,9 +8,16 @@ from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.errors import Error
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import (
+    AllocateProducerIdsRequest,
     AlterPartitionRequest,
+    BrokerHeartbeatRequest,
+    BrokerRegistrationRequest,
+    DeleteRecordsRequest,
+    ElectLeadersRequest,
     FetchRequest,
+    FetchResponse,
     OffsetCommitRequest,
+    ProduceRequest,
     WriteTxnMarkersRequest,
     WriteTxnMarkersResponse,
 )
@@ -20,14 +27,20 @@ from algorithms.broker.replica import Leading, Replica
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append
-from nodes.observation import Turn
+from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.invariants import Derived, ProtocolInvariants, sent
-from playground.systems.broker.checks import general
+from playground.systems.broker.checks import duties, general
+from playground.systems.broker.checks.appends import Appends
+from playground.systems.broker.checks.complete_replicas import CompleteReplicas
+from playground.systems.broker.checks.metadata_changes import Decisions
+
+LOOK = 250_000
+"""The minimum virtual time between two checks of the timers and topic ids (us)."""
 
 
 class BrokerInvariants(ProtocolInvariants[State]):
-    """Of the in-sync replicas, of generations and of markers."""
+    """Of the controller, of the in-sync replicas, of producers, of generations and of markers."""
 
     machine = BrokerMachine
     claims = general.CLAIMS
@@ -36,16 +49,40 @@ class BrokerInvariants(ProtocolInvariants[State]):
     def __init__(self, world: World, service: str) -> None:
         self._proposals: dict[str, list[PartitionAlteration]] = {}
         """By leader: the ISRs that it has requested after a fetch, while it knows of no later partition epoch."""
+        self._complete = CompleteReplicas(lambda name: self.states.get(name), self.broken)
+        self._decisions = Decisions(self.broken, self._complete.changed)
+        self._next_look = 0
+        self._appends = Appends(world, service, self.broken)
         super().__init__(world, service)
+        self.receiving[FetchResponse] = self._complete.answered
+        self.receiving[ProduceRequest] = self._appends.produced
+        self.receiving[DeleteRecordsRequest] = self._complete.asked_to_delete
+        self.receiving[ElectLeadersRequest] = self._decisions.asked_to_elect
+        self.receiving[BrokerRegistrationRequest] = self._decisions.asked_to_register
+        for kind in (AlterPartitionRequest, BrokerHeartbeatRequest, AllocateProducerIdsRequest):
+            self.receiving[kind] = self._decisions.asked_by_a_broker
         self.receiving[FetchRequest] = self._fetched
         self.receiving[OffsetCommitRequest] = self._commits
         self.receiving[WriteTxnMarkersRequest] = self._marks
         self.receiving[WriteTxnMarkersResponse] = self._marked
 
+    def observe(self, seen: Observation) -> None:
+        if type(seen) is Turn and seen.node in self._appends.awaited:
+            self._appends.client_turn(seen.node)
+        ProtocolInvariants.observe(self, seen)
+
     def booted(self, name: str, state: State) -> None:
         self._proposals.pop(name, None)
+        self._decisions.booted(name)
+        self._complete.look(state)
 
     def turn(self, turn: Turn, state: State) -> None:
+        if state.active.epoch:
+            self._decisions.turn(turn, state)
+        if turn.node in self._proposals:
+            self._must_wait_for_proposed(turn, state)
+
+    def _must_wait_for_proposed(self, turn: Turn, state: State) -> None:
         """A copy of a request may be accepted until the partition epoch changes, whatever was answered to another."""
         for asked in self._proposals.pop(turn.node, ()):
             replica = state.leading(asked.partition)
@@ -57,6 +94,18 @@ class BrokerInvariants(ProtocolInvariants[State]):
                 self.broken(turn.node, what, "KIP-497")
             else:
                 self._proposals.setdefault(turn.node, []).append(asked)
+
+    def look(self, world: World) -> None:
+        """Timers are checked between turns, because a turn is observed before its timers are set."""
+        if world.now < self._next_look:
+            return
+        self._next_look = world.now + LOOK
+        for name, state in self.states.items():
+            if name in world.nodes and getattr(world.machine(name, self.service), "state", None) is state:
+                self._complete.look(state)
+                running = {timer for service, timer in world.nodes[name].timers if service == self.service}
+                for timer in duties.unset_timers(state, running):
+                    self.broken(name, f'waits for its timer "{timer}", which is not set', "timers")
 
     def persistent(self, state: State) -> Mapping[str, object]:
         return general.persistent(state)
@@ -72,6 +121,7 @@ class BrokerInvariants(ProtocolInvariants[State]):
             leading = replica.leading
             if leading is None:
                 continue
+            self._complete.led(state, replica, self._decisions.newest)
             if leading.proposed is not None:
                 self._joining(turn.node, replica, leading)
                 for each in sent(turn, AlterPartitionRequest):

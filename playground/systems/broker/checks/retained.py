@@ -21,7 +21,7 @@ from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
 from algorithms.broker.storage import LOG
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Append, Note, Received, Started, Trim
+from algorithms.machine import Append, Note, Received, Started, TimerFired, Trim
 from nodes.observation import Turn
 from playground.checks.findings import Findings
 from playground.io.wording import value_words
@@ -217,6 +217,20 @@ class RetainedLogs:
         journal.first = first
         if dropped and not self._may_trim(state, journal.log, dropped):
             self._missed(turn, journal.log, dropped)
+        replica = state.replicas.get(journal.log[0])
+        if dropped and replica is not None and type(turn.event) is TimerFired and turn.event.name == "retention":
+            self._retained(turn, state, replica, dropped)
+
+    def _retained(self, turn: Turn, state: State, replica: Replica, dropped: list[RecordBatch]) -> None:
+        """Retention deletes only committed records, and only while they are too old or the log is too large."""
+        topic, log = replica.partition.topic, replica.log
+        size, time = (int(state.topic_setting(topic, name)) for name in ("retention_bytes", "retention_time"))
+        times = [each.max_timestamp for each in dropped if each.max_timestamp is not None]
+        is_due = 0 < size <= log.size or (time and min(times, default=state.clock) < state.clock - time)
+        if log.start_offset > replica.high_watermark or not is_due:
+            why = "they are not committed" if is_due else "they are not due"
+            sentence = f"retention deleted the records of {replica.partition} before {log.start_offset}, though {why}"
+            self._findings.add(COMMITTED_STAYS, sentence, (turn.node,))
 
     def _may_trim(self, state: State, log: Log, dropped: list[RecordBatch]) -> bool:
         partition, topic_id = log
@@ -224,7 +238,10 @@ class RetainedLogs:
         if record is None or state.name not in record.replicas or state.image.topic_id(partition.topic) != topic_id:
             return True
         if _is_due(state, partition.topic, dropped):
-            self._starts[log] = max(self._starts.get(log, 0), dropped[-1].next_offset)
+            # Compaction may have left a gap after these batches, in which other replicas still have records.
+            replica = state.replicas.get(partition)
+            kept = replica.log.batches if replica is not None else []
+            self._starts[log] = max(self._starts.get(log, 0), kept[0].base_offset if kept else dropped[-1].next_offset)
             return True
         follows = dropped[-1].next_offset <= self._starts.get(log, 0)
         return follows or state.name not in record.in_sync_replicas
@@ -246,9 +263,13 @@ class RetainedLogs:
             self._findings.add(COMMITTED_STAYS, sentence, (turn.node,), cause(turn, log[0]))
 
     def _compacted(self, node: str, journal: _Journal, before: list[RecordBatch]) -> None:
-        had = _contents([each for each in before if self._is_committed(journal.log, each)])
+        """A record of an open transaction replaces nothing yet, because the transaction may still abort."""
+        committed, undecided = [each for each in before if self._is_committed(journal.log, each)], _undecided(before)
+        decided = [each for each in committed if each.base_offset not in undecided]
         there = dict.fromkeys(offset for each in journal.batches for offset in each.offsets())
-        for key, (offset, value) in had.items():
+        if wrong := _lost_in_compaction(before, journal.batches):
+            self._findings.add(COMMITTED_STAYS, f"the compaction of {journal.log[0]} {wrong}", (node,))
+        for key, (offset, value) in (*_contents(committed).items(), *_contents(decided).items()):
             if offset not in there:
                 where = f"offset {offset} of {journal.log[0]}"
                 sentence = f"{value} at {where} was committed as the last record of {key}, but the log dropped it"
@@ -269,6 +290,36 @@ def _is_due(state: State, topic: str, dropped: list[RecordBatch]) -> bool:
     newest = max((each.max_timestamp for each in dropped if each.max_timestamp is not None), default=None)
     is_old = bool(time) and (newest is None or newest < state.clock - time)
     return "delete" in policy and (bool(size) or is_old)
+
+
+def _undecided(batches: list[RecordBatch]) -> set[int]:
+    """The base offsets of the batches whose transaction has no marker."""
+    since: dict[int, list[int]] = {}
+    for batch in batches:
+        if batch.control:
+            since.pop(batch.producer_id, None)
+        elif batch.is_transactional:
+            since.setdefault(batch.producer_id, []).append(batch.base_offset)
+    return {offset for each in since.values() for offset in each}
+
+
+def _lost_in_compaction(before: list[RecordBatch], after: list[RecordBatch]) -> str:
+    """What else compaction must keep: the tombstones that still matter, and the batches that a restart needs."""
+    kept = {each.base_offset: each for each in after}
+    last = {each.producer_id: each for each in before if each.producer_id >= 0}
+    for previous, batch in zip([before[0], *before], before, strict=False):
+        offset = batch.base_offset
+        if offset in kept:
+            continue
+        if batch.control:
+            return f"dropped the transaction marker at offset {offset}"
+        if last.get(batch.producer_id) is batch:
+            return f"dropped the last batch of producer {batch.producer_id}, at offset {offset}"
+        if previous.partition_leader_epoch != batch.partition_leader_epoch:
+            return f"dropped the first batch of leader epoch {batch.partition_leader_epoch}, at offset {offset}"
+    had = _contents(before)
+    revived = next((key for key in _contents(after) if key not in had), None)
+    return "" if revived is None else f"gave the deleted key {revived} a value again"
 
 
 def _contents(batches: list[RecordBatch]) -> dict[str, tuple[int, Value]]:

@@ -157,7 +157,7 @@ def test_a_leader_that_ignores_sequences_is_caught() -> None:
     with planted(next(each for each in COLLECTION.mutations if each.name == "sequence-not-compared")):
         brokers = Brokers()
         lose_a_response(brokers, batch(b"v", **ONCE)).read()
-        assert list(settled(brokers.run)) == ["duplicate"]
+        assert list(settled(brokers.run)) == ["duplicate", "lemmas"]
 
 
 def test_without_idempotence_a_lost_response_ends_the_connection_and_the_retry_is_a_duplicate() -> None:

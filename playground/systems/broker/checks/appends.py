@@ -1,0 +1,90 @@
+"""The invariants of producing: a leader keeps each producer's batches in order, and no append is denied (KIP-98).
+
+Clients notice a gap in the sequences only if the missing batch comes later, and a denied append only if the producer
+then gives up.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+
+from algorithms.broker.client.accumulator import Batch
+from algorithms.broker.client.machine import BrokerClient
+from algorithms.broker.log.partition_log import PartitionLog
+from algorithms.broker.messages import ProduceRequest
+from algorithms.broker.state import State
+from algorithms.machine import Append
+from nodes.observation import Turn
+from nodes.world import World
+from playground.checks.invariants import source_of
+from playground.systems.broker.checks.metadata_changes import Broken
+from playground.systems.broker.overview import client_of
+
+LOOK_BACK = 100
+"""How many batches are searched for the previous one of a producer."""
+
+
+class Appends:
+    """Checks one service."""
+
+    def __init__(self, world: World, service: str, broken: Broken) -> None:
+        self._world, self._service, self._broken = world, service, broken
+        self.awaited: dict[str, tuple[BrokerClient, dict[int, list[Batch]]]] = {}
+        """By client node: its machine, and for each request that it still waits for, the batches that were appended."""
+
+    def produced(self, turn: Turn, state: State, request: ProduceRequest) -> None:
+        """Check a turn in which a broker has received batches."""
+        written = [each.journal for each in turn.effects if type(each) is Append]
+        replicas = (state.leading(each.partition) for each in request.batches)
+        appended = {each.partition: each.log for each in replicas if each is not None and each.log.journal in written}
+        if state.now <= state.settings.producer_id_expiration and state.settings.truncation == "leader_epoch":
+            for partition, log in appended.items():
+                if wrong := _out_of_order(log):
+                    what = f"appends a batch of producer {log.batches[-1].producer_id} to {partition} {wrong}"
+                    self._broken(turn.node, what, "KIP-98")
+        source, number = source_of(turn), request.correlation_id
+        client = client_of(self._world, source, self._service)
+        if client is None or client.session.client_id != request.client_id:
+            return
+        if (in_flight := client.producer.sender.requests.get(number)) is not None:
+            if source not in self.awaited or self.awaited[source][0] is not client:
+                self.awaited[source] = client, {}
+            requests = self.awaited[source][1]
+            # Of two copies of a request, one may be appended and the other rightly refused.
+            is_copy = number in requests
+            requests[number] = [] if is_copy else [each for each in in_flight.batches if each.partition in appended]
+
+    def client_turn(self, node: str) -> None:
+        """Check a turn of a client in `awaited`. It must know that a batch may be written, if it was."""
+        client, requests = self.awaited[node]
+        for number in [each for each in requests if each not in client.producer.sender.requests]:
+            for batch in requests.pop(number):
+                if not batch.is_done and not batch.perhaps_written:
+                    what = f"believes that its batch for {batch.partition} was not written, but the leader appended it"
+                    self._broken(node, what, "KIP-98")
+        if not requests or client_of(self._world, node, self._service) is not client:
+            del self.awaited[node]
+
+
+def _out_of_order(log: PartitionLog) -> str:
+    """How the last batch fails to follow the previous one of its producer; empty if it follows or that is unknown."""
+    batch = log.batches[-1]
+    if batch.producer_id < 0 or batch.base_sequence < 0:
+        return ""
+    reached, expected = batch.base_offset, 0
+    for each in islice(reversed(log.batches), 1, LOOK_BACK):
+        if each.next_offset != reached:
+            return ""
+        reached = each.base_offset
+        if each.producer_id != batch.producer_id:
+            continue
+        if each.producer_epoch > batch.producer_epoch:
+            return f"in epoch {batch.producer_epoch}, after one of epoch {each.producer_epoch}"
+        if each.producer_epoch < batch.producer_epoch:
+            reached = log.start_offset
+            break
+        if not each.control and each.base_sequence >= 0:
+            reached, expected = 0, each.last_sequence + 1
+            break
+    is_wrong = not reached and not (log.start_offset and not expected) and batch.base_sequence != expected
+    return f"with sequence {batch.base_sequence}, though {expected} comes next" if is_wrong else ""

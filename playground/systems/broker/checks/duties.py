@@ -1,0 +1,105 @@
+"""What follows from a broker's metadata and logs: its roles, its timers, and what it knows of producers.
+
+These are derived values for audits. They are computed here without the broker's own code, which would repeat its bugs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterator
+from copy import copy
+
+from algorithms.broker.image import Image
+from algorithms.broker.log.producers import REMEMBERED
+from algorithms.broker.records import RecordBatch
+from algorithms.broker.replica import Replica
+from algorithms.broker.state import State
+from playground.checks.invariants import Derived
+
+
+def roles(state: State) -> Iterator[Derived]:
+    """A registered broker holds, leads and follows the partitions that its metadata say."""
+    image = state.image
+    if not state.is_registered:
+        return
+    own = {partition: each for partition, each in image.partitions.items() if state.name in each.replicas}
+    held = {str(partition): each.topic_id for partition, each in state.replicas.items()}
+    yield Derived("topic ids of its replicas", held, {str(each): image.topic_id(each.topic) for each in own})
+    for partition, record in own.items():
+        replica = state.replicas.get(partition)
+        if replica is None or replica.leader_epoch > record.leader_epoch:
+            continue
+        leads, leading = record.leader == state.name, replica.leading
+        yield Derived(f"leader epoch of {partition}", replica.leader_epoch, record.leader_epoch)
+        in_sync = leading.in_sync_replicas if leading is not None else None
+        yield Derived(f"in-sync replicas of {partition}", in_sync, record.in_sync_replicas if leads else None)
+        if not state.is_shut_down:
+            sources = [leader for leader, each in state.fetchers.items() if partition in each.partitions]
+            yield Derived(f"sources of {partition}", sources, [record.leader] if record.leader and not leads else [])
+
+
+def snapshot(image: Image) -> Iterator[Derived]:
+    """A snapshot of the metadata holds all of them."""
+    spare = Image()
+    spare.restore(image.contents())
+    for name in ("offset", "brokers", "topics", "partitions", "next_producer_id", "next_topic_id"):
+        yield Derived(f"{name.replace('_', ' ')} in a snapshot", getattr(spare, name), getattr(image, name))
+
+
+def unset_timers(state: State, running: Container[str]) -> list[str]:
+    """The timers that a periodic task or a waiting request needs, and that are not `running`."""
+    needed = ["controller"] if state.active.epoch else []
+    if not state.is_shut_down:
+        needed += ["checkpoint", "isr", "retention", *["heartbeat"] * (state.broker_epoch >= 0)]
+        needed += (f"controller {number}" for number in state.asked)
+        needed += (f"fetcher {leader}" for leader, each in state.fetchers.items() if each.partitions)
+        needed += (f"fetch {client} {number}" for client, number in state.parked)
+        waiting = (each for replica in state.replicas.values() if replica.leading for each in replica.leading.delayed)
+        needed += ["expire"] * any(each.deadline >= 0 for each in waiting)
+    return [each for each in needed if each not in running]
+
+
+def producers(replica: Replica) -> Iterator[Derived]:
+    """For a log that has all of its batches, and whose producers have not expired."""
+    kept, end = replica.producers, replica.log.end_offset
+    epochs: dict[int, int] = {}
+    latest: dict[int, list[RecordBatch]] = {}
+    opened: dict[int, int] = {}
+    aborted: list[tuple[int, int]] = []
+    stable = replica.high_watermark
+    for batch in replica.log.batches:
+        producer = batch.producer_id
+        if producer < 0:
+            continue
+        if batch.producer_epoch > epochs.get(producer, -1):
+            epochs[producer], latest[producer] = batch.producer_epoch, []
+        if not batch.control:
+            latest.setdefault(producer, []).append(batch)
+            if batch.is_transactional:
+                opened.setdefault(producer, batch.base_offset)
+        elif (first := opened.pop(producer, None)) is not None:
+            aborted += [(first, producer)] * (batch.control == "ABORT")
+            if batch.base_offset >= replica.high_watermark and _has_written(replica, batch):
+                stable = min(stable, first)
+    where = replica.partition
+    yield Derived(f"producer epochs in {where}", {each: kept.epoch_of(each) for each in epochs}, epochs)
+    starts = {each.producer_id: each.start_offset for each in kept.open_transactions()}
+    yield Derived(f"open transactions in {where}", starts, opened)
+    listed = [(each.first_offset, each.producer_id) for each in kept.aborted_between(0, end)]
+    yield Derived(f"aborted transactions in {where}", listed, sorted(aborted))
+    recent = [each for batches in latest.values() for each in batches[-REMEMBERED:] if each.base_sequence >= 0]
+    known = [each.base_offset for each in recent if type(kept.verdict(each)) is int]
+    yield Derived(f"batches that it knows as duplicates in {where}", known, [each.base_offset for each in recent])
+    if (told := _last_stable_offset(replica)) > (stable := min([stable, *opened.values()])):
+        yield Derived(f"last stable offset of {where}", told, stable)
+
+
+def _has_written(replica: Replica, batch: RecordBatch) -> bool:
+    """A replica may know that an older batch is committed, although its own high watermark is lower by now."""
+    return replica.leading is not None and batch.partition_leader_epoch == replica.leader_epoch
+
+
+def _last_stable_offset(replica: Replica) -> int:
+    """It is read from a copy, because reading it drops decided transactions."""
+    spare = copy(replica)
+    spare.producers = copy(replica.producers)
+    return spare.last_stable_offset
