@@ -169,7 +169,7 @@ class KeeperChecker:
     def _heard(self, client: str, session_id: int, payload: Record) -> None:
         if isinstance(payload, ConnectResponse):
             self.servers.origins.connected(client)
-        elif isinstance(payload, Reply | Pong) and payload.zxid > self._answered_at.get(client, ZERO):
+        elif (type(payload) is Reply or type(payload) is Pong) and payload.zxid > self._answered_at.get(client, ZERO):
             self._answered_at[client] = payload.zxid
         match payload:
             case Reply():

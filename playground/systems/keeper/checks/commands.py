@@ -22,6 +22,7 @@ from playground.io.wording import value_words
 from playground.systems.keeper.checks.names import FAILURES, FIFO, ONCE, SYNCS
 from playground.systems.keeper.checks.sequence import Sequence
 
+AtMostOnce = Operation | EnqueueRecipe | DequeueRecipe
 Broken = Callable[[str, str, str], None]
 """Reports a broken protocol invariant, as `ProtocolInvariants.broken` does."""
 
@@ -77,9 +78,11 @@ class CommandRules:
 
     def sent(self, client: Client, session_id: int, xid: int) -> None:
         """Take a request. The client is only asked which command it belongs to."""
-        pending = next((each for each in reversed(client.requests.sent) if each.xid == xid), None)
+        sent = client.requests.sent
+        place = xid - sent[0].xid if sent else -1  # The requests under way have consecutive numbers.
+        pending = sent[place] if 0 <= place < len(sent) else None
         asker = pending.asker if pending is not None and not pending.over else None
-        if pending is None or not isinstance(asker, Operation | EnqueueRecipe | DequeueRecipe):
+        if pending is None or not isinstance(asker, AtMostOnce):
             return
         name, operation, command = client.name, pending.operation, self.begun(client.name, asker.request_id)
         if type(asker) is Operation:

@@ -187,7 +187,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
             return
         if type(carried) is Ack or type(carried) is AckNewLeader:
             self._believes(turn, leading, carried.zxid if type(carried) is Ack else ZERO)
-        elif type(carried) is Forwarded and isinstance(carried.message, Touched | Revalidate):
+        elif type(carried) is Forwarded and isinstance(carried.message, (Touched, Revalidate)):
             wrongs = self._lives[turn.node].leases.told(source_of(turn), segment, carried.message)
             self._report(turn.node, wrongs, SESSIONS)
 

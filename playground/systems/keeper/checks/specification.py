@@ -71,7 +71,7 @@ class Draft:
 
     def errors(self, part: Part) -> list[Error]:
         """Every reason to refuse a well-formed operation. A server may give any of them."""
-        above = self.get(_parent(part.path))
+        above = None if type(part) is SetData or type(part) is Check else self.get(_parent(part.path))
         if isinstance(part, Create):
             if above is None:
                 return [Error.NONODE]

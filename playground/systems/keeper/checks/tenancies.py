@@ -31,6 +31,9 @@ from playground.systems.keeper.overview import client_of
 
 HOLDING = {"held": LOCKS, "leading": ELECTIONS, "inside": BARRIERS, "member": GROUPS}
 """The states of a recipe that has got what it asked for, each with its check."""
+Entering = Lock | Elect | EnterBarrier | Join
+Checked = Entering | Members
+OnChildren = Create | Delete | Multi
 ENTERING: dict[type, str] = {Lock: "lock", Elect: "election", EnterBarrier: "barrier", Join: "group"}
 
 
@@ -52,9 +55,9 @@ class TenancyRules:
 
     def begun(self, name: str, request_id: int, command: Record) -> None:
         """Take a command of a client."""
-        if isinstance(command, Lock | Elect | EnterBarrier | Join):
+        if isinstance(command, Entering):
             self._directories[command.path] = ENTERING[type(command)]
-        elif isinstance(command, Create | Delete | Multi):
+        elif isinstance(command, OnChildren):
             parts = command.operations if isinstance(command, Multi) else (command,)
             self._by_hand.update({each.path.rpartition("/")[0] or "/": None for each in parts})
         elif isinstance(command, SetAcl):
@@ -64,7 +67,7 @@ class TenancyRules:
 
     def ended(self, name: str, request_id: int, command: Record, outcome: Record) -> None:
         """Take the outcome of a client's command."""
-        if type(outcome) is not Ok or not isinstance(command, Lock | Elect | EnterBarrier | Join | Members):
+        if type(outcome) is not Ok or not isinstance(command, Checked):
             return
         client = self._client(name)
         if client is None:

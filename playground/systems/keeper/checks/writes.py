@@ -85,7 +85,8 @@ class WriteRules:
                 place, one, other = difference(_fields(found), _fields(wanted))
                 return f"leaves {f'the {place} of ' if place else ''}{path} as {one} instead of {other}"
         changes = self._sequence.all_changes
-        first, last = bisect_left(changes.zxids, zxid), bisect_right(changes.zxids, zxid)
+        first = bisect_left(changes.zxids, zxid)
+        last = bisect_right(changes.zxids, zxid, first)
         events = list(zip(changes.events[first:last], changes.paths[first:last], strict=True))
         if events == draft.events:
             return ""
