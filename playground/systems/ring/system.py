@@ -154,7 +154,7 @@ class RingFaultModel(FaultModel):
         # Most writes leave a hint, and it stays for long. Without stand-ins, the impatience makes no read stale.
         ("sloppy_quorum=false replica_timeout=1ms hint_interval=2s",),
     )
-    small_variations = (("", "virtual_nodes=2", "virtual_nodes=4"), ("", "transfer_chunk=1"))
+    small_variations = (("", "virtual_nodes=2", "virtual_nodes=4"),)
 
     def workload_variations(self, service: str, workload: RingWorkload, clients: tuple[str, ...]) -> Iterator[str]:
         table = f"workload.{service}"
