@@ -196,8 +196,13 @@ class KeeperFaultModel(FaultModel):
             yield f"{table}.lockers={write_list((*workload.lockers, others[-1]))}"
         yield f"{table}.ephemeral=100 {table}.create={4 * workload.create}"
         yield f"{table}.watched=100"
-        # The steps of a client's recipes must not overlap.
-        yield f"{table}.kind=closed {table}.concurrency=1 {table}.elect=3 {table}.queue=3 {table}.join=2"
+        usual = sum(getattr(workload, each) for each in workload.MIX)
+        # The first client makes the requests of the steps and the extra ones, which may set watches.
+        yield f"{table}.unusual={2 * usual} {table}.logins={write_list(others[1:2] if len(others) > 3 else ())}"
+        if not (workload.lock or workload.elect or workload.queue or workload.join):  # Their steps must not overlap.
+            two_loops = f"{table}.kind=closed {table}.concurrency=2"
+            for think, factor in ("250ms", 2), ("120ms", 8):
+                yield f"{two_loops} {table}.think={think} {table}.recipes={factor * usual}"
 
     def has_recovered(self, world: World, service: str) -> bool:
         """Every server that is up serves clients, and all have the same leader."""

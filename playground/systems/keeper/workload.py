@@ -16,6 +16,7 @@ from algorithms.machine import Ok, Record
 from playground.io.ranges import PERCENT
 from playground.session.plugin.system import Workloads
 from playground.session.workload import Operations, WorkloadSpec
+from playground.systems.keeper.varied_requests import Choices, RecipeRequests, unusual
 
 LOCK = "/lock"
 """The path of the lock that a workload takes."""
@@ -27,9 +28,12 @@ RESOURCE = "ledger"
 class KeeperWorkload(WorkloadSpec, frozen=True):
     """What clients do with znodes and recipes."""
 
-    MIX = ("get", "delete", "create", "set", "children", "exists", "sync", "multi", "lock", "elect", "queue", "join")
+    MIX = (
+        "get", "delete", "create", "set", "children", "exists", "sync", "multi", "lock", "elect", "queue", "join",
+        "recipes", "unusual",
+    )  # fmt: skip
     RANGES = dict.fromkeys(("ephemeral", "watched"), PERCENT)
-    CLIENT_FIELDS = ("lockers",)
+    CLIENT_FIELDS = ("lockers", "logins")
 
     get: int = 4
     delete: int = 1
@@ -45,6 +49,10 @@ class KeeperWorkload(WorkloadSpec, frozen=True):
     queue: int = 0
     join: int = 0
     """The shares of further recipes. Each alternates: elect and resign, enqueue and dequeue, join and leave."""
+    recipes: int = 0
+    """The share of steps through all recipes in all their modes. While one waits, the next step interrupts it."""
+    unusual: int = 0
+    """The share of operations with ACLs, containers, times to live, persistent watches and changes of servers."""
     ephemeral: int = 0
     """The percentage of created znodes that are ephemeral."""
     watched: int = 0
@@ -53,10 +61,16 @@ class KeeperWorkload(WorkloadSpec, frozen=True):
     """Clients check whether a znode exists before they send a request for it, so that few requests are refused."""
     lockers: tuple[str, ...] = ()
     """Clients that only acquire the lock, one request at a time, whatever the mix of the others."""
+    logins: tuple[str, ...] = ()
+    """Clients that make only `unusual` operations, and log in with a password instead of setting watches."""
 
     def of(self, client: str) -> KeeperWorkload:
-        only_locks: dict[str, Any] = dict.fromkeys(self.MIX, 0) | {"lock": 1}
-        return replace(self, kind="closed", concurrency=1, **only_locks) if client in self.lockers else self
+        nothing: dict[str, Any] = dict.fromkeys(self.MIX, 0)
+        if client in self.lockers:
+            return replace(self, kind="closed", concurrency=1, **nothing | {"lock": 1})
+        if client in self.logins:
+            return replace(self, **nothing | {"unusual": 1})
+        return replace(self, logins=()) if self.logins else self
 
 
 class KeeperOperations(Operations):
@@ -64,14 +78,19 @@ class KeeperOperations(Operations):
 
     def __init__(self, workload: KeeperWorkload) -> None:
         self._ephemeral, self._watched = workload.ephemeral, workload.watched
-        self._careful = workload.careful
+        self._careful, self._logs_in = workload.careful, bool(getattr(workload, "logins", ()))
         self._creates = self._reads = self._locks = self._sets = 0
         self._second_half: Record | None = None
         """What ends the election, or undoes the enqueue or the join, that came last."""
         self._exists: dict[str, bool] = {}
         """By path: whether the znode exists, as far as this client knows."""
+        self._recipes = RecipeRequests()
 
     def operation(self, f: str, key: str, value: str) -> Record:
+        if f == "recipes":
+            return self._recipes.next(Choices(key, value), value)
+        if f == "unusual":
+            return unusual(Choices(key, value), value, self._logs_in)
         if f in ("lock", "elect", "queue", "join"):
             return self._recipe(f, value)
         path = f"/{key}"
@@ -89,6 +108,7 @@ class KeeperOperations(Operations):
 
     def learn(self, command: Record, result: Record) -> None:
         """Remember whether the znode exists. After a failure that is unknown, because another client has changed it."""
+        self._recipes.learn(command, result)
         match command, result:
             case commands.Enqueue(), _ if not isinstance(result, Ok) and self._second_half == commands.Dequeue(QUEUE):
                 self._second_half = None  # It might wait for an item that never comes.
@@ -127,7 +147,7 @@ class KeeperOperations(Operations):
 
     def last(self) -> Record | None:
         """End the recipe that is under way, because others may wait for that."""
-        return commands.Unlock(LOCK) if self._locks % 3 else self._second_half
+        return commands.Unlock(LOCK) if self._locks % 3 else self._second_half or self._recipes.last()
 
     def _recipe(self, f: str, value: str) -> Record:
         """One recipe ends before the next begins: a leader and a lock's holder could otherwise wait for each other."""
