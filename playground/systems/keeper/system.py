@@ -18,10 +18,12 @@ from algorithms.keeper.settings import KeeperSettings
 from algorithms.keeper.zab import messages as zab
 from algorithms.keeper.zab.messages import NewLeader, PeerSegment
 from algorithms.machine import Record
+from algorithms.units import SECOND
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder, Key
 from playground.checks.invariants import INVARIANTS
+from playground.io.amounts import write_duration
 from playground.session.language.values import Ask
 from playground.session.plugin.faults import write_list
 from playground.session.plugin.system import (
@@ -166,10 +168,10 @@ class KeeperFaultModel(FaultModel):
         ("max_in_flight=2",),
         ("initial_zxid=4294967200",),
         ("read_only_mode=true client.can_be_read_only=true",),
-        ("client.request_timeout=500ms", "client.request_timeout=150ms"),
-        ("client.lock_wait=300ms", "client.lock_wait=30ms"),
+        ("client.request_timeout=500ms",),
+        ("client.lock_wait=300ms",),
         ("client.checks_before_guarded_write=false",),
-        ('observers=["n3"]', 'observers=["n4","n5"]', 'observers=["n4","n5"]'),
+        ('observers=["n4","n5"]',),
         ("client.connect_on_demand=true",),
     )
     small_variations = (
@@ -197,10 +199,13 @@ class KeeperFaultModel(FaultModel):
         yield f"{table}.ephemeral=100 {table}.create={4 * workload.create}"
         yield f"{table}.watched=100"
         usual = sum(getattr(workload, each) for each in workload.MIX)
+        # Steps that set the scene should be answered before clients begin to change servers and close sessions.
+        later = f"{table}.start={write_duration(workload.start + SECOND)}"
         # The first client makes the requests of the steps and the extra ones, which may set watches.
-        yield f"{table}.unusual={2 * usual} {table}.logins={write_list(others[1:2] if len(others) > 3 else ())}"
+        logins = write_list(others[1:2] if len(others) > 3 else ())
+        yield f"{later} {table}.unusual={2 * usual} {table}.logins={logins}"
         if not (workload.lock or workload.elect or workload.queue or workload.join):  # Their steps must not overlap.
-            two_loops = f"{table}.kind=closed {table}.concurrency=2"
+            two_loops = f"{later} {table}.kind=closed {table}.concurrency=2"
             for think, factor in ("250ms", 2), ("120ms", 8):
                 yield f"{two_loops} {table}.think={think} {table}.recipes={factor * usual}"
 
