@@ -18,7 +18,7 @@ from algorithms.units import MS, SECOND
 from nodes.dice import Dice
 from playground.io.errors import BadInput
 from playground.runs.chaos.fault_kinds import FaultKind
-from playground.runs.chaos.schedule import PROGRAMS, UNIFORM, Chaos
+from playground.runs.chaos.schedule import PROGRAMS, UNIFORM, Chaos, kinds_for
 from playground.runs.chaos.timescales import stated_timeouts
 from playground.runs.chaos.variations import cluster_variations, further_variations
 from playground.session.language import write_duration
@@ -73,7 +73,8 @@ CHOICES = (
 SEVERE = ("kill", "power-loss", "pause", "halves", "isolate", "mute", "deafen", "swizzle", "failing-disk", "full-disk")
 """The kinds that put their victims out. They count against the budget."""
 EXTRA_REQUEST = "errand"
-"""The kind of `FaultModel.extra_requests`. It takes part where the system's own kinds do."""
+"""The kind of `FaultModel.extra_requests`. It takes part where the system's own kinds do. In `SEQUENCES` it also
+does for a system without such kinds, unless the scenario excludes any kind."""
 LATE = ("hold", "hold-kind", "slow-kind", "echo", "lose-kind")
 """The kinds that make servers disagree about how far things have come."""
 
@@ -154,12 +155,9 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
     def pick(choice: str, among: Sequence[T], fixed: T) -> T:
         return fixed if choice in chaos.fixed else among[_dice(chaos, seed, choice).below(len(among))]
 
-    kinds = _kinds(
-        chaos,
-        _dice(chaos, seed, "kinds"),
-        any(system_of(each.kind).fault_model.extra_requests for each in spec.services),
-    )
-    has_sequences = chaos.profile in SEQUENCES
+    has_sequences, models = chaos.profile in SEQUENCES, [system_of(each.kind).fault_model for each in spec.services]
+    has_requests = any(each.extra_requests or (has_sequences and each.rare_requests) for each in models)
+    kinds = _kinds(chaos, _dice(chaos, seed, "kinds"), has_requests, {*chaos.kinds} >= {*kinds_for(spec)})
     is_light = has_sequences and pick("workload", (True, chaos.profile == ROUNDS), False)
     variations = [*cluster_variations(spec, steps, _sizes(chaos.profile, kinds), is_light)]
     variations += further_variations(spec, is_light) if has_sequences else ()
@@ -245,12 +243,12 @@ def _applied(spec: Spec, drawn: list[list[str]]) -> tuple[Spec, tuple[str, ...]]
     return spec, settings
 
 
-def _kinds(chaos: Chaos, dice: Dice, has_extra_requests: bool) -> tuple[str, ...]:
+def _kinds(chaos: Chaos, dice: Dice, has_extra_requests: bool, permits_all: bool) -> tuple[str, ...]:
     own = [each for each in chaos.kinds if each not in tuple(FaultKind)]
     allowed = [OF_THE_LEADER.get(each, str(each)) for each in chaos.kinds if each not in own]
     if "kinds" in chaos.fixed:
         return tuple(dict.fromkeys((*allowed, *own)))
-    own += [EXTRA_REQUEST] if own and has_extra_requests else []
+    own += [EXTRA_REQUEST] * (has_extra_requests and bool(own or (permits_all and chaos.profile in SEQUENCES)))
     allowed += [kind for kind, relative in RELATIVES.items() if relative in allowed]
     if chaos.profile in SEQUENCES and "reorder" not in allowed:
         allowed = [each for each in allowed if each != "echo"]

@@ -104,15 +104,15 @@ class Races:
     def _keep_one_copy(self) -> Lines:
         """A bare majority acknowledges a write. Only one of those servers is part of the next majority."""
         injector, swarm, (one, middle, stale) = self._injector, self._swarm, self._sides()
-        keeper, loses_power = swarm.any((one[0], middle[0])), swarm.sometimes(0.65)
+        survivor, loses_power = swarm.any((one[0], middle[0])), swarm.sometimes(0.65)
         yield from injector.partition((*one, *middle), stale)
         if loses_power:
-            yield from injector.begin("disk slow", (keeper,), swarm.scaled(60 * MS, 240 * MS))
+            yield from injector.begin("disk slow", (survivor,), swarm.scaled(60 * MS, 240 * MS))
         yield from self._wait_for_writes(1 if loses_power else 3)
-        yield from injector.crash(each for each in (*one, *middle) if each != keeper)
+        yield from injector.crash(each for each in (*one, *middle) if each != survivor)
         if loses_power:
-            yield from injector.end((keeper,))
-            yield from injector.restart((keeper,))
+            yield from injector.end((survivor,))
+            yield from injector.restart((survivor,))
         else:  # Late copies of messages can take the write away, too.
             yield from injector.wait(2 * ROUND_TRIP)
         yield from injector.end((NETWORK,))
