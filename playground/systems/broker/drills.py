@@ -71,7 +71,7 @@ class Drill:
     def outlive_a_restart(self) -> None:
         """Messages from or to a broker's last life arrive after it has registered again."""
         draws, record = self._draws, self._record
-        broker = (draws.any([each for each in record.replicas if each != record.leader] or record.replicas),)
+        broker = (self._any_follower(),)
         message = draws.any(("FetchRequest",) * 3 + ("FetchResponse", "BrokerHeartbeatRequest"))
         sources, targets = (draws.servers, broker) if message == "FetchResponse" else (broker, draws.servers)
         self._links("hold", sources, targets, message)
@@ -80,6 +80,23 @@ class Drill:
         self._do(OnNodes("restart", (Named(broker[0]),)))
         self._wait(200, 600)
         self._links("release", sources, targets, message)
+
+    def elect_a_joiner(self) -> None:
+        """A follower stops fetching while its return to the ISR is under way, and is elected as soon as it is in."""
+        draws, record = self._draws, self._record
+        joiner = self._any_follower()
+        self._links("hold", (record.leader,), draws.servers, "AlterPartitionRequest")
+        self._do(OnNodes("restart", (Named(joiner),)))
+        self._produce(record.partition, 1, self._clients[0])
+        self._wait(600, 900)
+        self._links("hold", draws.servers, (joiner,), "FetchResponse")
+        self._produce(record.partition, 2, self._clients[0])
+        self._wait(40, 80)
+        self._links("release", (record.leader,), draws.servers, "AlterPartitionRequest")
+        self._wait(30, 60)
+        self._elect(record.partition, joiner, record.replicas)
+        self._wait(50, 100)
+        self._links("release", draws.servers, (joiner,), "FetchResponse")
 
     def lose_a_batch(self) -> None:
         """A producer's batch is lost, and its next ones arrive. Often it is the producer's first in the partition."""
@@ -134,6 +151,12 @@ class Drill:
 
     # ------------------------------------------------------------ parts
 
+    def _any_follower(self) -> str:
+        """The controller is spared if possible, because a drill cannot wait for the next one."""
+        record, controllers = self._record, overview.controllers(self._world, self._service)
+        followers = [each for each in record.replicas if each != record.leader]
+        return self._draws.any([each for each in followers if each not in controllers] or followers or record.replicas)
+
     def _leave(self, partition: TopicPartition, config: TopicConfig) -> str:
         """Fill a topic that is on every broker, and kill one of its followers. Returns that one."""
         servers, known = self._draws.servers, overview.record_of(self._world, self._service, partition)
@@ -184,7 +207,7 @@ class Drill:
 
 DRILLS = (
     *[Drill.move_leadership] * 4,
-    *[Drill.outlive_a_restart, Drill.lose_a_batch, Drill.create_again] * 2,
+    *[Drill.outlive_a_restart, Drill.elect_a_joiner, Drill.lose_a_batch, Drill.create_again] * 2,
     Drill.change_a_move,
     Drill.delete_records,
     Drill.delete_a_key,
