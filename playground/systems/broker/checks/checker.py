@@ -16,7 +16,7 @@ from playground.checks.search import never
 from playground.checks.verdict import CheckResult, with_promises
 from playground.systems.broker.checks import groups, isr_joins, processing, record_names, replication, stalled_readers
 from playground.systems.broker.checks.client_history import Collector
-from playground.systems.broker.checks.final_read import LastReader
+from playground.systems.broker.checks.final_read import LastReader, with_cleaned
 from playground.systems.broker.checks.groups import GroupRules
 from playground.systems.broker.checks.isr_joins import Joiners
 from playground.systems.broker.checks.real_consumers import RealConsumers
@@ -85,7 +85,7 @@ class BrokerChecker:
         history = self.collector.history
         reader = LastReader(world, self._service, self._clients, self.collector, self.replication)
         logs, known = reader.logs(history), reader.known(self.real.reached)
-        found = record_names.find(history, logs, known, self.collector.retried)
+        found = record_names.find(with_cleaned(history, logs, known), logs, known, self.collector.retried)
         processed = self.collector.processing.result(logs, known, self._settings, self.replication.why_lost)
         size = f"; {len(history):,} sends and polls"
         of_history = [found.result(name, PROMISES[name]) for name in log_anomalies.NAMES]

@@ -121,6 +121,22 @@ class LastReader:
         return found
 
 
+def with_cleaned(history: list[Operation], logs: dict[str, list[tuple[int, str]]], known: LogFacts) -> list[Operation]:
+    """A transaction with an unknown outcome names only the topics of its records. One of these records that is in no
+    log may have been cleaned away, so it is placed in a partition of its topic that has been cleaned, if there is one.
+    """
+    cleaned = {name.rpartition("-")[0]: name for name in logs if known.starts.get(name) or name in known.compacted}
+    if not cleaned:
+        return history
+    stored = {value for log in logs.values() for _, value in log}
+    return [
+        each._replace(partition=cleaned.get(each.partition, each.partition))
+        if isinstance(each, Send) and each.transaction and each.outcome == "info" and each.value not in stored
+        else each
+        for each in history
+    ]
+
+
 def _values(replica: Replica, transaction: OpenTransaction) -> list[object]:
     batches = replica.log.batches[replica.log.place_of(transaction.start_offset) :]
     return [record.value for each in batches if each.producer_id == transaction.producer_id for record in each.records]
