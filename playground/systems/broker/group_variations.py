@@ -19,11 +19,13 @@ PROCESSORS = "polling-transactors"
 
 
 def of_workload(service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
-    """Consumers that take time for each record, and transactions that consume the workload's topic."""
+    """Consumers that take time for each record, and transactions that stay open or consume the topic."""
     table, rate = f"workload.{service}", workload.rate * len(workload.clients or clients)
     # One consumer must keep up even when other variations double the rate and send six records at once.
     if workload.kind == "open" and rate <= 30 and max(workload.batch, workload.records) <= 6:
         yield f"{service}.client.process_time=2ms"
+    if workload.transactors:
+        yield from (f"{table}.stepwise={each}" for each in (50, 80))
     if not workload.transactors or workload.poll or not workload.until:
         return  # Only the end of the workload lets such consumers read what is left.
     others = [each for each in workload.clients or clients if each not in workload.transactors]

@@ -10,8 +10,16 @@ from typing import Literal
 
 from msgspec.structs import replace
 
-from algorithms.broker.commands import PollAlone, ProduceRecord, ProduceRecords, Transact
-from algorithms.machine import Record
+from algorithms.broker.commands import (
+    AbortTransaction,
+    BeginTransaction,
+    CommitTransaction,
+    PollAlone,
+    ProduceRecord,
+    ProduceRecords,
+    Transact,
+)
+from algorithms.machine import Ok, Record
 from playground.io.ranges import PERCENT, Range
 from playground.io.tables import Table
 from playground.session.plugin.system import Workloads
@@ -22,8 +30,10 @@ class BrokerWorkload(WorkloadSpec, frozen=True):
     """What producers do."""
 
     MIX = ("produce", "transact")
-    RANGES = {"records": Range(0, 1_000), "round_robin": Range(0, 200), "batch": Range(1, 1_000), "aborted": PERCENT}
-    RANGES |= {"drills": PERCENT}
+    RANGES = {
+        "records": Range(0, 1_000), "round_robin": Range(0, 200), "batch": Range(1, 1_000), "aborted": PERCENT,
+        "drills": PERCENT, "stepwise": PERCENT,
+    }  # fmt: skip
     CLIENT_FIELDS = ("transactors",)
 
     keys: int = 20
@@ -47,6 +57,8 @@ class BrokerWorkload(WorkloadSpec, frozen=True):
     """Single records go to this many partitions in turn, whatever their keys; with 0, the key chooses the partition."""
     drills: int = 0
     """The percentage of the brokers' own random faults that bring a drill: a short sequence of faults and requests."""
+    stepwise: int = 0
+    """The percentage of transactions that stay open for several operations: begin, one for each record, and the end."""
 
     def of(self, client: str) -> BrokerWorkload:
         return replace(self, produce=0, transact=1) if client in self.transactors else self
@@ -60,6 +72,11 @@ class BrokerOperations(Operations):
         self._aborted, self._poll, self._acks = workload.aborted, workload.poll, workload.acks
         self._round_robin = workload.round_robin
         self._transactions = self._singles = 0
+        self._stepwise = getattr(workload, "stepwise", 0)  # A flat workload lacks it.
+        self._left: int | None = None
+        """The records that the open stepwise transaction still has to produce; None if there is none."""
+        self._waits = False
+        """Whether the beginning or the end of a stepwise transaction is under way."""
 
     def operation(self, f: str, key: str, value: str) -> Record:
         match f:
@@ -67,23 +84,46 @@ class BrokerOperations(Operations):
                 return ProduceRecords(self._several(key, value, self._batch))
             case "produce":
                 return ProduceRecord(self._topic, key, value, self._next_partition(), self._acks)
+            case "transact" if self._left is not None or self._waits:
+                return self._next_step(key, value)
             case "transact":
                 return self._transaction(key, value)
             case _:
                 raise AssertionError(f"brokers have no operation {f}")
 
+    def learn(self, command: Record, result: Record) -> None:
+        if isinstance(command, BeginTransaction | CommitTransaction | AbortTransaction):
+            is_open = isinstance(command, BeginTransaction) and isinstance(result, Ok)
+            self._waits, self._left = False, self._records if is_open else None
+
     def last(self) -> Record | None:
-        """A last poll if transactions poll: when they end, unread records may be left."""
+        """The end of an open stepwise transaction, during which the consumer has polled by itself already. Otherwise
+        a last poll if transactions poll: when they end, unread records may be left."""
+        if self._left is not None and not self._waits:
+            return CommitTransaction()
         return PollAlone() if self._poll else None
 
     def _next_partition(self) -> int | None:
         self._singles += 1
         return (self._singles - 1) % self._round_robin if self._round_robin else None
 
-    def _transaction(self, key: str, value: str) -> Transact:
+    def _transaction(self, key: str, value: str) -> Record:
         self._transactions += 1
-        abort = self._transactions * self._aborted // 100 > (self._transactions - 1) * self._aborted // 100
+        if _is_among(self._transactions, self._stepwise):
+            self._waits = True
+            return BeginTransaction()
+        abort = _is_among(self._transactions, self._aborted)
         return Transact(self._several(key, value, self._records), self._poll, abort)
+
+    def _next_step(self, key: str, value: str) -> Record:
+        """An open loop does not wait for the beginning or the end, and the client refuses its records meanwhile."""
+        if self._left == 0 and not self._waits:
+            self._waits = True
+            stepwise = self._transactions * self._stepwise // 100
+            return AbortTransaction() if _is_among(stepwise, self._aborted) else CommitTransaction()
+        if self._left:
+            self._left -= 1
+        return ProduceRecord(self._topic, key, value)
 
     def _several(self, key: str, value: str, count: int) -> tuple[ProduceRecord, ...]:
         """`count` records, each with its own key and value."""
@@ -91,6 +131,11 @@ class BrokerOperations(Operations):
             ProduceRecord(self._topic, f"{key}.{part}" if part else key, f"{value}/{part + 1}", None, self._acks)
             for part in range(count)
         )
+
+
+def _is_among(number: int, percent: int) -> bool:
+    """Whether this number, counted from 1, is among so many percent of all, which are spread evenly."""
+    return number * percent // 100 > (number - 1) * percent // 100
 
 
 class BrokerWorkloads(Workloads):

@@ -6,10 +6,13 @@ import pytest
 from helpers.catching import finding
 from msgspec.structs import replace
 
+from algorithms.broker.commands import BeginTransaction, CommitTransaction, ProduceRecord
+from algorithms.machine import Ok
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario, read_scenario
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.planted_bugs.mutation import planted
+from playground.systems.broker.workload import BrokerOperations, BrokerWorkload
 
 CLUSTER = """
 [cluster]
@@ -110,6 +113,16 @@ def test_a_late_marker_is_tried_while_the_next_transaction_is_open() -> None:
         assert "with an old marker, if a late copy" in finding("lemmas", scenario())
 
 
+def test_a_stepwise_transaction_takes_one_operation_for_each_step() -> None:
+    operations, made = BrokerOperations(BrokerWorkload(stepwise=100, records=2)), []
+    for _ in range(5):
+        made.append(operations.operation("transact", "k", "v"))
+        operations.learn(made[-1], Ok())
+    record = ProduceRecord("orders", "k", "v")
+    assert made == [BeginTransaction(), record, record, CommitTransaction(), BeginTransaction()]
+    assert operations.last() == CommitTransaction()
+
+
 def test_a_group_must_not_skip_the_input_of_an_aborted_transaction() -> None:
     bug = "client.delivery:Delivery.rewind", "if self.is_held:", "if False:"
     assert "never processed offset" in found("processed-once", *bug, scenario())
@@ -120,7 +133,7 @@ def test_two_transactions_must_not_commit_with_the_same_input() -> None:
     assert "with the input at offset" in found("processed-once", *bug, scenario())
 
 
-@pytest.mark.parametrize("workload", ["", "records = 5"])
+@pytest.mark.parametrize("workload", ["", "stepwise = 50"])
 def test_correct_code_passes_when_the_coordinator_and_the_processor_restart(workload: str) -> None:
     running = Run(scenario("wait 2s\nrestart coordinator(g)\nrestart c3\nwait 3s", workload), None)
     for _ in running.go_on():
