@@ -173,6 +173,7 @@ class KeeperChecker:
             self._answered_at[client] = payload.zxid
         match payload:
             case Reply():
+                self.commands.replied(client, payload.xid)
                 request = self.sessions.answered(client, payload)
                 if request is not None:
                     self.watches.reply(client, request.operation, payload)

@@ -22,6 +22,7 @@ from playground.io.wording import value_words
 from playground.systems.keeper.checks.names import FAILURES, FIFO, ONCE, SYNCS
 from playground.systems.keeper.checks.sequence import Sequence
 
+ERRORS = "ZooKeeper programmer's guide, error handling"
 AtMostOnce = Operation | EnqueueRecipe | DequeueRecipe
 Broken = Callable[[str, str, str], None]
 """Reports a broken protocol invariant, as `ProtocolInvariants.broken` does."""
@@ -35,6 +36,7 @@ class Command:
     number: int
     write: Write | None = None
     """The last write that was sent for it."""
+    xid: int = 0
     done_at: int = 0
     """The zxid at which it has taken effect."""
     failure: Failed | None = None
@@ -56,10 +58,13 @@ class CommandRules:
         """By client and xid: the newest zxid that was proposed when the sync was sent."""
         self._early_syncs: list[tuple[str, int, int]] = []
         """The syncs that were answered before that zxid: the client, the zxid of the reply, and that zxid."""
+        self._replied: dict[str, int] = {}
+        """By client: the xid of the last reply that it has received."""
 
     def forget(self, client: str) -> None:
         """Take a restart of the client."""
         self._commands.pop(client, None)
+        self._replied.pop(client, None)
 
     def connected(self, client: str) -> None:
         """Take a new connection of the client."""
@@ -88,12 +93,16 @@ class CommandRules:
         if type(asker) is Operation:
             if command.write is not None:
                 what = f"sends {value_words(operation)} again, though the first copy may have taken effect"
-                self._broken(name, what, "ZooKeeper programmer's guide, error handling")
+                self._broken(name, what, ERRORS)
             elif command.number < self._last_sent.get(name, 0):
                 self._findings.add(FIFO, f"{name} sent {value_words(operation)} after a later command", (name,))
             self._last_sent[name] = command.number
         if isinstance(operation, Write):
-            command.write, self._writes[session_id, xid] = operation, command
+            command.write, command.xid, self._writes[session_id, xid] = operation, xid, command
+
+    def replied(self, client: str, xid: int) -> None:
+        """Take a reply that the client has received."""
+        self._replied[client] = xid
 
     def committed(self, zxid: int, txn: Txn) -> None:
         """Take the next transaction."""
@@ -117,6 +126,9 @@ class CommandRules:
             self._must_not_have_failed(command)
             if command.write is None and isinstance(asked, Write):
                 return  # It must not be sent later either.
+            if command.xid > self._replied.get(client, 0) and isinstance(asked, Write):
+                what = f"reports that {value_words(asked)} has failed, though it was sent and no server has refused it"
+                self._broken(client, what, ERRORS)
         elif type(outcome) is Ok and command.write is not None and not command.done_at:
             what = f"{client} was told that {value_words(asked)} had succeeded, but it has not taken effect"
             self._findings.add(ONCE, what, (client,))

@@ -63,6 +63,8 @@ BUGS = [
     ("get /a then get /b then reconnect", "client.session:_connection_lost", "reversed(again)", "again",
      "session-fifo", "after a later command"),
     (SLOW_DISKS, "client.commands:_give_up", "if sent else", "if False else", "failures-are-true", "took effect at"),
+    ("cut c1 -> n1 then create /a; wait 300ms", "client.commands:_give_up", "if sent else", "if False else",
+     "lemmas", "no server has refused it"),
     (SLOW_DISKS, "leader:_sync", "state.last_logged", "state.last_committed", "syncs-catch-up", "a sync of c2"),
     ("sync /; wait 100ms", "leader:_sync", "zxid <= state.tree.last_zxid", "False", "lemmas", "is not under way"),
     (OLD_TOKEN, "resource:Resources.write", "max(request.token, found.token)", "request.token",
