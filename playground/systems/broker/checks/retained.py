@@ -194,7 +194,9 @@ class RetainedLogs:
         if effect.records:
             self._compacted(turn.node, journal, before)
         else:
-            self._missed(turn, journal.log, self._owed(state, journal.log, before[place:]))
+            # A leader that has deleted all of a follower's epochs makes it truncate the records before that start, too.
+            dropped = [each for each in before[place:] if each.next_offset > self._starts.get(journal.log, 0)]
+            self._missed(turn, journal.log, self._owed(state, journal.log, dropped))
 
     def _owed(self, state: State, log: Log, dropped: list[RecordBatch]) -> list[RecordBatch]:
         """The batches without those that were committed only in later leader epochs than this follower knows of."""
