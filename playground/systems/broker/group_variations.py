@@ -37,7 +37,10 @@ def of_workload(service: str, workload: BrokerWorkload, clients: tuple[str, ...]
 
 
 def _processors(service: str, workload: BrokerWorkload, members: tuple[str, ...]) -> str:
-    """These clients consume, process and produce as one group, which they join again after a restart."""
+    """These clients consume, process and produce as one group, which they join again after a restart.
+
+    In a stepwise transaction the consumer would poll by itself, and leave no input for the others.
+    """
     settings = f"group_id={PROCESSORS}", f"subscribe={write_list((workload.topic,))}", "enable_auto_commit=false"
     own = (f"{service}.client.{member}.{setting}" for member in members for setting in settings)
-    return " ".join((f"workload.{service}.poll=true", *own))
+    return " ".join((f"workload.{service}.poll=true", f"workload.{service}.stepwise=0", *own))
