@@ -29,12 +29,18 @@ def _has_deployed_consumers(world: World, service: str) -> bool:
 
 
 def repair_time(world: World, service: str) -> int:
-    """How long one deployed consumer needs for its group's whole backlog (us)."""
-    if not _has_deployed_consumers(world, service):
-        return 0
-    members = (each for each in overview.clients(world, service).values() if each.consumer.group)
-    times = (each.session.settings.process_time * _backlog(world, service, each.consumer.group) for each in members)
-    return max(times, default=0)
+    """How long one consumer needs for its group's whole backlog (us).
+
+    The time to process records counts only for deployed consumers. A consumer polls at most once in a turn, and while
+    its buffer is full, its heartbeats may be its only turns.
+    """
+    is_deployed, times = _has_deployed_consumers(world, service), [0]
+    for each in overview.clients(world, service).values():
+        if each.consumer.group:
+            settings, backlog = each.session.settings, _backlog(world, service, each.consumer.group)
+            polling = backlog // settings.max_poll_records * settings.heartbeat_interval
+            times.append(polling + is_deployed * settings.process_time * backlog)
+    return max(times)
 
 
 def _backlog(world: World, service: str, name: str) -> int:
