@@ -169,7 +169,8 @@ class BrokerFaultModel(FaultModel):
         ("replica_high_watermark_checkpoint_interval=5s",),
         ("segment_time=500ms",),
         ("client.static_membership=true",),
-        ("client.max_poll_records=1", "client.fetch_max_bytes=128"),
+        # A consumer polls once in a turn. Without frequent turns, its first partition would starve the others.
+        ("client.max_poll_records=1 client.heartbeat_interval=40ms", "client.fetch_max_bytes=128"),
         ("client.batch_size=64",),
         ("client.delivery_timeout=2s",),
         (OFTEN_CLEANED,),
