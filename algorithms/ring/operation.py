@@ -14,8 +14,8 @@ class Operation:
     """
 
     __slots__ = (
-        "answered", "asked", "asked_others", "client", "delta", "is_write", "key", "n", "next_owners", "number",
-        "owners", "repairs", "request", "responses", "stand_ins", "until", "wanted",
+        "all_repairs", "answered", "asked", "asked_others", "client", "delta", "is_write", "key", "n", "next_owners",
+        "number", "owners", "repairs", "request", "responses", "stand_ins", "until", "wanted",
     )  # fmt: skip
 
     def __init__(self, client: str, request: ReadRequest | WriteRequest, n: int, wanted: int, until: int) -> None:
@@ -48,6 +48,8 @@ class Operation:
         """By node that has answered: the versions that it holds; `NOTHING` for a write."""
         self.repairs: dict[str, Versions] = {}
         """By node that answered a read with older versions: what it was sent and has not confirmed."""
+        self.all_repairs: list[tuple[str, Versions]] = []
+        """Every repair that was sent, confirmed or not, with its target."""
         self.stand_ins: dict[str, str] = {}
         """By stand-in: the owner whose place it takes."""
 

@@ -10,6 +10,7 @@ The functions up to read repair run on the coordinator, the last one on a replic
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.ring.messages import Fetch, Fetched, Store
 from algorithms.ring.operation import Operation
 from algorithms.ring.range_transfer import may_answer
@@ -121,6 +122,7 @@ def _repair(state: State, operation: Operation, found: Versions) -> None:
     owners = (*operation.owners, *operation.next_owners) if state.settings.blocking_read_repair else operation.owners
     behind = [node for node in dict.fromkeys(owners) if operation.is_behind(node, found)]
     for node in behind:
+        operation.all_repairs.append((node, found))
         state.read_repairs += 1
         operation.repairs[node] = found
         state.send_at_once(node, Store(state.ring.epoch, operation.number, operation.key, found))
@@ -130,9 +132,24 @@ def _repair(state: State, operation: Operation, found: Versions) -> None:
 
 def repaired(state: State, operation: Operation, source: str) -> None:
     """A replica has the repair on disk."""
+    if _is_ambiguous(operation, source):
+        corrected("0.2.0", "a blocking read does not take the acknowledgement of an earlier repair for a later one")
+        _send(state, operation, source)
+        return
     if source in operation.repairs:
         operation.responses[source] = operation.repairs.pop(source)
         check_quorum(state, operation)
+
+
+def _is_ambiguous(operation: Operation, node: str) -> bool:
+    """Whether the client waits for a repair of the node, and the node was sent another repair before.
+
+    The acknowledgements of both look the same, so the node must be asked what it holds. Counting them would not do,
+    because the network may duplicate the first.
+    """
+    if operation.answered or node not in operation.repairs:
+        return False
+    return any(target == node and sent != operation.repairs[node] for target, sent in operation.all_repairs)
 
 
 def _is_held(state: State, operation: Operation, found: Versions) -> bool:

@@ -284,6 +284,25 @@ def test_another_owner_with_the_same_versions_completes_a_blocking_repair() -> N
     assert response(holds(machine, THIRD, operation, NEW)).versions == NEW
 
 
+@pytest.mark.parametrize("was_confirmed", [False, True], ids=["late", "duplicated"])
+def test_the_acknowledgement_of_an_earlier_repair_does_not_confirm_a_later_one(was_confirmed: bool) -> None:
+    machine = coordinator(BLOCKING)
+    operation = number(read(machine))
+    holds(machine, FIRST, operation, OURS)
+    holds(machine, SECOND, operation, THEIRS)
+    if was_confirmed:
+        has_it(machine, SECOND, operation)
+    third = written("third", "c3.1")
+    everything = join(BOTH, third)
+    assert to(holds(machine, THIRD, operation, third), Store) == [FIRST, SECOND, THIRD]
+    has_it(machine, THIRD, operation)
+    effects = has_it(machine, SECOND, operation)
+    assert (is_told(effects), to(effects, Fetch)) == (False, [SECOND])
+    assert not is_told(holds(machine, SECOND, operation, BOTH))
+    assert to(has_it(machine, SECOND, operation), Fetch) == [SECOND]
+    assert response(holds(machine, SECOND, operation, everything)).versions == everything
+
+
 def test_a_blocking_repair_without_confirmation_fails_the_read() -> None:
     machine = coordinator(BLOCKING)
     operation = number(read(machine))

@@ -2,11 +2,47 @@
 
 from __future__ import annotations
 
-from algorithms.ring.messages import RingResponse
+from typing import Any
+
+from algorithms.ring.messages import Fetched, RingResponse, Store
 from algorithms.ring.operation import Operation
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions
+from nodes.observation import Turn
 from playground.systems.ring.checks.dots import together, within
+from playground.systems.ring.checks.part import Part
+
+OPEN = 10_000
+"""The number of operations of one coordinator that are remembered. Older ones have ended long ago."""
+
+
+class BlockingReads(Part):
+    """With blocking read repair, a replica counts only if it has reported or received what the read returns.
+
+    This is taken from the replicas' own turns, because the coordinator may misread an acknowledgement.
+    """
+
+    def begin(self) -> None:
+        self._held: dict[str, dict[int, list[tuple[str, Versions]]]] = {}
+        """By coordinator and operation: the replicas, each with versions that it has reported or received."""
+
+    def holds(self, turn: Turn, state: State, message: Store | Fetched) -> None:
+        """A replica receives a `Store`, or answers a `Fetch`."""
+        if state.settings.blocking_read_repair:
+            event: Any = turn.event
+            held = self._held.setdefault(event.source, {})
+            held.setdefault(message.operation, []).append((turn.node, message.versions))
+            if len(held) > OPEN:
+                del held[next(iter(held))]
+
+    def returns(self, state: State, operation: Operation, found: Versions) -> None:
+        """A coordinator reports the success of a read."""
+        if not state.settings.blocking_read_repair or self.amnesia.happened:
+            return
+        held = self._held.get(state.name, {}).pop(operation.number, [])
+        for node, believed in operation.responses.items():
+            if believed == found and (node, found) not in held:
+                self.broken(state.name, f"returns {operation.key} as if {node} had been repaired", "Dynamo 5")
 
 
 def wrong_owners(state: State) -> str | None:
@@ -32,8 +68,9 @@ def wrong_answer(state: State, operation: Operation, response: RingResponse) -> 
         return None
     if not _is_join(found, list(responses.values()), state.last_write_wins):
         return f"returns something else for {key} than the join of the replicas' answers"
-    if state.settings.blocking_read_repair and not state.settings.sloppy_quorum:
-        for owners in (operation.owners, operation.next_owners):
+    if state.settings.blocking_read_repair:
+        for homes in (operation.owners, operation.next_owners):
+            owners = [each for each in homes if each in responses or not state.settings.sloppy_quorum]
             if sum(responses.get(each) == found for each in owners) < min(operation.wanted, len(owners)):
                 return f"returns {key} before R replicas have what it returns"
     return None

@@ -11,6 +11,7 @@ from algorithms.ring.client import RingClient
 from algorithms.ring.hints import Hint
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Accepted, ChangeRequest, Fetched, Promise, RingResponse, Stored
+from algorithms.ring.operation import Operation
 from algorithms.ring.proposal import NO_BALLOT, Acceptor
 from algorithms.ring.ranges import MovingSaved, UnheardSaved
 from algorithms.ring.state import State
@@ -36,12 +37,14 @@ LOOK = 500_000
 class Known:
     """What a server had after its last turn."""
 
-    __slots__ = ("exchanges", "probes", "ring", "state")
+    __slots__ = ("exchanges", "probes", "reads", "ring", "state")
 
     def __init__(self, state: State) -> None:
         self.state = state
         self.ring: Ring = state.ring
         self.exchanges, self.probes = state.exchanges_done, state.membership.round
+        self.reads: dict[int, Operation] = {}
+        """By number: the reads that wait for more answers. The node forgets a read in the turn of its last answer."""
 
 
 class RingInvariants(ProtocolInvariants[State]):
@@ -57,11 +60,14 @@ class RingInvariants(ProtocolInvariants[State]):
         shared = self._amnesia, self.broken
         self._clients, self._copies, self._epochs = Clients(*shared), Copies(*shared), Epochs(*shared)
         self._forgetting, self._transfers = Forgetting(*shared), Transfers(*shared)
+        self._reads = coordination.BlockingReads(*shared)
         super().__init__(world, service)
         self.receiving = {
             messages.ReadRequest: self._clients.arrives,
             messages.WriteRequest: self._clients.arrives,
             ChangeRequest: self._clients.arrives,
+            messages.Store: self._reads.holds,
+            Fetched: self._fetched,
             Promise: self._epochs.proposes,
             messages.Accept: self._epochs.accepts,
             Accepted: self._epochs.counts,
@@ -73,6 +79,7 @@ class RingInvariants(ProtocolInvariants[State]):
         }
         self._sending: dict[type, Callable[[Turn, State, Any], None]] = {
             RingResponse: self._responds,
+            Fetched: self._reads.holds,
             messages.FetchKeys: self._transfers.offers,
             messages.Prepare: self._epochs.prepares,
             messages.RangesHeld: self._epochs.reports,
@@ -165,13 +172,23 @@ class RingInvariants(ProtocolInvariants[State]):
         elif type(value) is UnheardSaved:
             self._transfers.stops_waiting(state)
 
+    def _fetched(self, turn: Turn, state: State, message: Fetched) -> None:
+        operation, reads = state.operations.get(message.operation), self._known[turn.node].reads
+        if operation is not None and not operation.answered:
+            reads[message.operation] = operation
+            if len(reads) > coordination.OPEN:
+                del reads[next(iter(reads))]
+
     def _responds(self, turn: Turn, state: State, response: RingResponse) -> None:
         request = self._clients.requests.get((response.client_id, response.sequence))
         answer = getattr(turn.event, "message", None)
         if type(answer) is Stored or type(answer) is Fetched:
-            operation = state.operations.get(answer.operation)
+            read = self._known[turn.node].reads.pop(answer.operation, None)
+            operation = state.operations.get(answer.operation, read)
             if operation is not None and (wrong := coordination.wrong_answer(state, operation, response)):
                 self.broken(turn.node, wrong, "Dynamo 4.5, 4.9")
+            elif read is not None:
+                self._reads.returns(state, read, response.versions)
         elif type(request) is ChangeRequest and not self._amnesia.happened:
             self._epochs.answers(turn, state, request, response)
 

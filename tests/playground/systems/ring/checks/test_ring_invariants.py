@@ -39,6 +39,13 @@ RUNS = {
         "restart other\nlet last = replica(x, 3)\ndisk last slow 300ms\nput y 1 on c2\nwait 10ms\nget x on c1\nwait 1s",
         f"{STRICT}\nhinted_handoff = false\nanti_entropy = false",
     ),
+    # n1 has the old value, n2 has none and n3 has the new one. The repair of n2 is slower than the answer of n3.
+    "two repairs": (
+        'cut n1 -> n2\nput x "a" on c1\nwait 50ms\nheal\ncut n3 -> n1\ncut n3 -> n2\nput x "b" --w 1 on c2\nwait 50ms\n'
+        "heal\ndelay n3 -> n1 70ms\ndelay n1 -> n2 40ms\ndisk n1 slow 200ms\nget x on c1\nwait 300ms",
+        f"{STRICT}\nblocking_read_repair = true\nhinted_handoff = false\nanti_entropy = false\n"
+        'client.c1.coordinator = "n1"\nclient.c2.coordinator = "n3"\nmembers = ["n1", "n2", "n3"]',
+    ),
 }
 """By name: the steps, and the ring's settings."""
 
@@ -76,6 +83,8 @@ BUGS = [
     ("dead node", "anti_entropy:timed_out", "pop(number, None)", "get(number)", "may wait for ever"),
     ("missed write", "reads:_found", "join(found, versions, state.last_write_wins)", "found or versions",
      "than the join of the replicas' answers"),
+    ("two repairs", "reads:repaired", "_is_ambiguous(operation, source)", "False", "as if n2 had been repaired"),
+    ("two repairs", "reads:_is_held", "operation.responses[node] ==", "found ==", "before R replicas have"),
 ]  # fmt: skip
 """The run, a function, a piece of it, what replaces that, and what the finding says."""
 
