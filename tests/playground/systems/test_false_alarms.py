@@ -39,6 +39,11 @@ WITHOUT_EXEMPTION = {
         "session-fifo",
         "sent request 1 after request 2",
     ),
+    "ring-write-under-way-when-a-move-begins": (
+        ("ring.checks.movement:LeastMoved.stores", "if node in owners", "if False"),
+        "least-moved",
+        "the least possible was 0",
+    ),
     "ring-only-table-lost-with-the-power": (
         ("ring.checks.replicas:replicas_placed", "evidence.tables.is_moving", "ring.coming"),
         "replicas-placed",

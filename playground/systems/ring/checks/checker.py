@@ -170,6 +170,8 @@ class RingChecker:
         if key is None:
             return
         evidence, node = self.evidence, turn.node
+        if held is not None and cell == f"key/{key}":
+            self.moved.stores(node, key, held)
         before = evidence.holdings.put(node, cell, key, held)
         if before is not None and before != held:
             self.durable.changed(node, cell, key, before, held)

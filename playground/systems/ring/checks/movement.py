@@ -1,8 +1,9 @@
 """Checks that a change of members moves no more data than necessary.
 
 The minimum is the size of every key whose home nodes change, once for each node that it gains, as of the beginning of
-the change. Ten per cent more is allowed. So is movement for other reasons: concurrent writes, keys whose replicas
-differed (two of them may have to be copied), one chunk, and one more for each crash during the change.
+the change. Ten per cent more is allowed. So is movement for other reasons: writes that are sent or that first
+reach an owner during the change, keys whose replicas differed (two of them may have to be copied), one chunk, and one
+more for each crash during the change.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from __future__ import annotations
 from algorithms.machine import counted
 from algorithms.placement.ring import HashRing
 from algorithms.ring.table import Ring, placement
-from algorithms.ring.versions import Version, Versions
+from algorithms.ring.versions import Dot, Version, Versions
 from algorithms.ring.view import RingView
 from algorithms.units import SECOND
 from playground.checks.verdict import MOST, CheckResult, Finding
@@ -26,7 +27,7 @@ SHARE = 0.1
 class Change:
     """A change of members in progress."""
 
-    __slots__ = ("before", "began", "excuse", "gained", "gone", "least", "lives_ended", "old", "rings")
+    __slots__ = ("before", "began", "counted", "excuse", "gained", "gone", "least", "lives_ended", "old", "rings")
 
     def __init__(self, old: Ring, began: int) -> None:
         self.old, self.began = old, began
@@ -38,6 +39,8 @@ class Change:
         """Bytes that may move for other reasons."""
         self.gained: dict[str, tuple[str, ...]] = {}
         """By key: the nodes that gain it."""
+        self.counted: set[tuple[str, Dot, str]] = set()
+        """The writes that are part of `least` or `excuse`: the key, the dot, and a node that gains the key."""
         self.before: dict[str, int] = {}
         """By node: its counter of received bytes at the beginning."""
         self.gone: dict[str, int] = {}
@@ -79,7 +82,10 @@ class LeastMoved:
             gained = [node for node in gainers if node not in already]
             if gained:
                 change.gained[key] = (*already, *gained)
-                self._count(change, tuple(copies[node] for node in owners if node in copies), len(gained))
+                held = tuple(copies[node] for node in owners if node in copies)
+                self._count(change, held, len(gained))
+                dots = [each.dot for copy in held for each in copy.siblings]
+                change.counted.update((key, dot, node) for dot in dots for node in gained)
 
     def _hands(self, rings: tuple[HashRing, HashRing], key: str) -> tuple[tuple[str, ...], list[str]]:
         """The owners of the key, and the nodes that will become owners."""
@@ -99,9 +105,21 @@ class LeastMoved:
     def written(self, key: str, version: Version) -> None:
         """A client writes. Nodes that gain the key may have to copy this version, or the key again."""
         change = self._change
+        if change is not None and change.rings is not None:
+            self._excuse(change, key, version, self._hands(change.rings, key)[1])
+
+    def stores(self, node: str, key: str, held: Versions) -> None:
+        """A node is about to store its copy. An owner's may have a write that was under way when the move began."""
+        change = self._change
         if change is None or change.rings is None:
             return
-        _, nodes = self._hands(change.rings, key)
+        owners, gainers = self._hands(change.rings, key)
+        for version in held.siblings if node in owners else ():
+            if nodes := [each for each in gainers if (key, version.dot, each) not in change.counted]:
+                self._excuse(change, key, version, nodes)
+
+    def _excuse(self, change: Change, key: str, version: Version, nodes: list[str]) -> None:
+        change.counted.update((key, version.dot, node) for node in nodes)
         copies = self.evidence.holdings.copies.get(key, {})
         most = max((value_bytes(each.siblings) for each in copies.values()), default=0)
         change.excuse += len(nodes) * (value_bytes((version,)) + most)

@@ -80,6 +80,16 @@ def test_what_others_take_counts_too(move: Move) -> None:
     assert CHECK in move.play.failed()
 
 
+def test_a_write_that_an_owner_had_at_the_beginning_is_not_excused_when_it_is_stored_again(move: Move) -> None:
+    for number in range(40):
+        owner = move.play.homes(f"k{number}")[0]
+        cell = f"key/k{number}"
+        move.play.act(owner, Save(cell, move.play.world.node(owner).disk.saved("ring").cell(cell)))
+    move.take(move.gained * 11_000 + CHUNK + 1)
+    move.end()
+    assert CHECK in move.play.failed()
+
+
 def test_what_is_written_meanwhile_is_excused(move: Move) -> None:
     for number in range(40):
         move.play.put(f"k{number}", VALUE)
