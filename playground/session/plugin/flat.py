@@ -13,7 +13,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Literal
 
 import msgspec
-from msgspec.structs import asdict, force_setattr, replace
+from msgspec.structs import asdict, fields, force_setattr, replace
 
 from algorithms.machine import Record
 from playground.io.ranges import PERCENT, Range
@@ -178,7 +178,7 @@ class ReleasedWorkload(Record, frozen=True, metaclass=_FlatWhenCalled):
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, ReleasedWorkload):
             return NotImplemented
-        return _UNUSED | asdict(self) == _UNUSED | asdict(other)
+        return _UNUSED | _values(self) == _UNUSED | _values(other)
 
     def __ne__(self, other: object) -> bool:
         return not self == other
@@ -212,9 +212,22 @@ def __getattr__(name: str) -> Any:
     return flat_workload()
 
 
+def _values(workload: ReleasedWorkload) -> dict[str, Any]:
+    """The fields by name. A built-in workload's later fields are left out while they have their defaults."""
+    later = _later_defaults(type(workload))
+    return {name: value for name, value in asdict(workload).items() if name not in later or value != later[name]}
+
+
+@cache
+def _later_defaults(kind: Any) -> dict[str, Any]:
+    if not kind.__module__.startswith("playground."):
+        return {}
+    return {each.name: each.default for each in fields(kind) if each.name not in flat_workload().__struct_fields__}
+
+
 def flattened(workload: ReleasedWorkload) -> Any:
-    """The same workload with all released fields, unless it has fields that came later."""
-    values = _UNUSED | asdict(workload)
+    """The same workload with all released fields, unless it uses fields that came later."""
+    values = _UNUSED | _values(workload)
     return flat_workload()(**values) if len(values) == len(flat_workload().__struct_fields__) else workload
 
 

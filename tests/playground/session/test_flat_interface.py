@@ -65,6 +65,17 @@ def test_a_flat_workload_equals_the_record_of_its_system():
     assert (BrokerWorkload().get, RingWorkload().topic, WorkloadSpec("raft", "closed").kind) == (0, "orders", "closed")
 
 
+@pytest.mark.parametrize("name", ["ring", "broker", "keeper"])
+def test_later_fields_of_a_workload_do_not_keep_it_from_being_flat(name):
+    system = system_of(name)
+    assert replace(system.usual_workload, cas=0) == system.workloads.default
+    assert system.operations(system.usual_workload) is not None
+
+
+def test_a_workload_that_uses_a_later_field_has_no_flat_twin():
+    assert RingWorkload(delete_new_keys=True) != system_of("ring").usual_workload
+
+
 def test_a_scenario_may_have_keys_of_other_systems_that_ask_for_nothing():
     assert ring(cas=0, topic="unused", r=2).workload == RingWorkload(r=2)
     with pytest.raises(BadInput, match='"batch" must be at least 1'):
