@@ -160,7 +160,8 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
     kinds = _kinds(chaos, _dice(chaos, seed, "kinds"), has_requests, {*chaos.kinds} >= {*kinds_for(spec)})
     is_light = has_sequences and pick("workload", (True, chaos.profile == ROUNDS), False)
     variations = [*cluster_variations(spec, steps, _sizes(chaos.profile, kinds), is_light)]
-    variations += further_variations(spec, is_light) if has_sequences else ()
+    is_free = not steps and "settings" not in chaos.fixed
+    variations += further_variations(spec, is_light, is_free) if has_sequences else ()
     rows = (row for choice, row in variations if choice not in chaos.fixed)
     unfair = [] if chaos.unfair else _unfair_settings(spec, kinds)
     chosen = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)

@@ -72,6 +72,9 @@ class FaultModel:
     small_variations: tuple[tuple[str, ...], ...] = ()
     """Settings under which a few dozen requests reach what otherwise needs many, such as snapshots. Where the
     profile `rounds` lightens the load, one of each tuple replaces the scenario's value. An empty text keeps that."""
+    needs_its_workload: tuple[str, ...] = ()
+    """Settings that are safe only with the workload that `workload_variations` gives them. Such a variation is not
+    drawn if the scenario sets one of them, or if it has steps or gateways, which can make any request."""
     unfair_with: tuple[tuple[str, str], ...] = ()
     """Pairs of a kind of fault and a setting of `variations` under which the system does not claim to survive it."""
     extra_requests: tuple[str, ...] = ()

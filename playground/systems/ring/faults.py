@@ -6,6 +6,7 @@ from itertools import count, islice
 from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
+from algorithms.units import MS
 from playground.io.keywords import old_keywords
 from playground.session.language.steps import StepAction, StepActions
 from playground.session.language.values import Ask, Named
@@ -61,3 +62,20 @@ class RingFaults:
     def _ask(self, wish: Record, draws: FaultDraws, delay: int = 0) -> StepAction:
         client = draws.any(draws.clients) if draws.clients else None
         return StepAction(Ask(wish, client, self.service), delay)
+
+
+class HastyRingFaults(RingFaults):
+    """Half of the changes are undone or replaced at once, while ranges move and copies of the request are under way."""
+
+    def deeds(self, kind: str, lasts: int, draws: FaultDraws) -> StepActions:
+        if draws.sometimes(0.5):
+            return super().deeds(kind, lasts, draws)
+        changes: tuple[Record, ...]
+        if kind == "weight":
+            node = draws.any(draws.servers)
+            changes = SetWeight(Named(node), draws.any(WEIGHTS[2:])), SetWeight(Named(node), draws.any(WEIGHTS[:2]))
+        else:
+            node = draws.any(self.leavers)
+            changes = AddNode(node), RemoveNode(Named(node))
+            changes = changes if kind == "add-node" else changes[::-1]
+        return self._ask(changes[0], draws), self._ask(changes[1], draws, draws.between(20 * MS, 200 * MS))

@@ -33,7 +33,7 @@ from playground.session.plugin.system import (
 )
 from playground.systems.ring import checks
 from playground.systems.ring.checks.invariants import RingInvariants
-from playground.systems.ring.faults import RingFaults
+from playground.systems.ring.faults import HastyRingFaults, RingFaults
 from playground.systems.ring.holdings import holdings
 from playground.systems.ring.log import RingLog
 from playground.systems.ring.overview import servers, value
@@ -149,12 +149,14 @@ class RingFaultModel(FaultModel):
     rare_variations = (
         ("hint_lifetime=300ms", "hint_interval=2s"),
         ("transfer_rate=20000",),
+        ("sloppy_quorum=false blocking_read_repair=true",),
         ("indirect_probes=0", "suspicion_time=300ms"),
         ("client.try_timeout=100ms",),
         # Most writes leave a hint, and it stays for long. Without stand-ins, the impatience makes no read stale.
         ("sloppy_quorum=false replica_timeout=1ms hint_interval=2s",),
     )
-    small_variations = (("", "virtual_nodes=2", "virtual_nodes=4"),)
+    small_variations = (("", "virtual_nodes=2", "virtual_nodes=4"), ("", "transfer_chunk=1"))
+    needs_its_workload = ("tombstone_grace",)
 
     def workload_variations(self, service: str, workload: RingWorkload, clients: tuple[str, ...]) -> Iterator[str]:
         table = f"workload.{service}"
@@ -165,6 +167,9 @@ class RingFaultModel(FaultModel):
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
         assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
         return RingFaults(service.name, service.settings.n)
+
+    def rare_faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> RingFaults:
+        return HastyRingFaults(service.name, self.faults(service, asked, clients).n)
 
     def budget(self, settings: RingSettings) -> int:
         return settings.n - max(settings.r, settings.w) + settings.sloppy_quorum

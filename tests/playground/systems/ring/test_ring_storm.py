@@ -15,6 +15,7 @@ from helpers.storms import (
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from playground.runs.scenario import read_scenario
 from playground.runs.script import Line
 from playground.session.language import write_step
 from playground.session.language.values import Ask, Named
@@ -71,3 +72,25 @@ def test_over_a_ring_too_a_liar_keeps_its_power(seed: int) -> None:
 @given(st.integers(0, 10**6), st.integers(1, 5))
 def test_every_line_of_a_storm_over_a_ring_is_a_sentence(seed: int, size: int) -> None:
     must_be_sentences(drawn(cluster("ring", servers=SERVERS[:size], n=1), seed))
+
+
+@pytest.mark.parametrize(
+    ("steps", "cluster_line", "ring_line", "chaos_line", "is_drawn"),
+    [
+        ("", "", "", "", True),
+        ("delete k1", "", "", "", False),
+        ("", 'clients = 2\ngateways = ["c2"]', "", "", False),
+        ("", "", 'tombstone_grace = "1h"', "", False),
+        ("", "", "", 'fixed = ["settings"]', False),
+    ],
+)
+def test_a_short_grace_is_drawn_only_if_the_workload_makes_all_deletes_and_the_grace_is_open(
+    steps: str, cluster_line: str, ring_line: str, chaos_line: str, is_drawn: bool
+) -> None:
+    text = (
+        f'title = "t"\nsteps = "{steps}"\n[cluster]\nservices = ["ring"]\n{cluster_line}\n[cluster.ring]\n{ring_line}\n'
+        f'[workload]\ndelete = 1\n[chaos]\nprofile = "rounds"\n{chaos_line}'
+    )
+    scenario = read_scenario(text, "t", "t")
+    graces = [scenario.under(seed).spec.services[0].settings.tombstone_grace for seed in range(12)]
+    assert (200_000 in graces) == is_drawn
