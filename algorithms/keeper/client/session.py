@@ -52,6 +52,8 @@ def connected(client: Client, message: ConnectResponse) -> None:
         expire(client)
     else:
         _accepted(client, message)
+        if client.logged_in_at > client.notified_up_to and client.watches.to_set():
+            corrected("0.2.0", "the reply to a repeated login does not hide the watch events that a client has missed")
 
 
 def _accepted(client: Client, message: ConnectResponse) -> None:

@@ -286,6 +286,8 @@ class Client:
         """Every watch event up to here has arrived. After a single event, others of the same zxid may still be lost
         with the connection, so this may be older than `last_zxid`."""
         self.auths: dict[AddAuth, None] = {}
+        self.logged_in_at = ZERO
+        """The zxid of the last reply to a repeated login. It only tells when an earlier release would act otherwise."""
         self.watches = ClientWatches()
         self.notifications = 0
         # What it was asked for.
@@ -311,8 +313,11 @@ class Client:
         return self.status in ("connected", "read_only")
 
     def see(self, zxid: Zxid) -> None:
-        """The server has applied `zxid`, and has sent the events of all changes up to it."""
+        """The server has applied `zxid`, and has sent the events up to it, unless it answers a repeated login."""
         self.last_zxid = max(self.last_zxid, zxid)
+        if self.requests.sent and self.requests.sent[0].for_connection:
+            self.logged_in_at = zxid  # The login went ahead of the watches, so their missed events are still to come.
+            return
         self.notified_up_to = max(self.notified_up_to, zxid)
 
     # ------------------------------------------------------------ acting

@@ -201,7 +201,6 @@ class KeeperFaultModel(FaultModel):
         usual = sum(getattr(workload, each) for each in workload.MIX)
         # Steps that set the scene should be answered before clients begin to change servers and close sessions.
         later = f"{table}.start={write_duration(workload.start + SECOND)}"
-        # The first client makes the requests of the steps and the extra ones, which may set watches.
         logins = write_list(others[1:2] if len(others) > 3 else ())
         yield f"{later} {table}.unusual={2 * usual} {table}.logins={logins}"
         if not (workload.lock or workload.elect or workload.queue or workload.join):  # Their steps must not overlap.

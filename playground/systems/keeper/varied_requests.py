@@ -131,11 +131,7 @@ def _timeout(choices: Choices) -> int:
 
 
 def unusual(choices: Choices, value: str, logs_in: bool) -> Record:
-    """An operation on a few znodes of every kind, with ACLs, versions and watches of every kind.
-
-    A client that logs in sets no watches. On a new connection, the reply to its login comes before the events that it
-    has missed, and `watch-before-read` reports that.
-    """
+    """An operation on a few znodes of every kind, with ACLs, versions and watches of every kind."""
     parent = choices.of((*PARENTS, PARENTS[0]))
     child = f"{parent}/{choices.of('aab')}"
     path, version = choices.of((parent, child)), choices.of((-1, -1, 0, 1))
@@ -144,13 +140,13 @@ def unusual(choices: Choices, value: str, logs_in: bool) -> Record:
     ttl = 300 * MS * (mode is Mode.PERSISTENT_WITH_TTL)
     create, change = c.Create(path, value, mode, acl, ttl), c.SetData(path, value, version)
     delete, recursive = c.Delete(path, version), c.AddWatch(parent, WatchMode.PERSISTENT_RECURSIVE)
-    special = (c.AddAuth("digest", LOGIN),) if logs_in else (c.AddWatch(path), recursive, c.RemoveWatches(path))
+    special = (c.AddWatch(path), recursive, c.RemoveWatches(path), *[c.AddAuth("digest", LOGIN)] * (3 * logs_in))
     return choices.of((
         create, create, create, c.Create(child, value, Mode.EPHEMERAL), delete, delete, c.Delete(child), change,
         c.Create(f"{parent}/n-", value, Mode.PERSISTENT_SEQUENTIAL_WITH_TTL, ttl=100 * MS),
         c.Multi((c.Create(parent, value, Mode.CONTAINER), c.Create(child, value))),
         c.Multi((c.Delete(child), c.Delete(parent))), c.Multi((c.Check(parent, version), change, c.Delete(child))),
         c.Multi((delete, create)), c.SetAcl(path, acl, version), c.SetAcl(path, OPEN_ACL), c.GetAcl(path),
-        c.GetData(path, not logs_in), c.GetChildren(path, not logs_in), c.Exists(path, not logs_in), c.Sync(path),
+        c.GetData(path, True), c.GetChildren(path, True), c.Exists(path, True), c.Sync(path),
         c.Reconnect(), choices.of(special), choices.of(special),
     ))  # fmt: skip

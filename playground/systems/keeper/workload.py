@@ -62,7 +62,7 @@ class KeeperWorkload(WorkloadSpec, frozen=True):
     lockers: tuple[str, ...] = ()
     """Clients that only acquire the lock, one request at a time, whatever the mix of the others."""
     logins: tuple[str, ...] = ()
-    """Clients that make only `unusual` operations, and log in with a password instead of setting watches."""
+    """Clients that make only `unusual` operations, and also log in with a password."""
 
     def of(self, client: str) -> KeeperWorkload:
         nothing: dict[str, Any] = dict.fromkeys(self.MIX, 0)

@@ -44,6 +44,16 @@ WITHOUT_EXEMPTION = {
         "least-moved",
         "the least possible was 0",
     ),
+    "keeper-missed-change-is-hidden": (
+        ("keeper.checks.watches:WatchRules._report_missing", "if client in self._away and", "if False and"),
+        "watch-before-read",
+        "before the event data changed of /a",
+    ),
+    "keeper-missed-deletion-has-no-acl": (
+        ("keeper.checks.access:AccessRules.event", "if may_be_missed and", "if False and"),
+        "acls-are-asked",
+        "got the event deleted of /a",
+    ),
     "ring-only-table-lost-with-the-power": (
         ("ring.checks.replicas:replicas_placed", "evidence.tables.is_moving", "ring.coming"),
         "replicas-placed",

@@ -6,6 +6,8 @@ if none of the credentials that it has sent on its connection allow it.
 
 from __future__ import annotations
 
+from bisect import bisect_right
+
 from algorithms.keeper.commands import Acl, AddAuth, GetAcl, GetAllChildrenNumber, GetChildren, GetData
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import AclIs, EventType, Reply, WatchEvent
@@ -56,10 +58,18 @@ class AccessRules:
         """Whether the client's server certainly knows that the client may read the znode."""
         return permits(self.acl_at(event, path, zxid), "r", self._known.get(client, ()))
 
+    def was_hidden(self, client: str, path: str, since: int, until: int) -> bool:
+        """Whether a transaction after `since`, up to `until`, has left the znode with an ACL that hides it."""
+        history, known_as = self._sequence.histories[path], self._known.get(client, ())
+        states = history.states[bisect_right(history.zxids, since) : bisect_right(history.zxids, until)]
+        return any(each is not None and not permits(each.acl, "r", known_as) for each in states)
+
     # ------------------------------------------------------------ events and replies
 
-    def event(self, client: str, event: WatchEvent) -> None:
+    def event(self, client: str, event: WatchEvent, may_be_missed: bool = False) -> None:
         """Take a watch event that the client received."""
+        if may_be_missed and event.event is EventType.NODE_DELETED:
+            return  # The next server finds no znode, and so no ACL. Anyone may learn that a znode does not exist.
         zxid = event.zxid.number
         if not permits(self.acl_at(event.event, event.path, zxid), "r", self._sent.get(client, ())):
             what = f"{client} got the event {event.event.value} of {event.path} at {event.zxid}"

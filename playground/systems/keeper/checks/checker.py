@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from algorithms.keeper.commands import RemoveWatches, Sync, Write
+from algorithms.keeper.commands import AddAuth, RemoveWatches, Sync, Write
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import (
     ClientRequest,
@@ -80,6 +80,9 @@ class KeeperChecker:
         """How many transactions were passed on."""
         self._answered_at: dict[str, Zxid] = {}
         """By client: the newest zxid of a reply or a pong, before which all watch events have arrived."""
+        self._last_xid: dict[str, int] = {}
+        self._before_watches: dict[str, int] = {}
+        """By client: the xid of the last request that it has sent before it set its watches again."""
         self._unwatched: dict[str, None] = {}
         """The paths whose watches a client was asked to remove."""
 
@@ -147,15 +150,20 @@ class KeeperChecker:
         if machine is None:
             return
         if isinstance(payload, ClientRequest):
+            self._last_xid[client] = payload.xid
             self.commands.sent(machine.state, session_id, payload.xid)
             if isinstance(payload.operation, Write):
                 self.writes.sent(client, session_id, payload.xid, payload.operation, self.access.credentials(client))
-        elif isinstance(payload, SetWatches) and payload.relative_zxid > self._answered_at.get(client, ZERO):
-            what = f"claims to have all watch events up to {payload.relative_zxid}, though no reply has said so"
-            self._broken(client, what, "acknowledgements")
+        elif isinstance(payload, SetWatches):
+            self._before_watches[client] = self._last_xid.get(client, 0)
+            if payload.relative_zxid > self._answered_at.get(client, ZERO):
+                what = f"claims to have all watch events up to {payload.relative_zxid}, though no reply has said so"
+                self._broken(client, what, "acknowledgements")
 
     def _begun(self, client: str, session_id: int, cause: Record) -> None:
         self.sessions.begun(client)
+        self._last_xid.pop(client, None)
+        self._before_watches.pop(client, None)
         if isinstance(cause, ConnectRequest):
             self.sessions.resumed(client, cause)
             self.access.forget(client)
@@ -169,14 +177,18 @@ class KeeperChecker:
     def _heard(self, client: str, session_id: int, payload: Record) -> None:
         if isinstance(payload, ConnectResponse):
             self.servers.origins.connected(client)
-        elif (type(payload) is Reply or type(payload) is Pong) and payload.zxid > self._answered_at.get(client, ZERO):
-            self._answered_at[client] = payload.zxid
+        elif type(payload) is Pong:
+            self._answered_at[client] = max(payload.zxid, self._answered_at.get(client, ZERO))
         match payload:
             case Reply():
                 self.commands.replied(client, payload.xid)
                 request = self.sessions.answered(client, payload)
                 if request is not None:
-                    self.watches.reply(client, request.operation, payload)
+                    # A login shows nothing of the tree, and must reach the server before the watches do.
+                    is_early = 0 < payload.xid <= self._before_watches.get(client, 0)
+                    if not is_early or type(request.operation) is not AddAuth:
+                        self._answered_at[client] = max(payload.zxid, self._answered_at.get(client, ZERO))
+                        self.watches.reply(client, request.operation, payload)
                     self.access.reply(client, request.operation, payload)
                     if type(request.operation) is Sync and payload.error is Error.OK:
                         self.commands.sync_answered(client, payload.xid, payload.zxid.number)
@@ -185,7 +197,7 @@ class KeeperChecker:
             case WatchEvent():
                 self.sessions.heard(client, session_id, payload)
                 self.watches.event(client, payload)
-                self.access.event(client, payload)
+                self.access.event(client, payload, self.watches.may_be_missed(client, payload))
             case Gone("expired"):
                 self.watches.forget(client)
             case ConnectResponse(new_id) if not payload.refused and new_id != session_id:

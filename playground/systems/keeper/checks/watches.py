@@ -80,6 +80,10 @@ class WatchRules:
             if key[0] in STAYS.values():
                 self._watches[client][key] = AWAY
 
+    def may_be_missed(self, client: str, event: WatchEvent) -> bool:
+        """Whether the event may tell of a change that happened before the client's present connection."""
+        return client in self._away and event.mode is WatchMode.STANDARD
+
     # ------------------------------------------------------------ events and replies
 
     def event(self, client: str, event: WatchEvent) -> None:
@@ -160,6 +164,8 @@ class WatchRules:
         place = self._place(key, since)
         changes = self._sequence.changes[path]
         event, at = changes.events[place], changes.zxids[place]
+        if client in self._away and self._access.was_hidden(client, path, at, zxid):
+            return  # The next server goes by the ACL that the znode has when the watch is set again.
         if self._access.must_be_notified(client, event, path, at):
             what = f"{client} got a reply at {zxid_of(zxid)} before the event {event.value} of {path}"
             self._missing(what, client, kind, at)

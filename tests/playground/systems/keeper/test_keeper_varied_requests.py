@@ -29,9 +29,9 @@ def test_a_recipe_that_waits_is_interrupted() -> None:
     assert type(second) in (commands.Reconnect, commands.CloseSession)
 
 
-def test_a_client_either_logs_in_or_sets_watches() -> None:
+def test_only_the_listed_clients_log_in_and_all_set_watches() -> None:
     workload = KeeperWorkload(logins=("c2",))
     for client, logs_in in ("c1", False), ("c2", True):
         found = made(workload.of(client), "unusual")
         assert any(type(each) is commands.AddAuth for each in found) == logs_in
-        assert any(type(each) is commands.AddWatch or getattr(each, "watch", False) for each in found) != logs_in
+        assert any(type(each) is commands.AddWatch or getattr(each, "watch", False) for each in found)

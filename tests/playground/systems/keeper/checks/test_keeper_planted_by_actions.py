@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from algorithms.corrections import listening
 from playground.runs.run import run
 from playground.runs.scenario import load
 from playground.session.planted_bugs.mutation import Mutation, planted
@@ -37,6 +38,10 @@ LATE_WRITE = "create /a; hold n1 -> n3 then set /a x then reconnect n2 after 10m
 OLD_EPOCH = "kill n3; kill c1 c2; restart n2; wait 400ms; kill n1; restart n2 n3; wait 100ms"
 TWO_WATCHES = "create /a; ls / --watch; get /a --watch; set /a x on c2 then reconnect after 30ms"
 LOGIN = 'auth digest ann:secret; create /a --acl "auth::cdrwa"; reconnect; get /a'
+LOST_EVENT = (
+    "auth digest ann:secret; create /a; get /a --watch; cut n1 -> c1 then set /a x on c2; "
+    "lose n2 -> c1 100% of WatchEvent then reconnect n2; reconnect n3; get /a"
+)
 WAITER = "lock /l; lock /l --timeout 50ms on c2; lock /l on c2; wait 200ms"
 REJOIN = "kill n2; disk n2 slow 50ms; every 10ms for 500ms create /b; restart n2; wait 400ms"
 ECHOES = "duplicate c1 -> n1 100%; reorder c1 -> n1 50% within 300ms; every 20ms for 300ms reconnect n1; wait 600ms"
@@ -103,6 +108,8 @@ BUGS = [
      "../channels.channels:Channels._unknown", " or segment.connection <= newest", "", "lemmas", "an old connection"),
     (TWO_WATCHES, "client.session:_accepted", "client.notified_up_to", "client.last_zxid", "lemmas", "watch events"),
     (LOGIN, "client.session:_accepted", "in client.auths:", "in ():", "acls-are-asked", "was denied /a"),
+    (LOST_EVENT, "client.state:Client.see", "self.requests.sent[0].for_connection", "False",
+     "watch-before-read", "before the event data changed of /a"),
 ]
 # fmt: on
 
@@ -130,3 +137,11 @@ def test_a_check_names_the_planted_bug(
         Mutation(name="bug", forgets="", breaks="", source="", rule=None, target=where, old=old, new=new, checks=())
     ):
         assert words in failures(steps, tmp_path).get(check, "")
+
+
+@pytest.mark.parametrize(("steps", "differs"), [(LOST_EVENT, True), (LOGIN, False), (TWO_WATCHES, False)])
+def test_only_a_login_that_would_hide_an_event_counts_as_corrected(steps: str, differs: bool, tmp_path: Path) -> None:
+    heard: list[str] = []
+    with listening(lambda _, now_true: heard.append(now_true)):
+        failures(steps, tmp_path)
+    assert any("repeated login" in each for each in heard) == differs
