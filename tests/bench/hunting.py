@@ -40,7 +40,9 @@ OF_CLIENTS = {
     "nonmonotonic-send", "inconsistent-offsets", "aborted-read", "torn-transaction", "committed-offsets",
     "no-stalled-reader", "linearizable-writes", "session-fifo", "monotone-reads", "reads-of-the-tree",
     "watch-before-read", "acls-are-asked", "mutual-exclusion", "one-leader", "locks-move-on", "barriers", "queues",
-    "fencing-order", "strict-reads", "answered-once", "no-silent-loss",
+    "fencing-order", "strict-reads", "processed-once",
+    "writes-as-asked", "applied-once", "syncs-catch-up", "groups", "guarded-writes", "failures-are-true",
+    "read-only-clients", "answered-once", "no-silent-loss",
 }  # fmt: skip
 """The checks of promises to clients, and a crash of the code. Some of them look into the servers for the truth."""
 CHECKS = ("all checks", "clients' checks")
