@@ -125,11 +125,13 @@ class Injector:
             yield from self._begin(ECHO, OnLinks("duplicate", *links, (1.0,)), OnLinks("heal", *links))
             yield from self.do(OnLinks("reorder", *links, (0.2, late)))
 
-    def fault_of_a_service(self, draws: FaultDraws, lasts: int) -> Lines:
-        """One of the systems' own faults, if the seed has drawn any. It ends by itself."""
+    def fault_of_a_service(self, draws: FaultDraws, lasts: int) -> Generator[Line, None, int]:
+        """One of the systems' own faults, if the seed has drawn any. It ends by itself. Returns how long it takes."""
         lasts = min(lasts, self.until - self.now)
-        if lasts > 0 and (deeds := self.swarm.of_a_service(lasts, draws)):
+        deeds = self.swarm.of_a_service(lasts, draws) if lasts > 0 else ()
+        if deeds:
             yield Line(0, At(self.now, deeds))
+        return sum(each.delay for each in deeds)
 
     def _begin(self, node: str, begin: Command, end: Command | None) -> Lines:
         if end is not None and self.now < self.until:

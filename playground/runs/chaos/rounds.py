@@ -76,6 +76,8 @@ class Rounds:
             yield from self._leave_a_core()
         elif self._idle_rounds > WITHOUT_SERVICE or swarm.sometimes(self._resting):
             yield from self._rest()
+        elif swarm.own_kinds() and swarm.sometimes(0.15):
+            yield from self._let_a_change_run()
         elif swarm.sometimes(self._staging):
             yield from self._stage_races()
         else:
@@ -95,6 +97,14 @@ class Rounds:
 
     def _has_recovered(self) -> bool:
         return all(model.has_recovered(self._swarm.session.world, name) for name, model in self._models)
+
+    def _let_a_change_run(self) -> Lines:
+        """A system's own fault can have many steps, and most rounds would interrupt it at the first."""
+        injector = self._injector
+        yield from self._rest()
+        if not self.is_stuck:
+            lasts = yield from injector.fault_of_a_service(self._swarm, injector.longest // 16)
+            yield from injector.wait(min(lasts, SECOND))
 
     def _stage_races(self) -> Lines:
         """One or more, each between two rests."""
