@@ -78,4 +78,6 @@ class HastyRingFaults(RingFaults):
             node = draws.any(self.leavers)
             changes = AddNode(node), RemoveNode(Named(node))
             changes = changes if kind == "add-node" else changes[::-1]
-        return self._ask(changes[0], draws), self._ask(changes[1], draws, draws.between(20 * MS, 200 * MS))
+        # Requests that arrive together make two servers compete for the next epoch.
+        later = draws.between(0, 10 * MS) if draws.sometimes(0.4) else draws.between(20 * MS, 200 * MS)
+        return self._ask(changes[0], draws), self._ask(changes[1], draws, later)
