@@ -161,7 +161,8 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
     is_light = has_sequences and pick("workload", (True, chaos.profile == ROUNDS), False)
     variations = [*cluster_variations(spec, steps, _sizes(chaos.profile, kinds), is_light)]
     is_free = not steps and "settings" not in chaos.fixed
-    variations += further_variations(spec, is_light, is_free) if has_sequences else ()
+    unlimited = () if {"victims", "longest"} & {*chaos.fixed, *chaos.stated} else chaos.kinds
+    variations += further_variations(spec, is_light, is_free, unlimited) if has_sequences else ()
     rows = (row for choice, row in variations if choice not in chaos.fixed)
     unfair = [] if chaos.unfair else _unfair_settings(spec, kinds)
     chosen = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)

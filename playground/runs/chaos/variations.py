@@ -39,11 +39,12 @@ def cluster_variations(spec: Spec, steps: str, sizes: tuple[int, ...], is_light:
         yield from _open_settings(cluster, service.name, system_of(service.kind).fault_model.variations)
 
 
-def further_variations(spec: Spec, is_light: bool, is_free: bool) -> Variations:
+def further_variations(spec: Spec, is_light: bool, is_free: bool, unlimited: tuple[str, ...] = ()) -> Variations:
     """What the profiles with sequences of faults draw in addition.
 
     Each rare setting is drawn in one run of four. With many at once, a run would hardly resemble a real cluster.
-    `is_free` says that the scenario has no steps and lets its settings be drawn.
+    `is_free` says that the scenario has no steps and lets its settings be drawn. `unlimited` are the kinds of faults
+    that it permits on any number of servers and for any time.
     """
     cluster = cluster_table(spec)
     for service in spec.services:
@@ -52,6 +53,7 @@ def further_variations(spec: Spec, is_light: bool, is_free: bool) -> Variations:
         yield from (("settings", _prefixed(name, row)) for row in model.small_variations if is_light)
         is_open = is_free and not spec.gateways
         barred = [f"{name}.{each}" for each in model.needs_its_workload if not is_open or _is_set(cluster[name], each)]
+        barred += [f"workload.{name}.{each}" for each, kinds in model.workload_faults if not {*kinds} <= {*unlimited}]
         for variation in model.workload_variations(name, work, spec.clients) if work is not None else ():
             if not any(each.partition("=")[0] in barred for each in variation.split()):
                 yield "workload", ("", "", variation)

@@ -75,6 +75,9 @@ class FaultModel:
     needs_its_workload: tuple[str, ...] = ()
     """Settings that are safe only with the workload that `workload_variations` gives them. Such a variation is not
     drawn if the scenario sets one of them, or if it has steps or gateways, which can make any request."""
+    workload_faults: tuple[tuple[str, tuple[str, ...]], ...] = ()
+    """Settings of the workload that inject faults of their own, each with the kinds that it uses. A variation with one
+    of them is drawn only if the scenario permits all these kinds, and limits neither `victims` nor `longest`."""
     unfair_with: tuple[tuple[str, str], ...] = ()
     """Pairs of a kind of fault and a setting of `variations` under which the system does not claim to survive it."""
     extra_requests: tuple[str, ...] = ()

@@ -31,6 +31,9 @@ if TYPE_CHECKING:
 
 Names = tuple[str, ...]
 
+DRILL_KINDS = "kill", "bounce", "cut", "reorder", "reassign", "elect"
+"""The kinds of faults that drills use. To hold messages back is a form of `reorder`."""
+
 RECREATED, TRIMMED, COMPACTED = (TopicPartition(f"drill-{each}", 0) for each in ("recreated", "trimmed", "compacted"))
 SAFE = TopicConfig(min_insync_replicas=2, flush_messages=1, cleanup_policy="delete", segment_bytes=128)
 TABLE = TopicConfig(
@@ -222,9 +225,11 @@ class DrilledFaults:
         self._schedule: FaultDraws | None = None
         self._busy_until = 0
         """Before this true time (us), another drill would end the faults of the one under way."""
+        self._end = 0
+        """When the time for faults is over (us). A schedule's own `end` is later that of each of its bursts."""
 
     def begin(self, draws: FaultDraws, /) -> None:
-        self._schedule = draws
+        self._schedule, self._end = draws, getattr(draws, "end", 0)
         self.faults.begin(draws)
 
     def deeds(self, kind: str, lasts: int, draws: FaultDraws, /) -> StepActions:
@@ -254,7 +259,10 @@ class DrilledFaults:
             return ()
         drill = Drill(session, service, draws, record, draws.shuffled(clients))
         draws.any(DRILLS)(drill)
-        self._busy_until = session.world.now + min(sum(each.delay for each in drill.actions), 800 * MS)
+        lasts = sum(each.delay for each in drill.actions)
+        if session.world.now + lasts > self._end:
+            return ()
+        self._busy_until = session.world.now + min(lasts, 800 * MS)
         return tuple(drill.actions)
 
 

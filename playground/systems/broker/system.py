@@ -33,7 +33,7 @@ from playground.session.plugin.system import (
 from playground.systems.broker import checks, group_variations
 from playground.systems.broker.checks.coordination import ServiceInvariants
 from playground.systems.broker.consumers import consumers
-from playground.systems.broker.drills import DrilledFaults
+from playground.systems.broker.drills import DRILL_KINDS, DrilledFaults
 from playground.systems.broker.faults import faults_for
 from playground.systems.broker.ledger import BrokerLedger
 from playground.systems.broker.log import BrokerLog, carried
@@ -193,6 +193,7 @@ class BrokerFaultModel(FaultModel):
         ("", *["client.fetch_max_wait=400ms"] * 3),
         *group_variations.SMALL,
     )
+    workload_faults = (("drills", DRILL_KINDS),)
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> DrilledFaults:
         return DrilledFaults(faults_for(service, asked, clients))

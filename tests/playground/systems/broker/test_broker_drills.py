@@ -6,12 +6,19 @@ from collections.abc import Callable
 
 import pytest
 from helpers.broker.drilled import Drilled
+from msgspec.structs import replace
 
 from algorithms.broker import rules
+from algorithms.units import SECOND
+from playground.runs.chaos.profiles import draw
+from playground.runs.chaos.swarm import Swarm
+from playground.runs.scenario import load
 from playground.session.language.steps import StepAction
 from playground.session.language.values import Named, OnNodes
 from playground.session.planted_bugs.mutation import Mutation, planted
-from playground.systems.broker.drills import DRILLS, Drill, together
+from playground.systems.broker.drills import DRILL_KINDS, DRILLS, Drill, DrilledFaults, together
+from playground.systems.broker.faults import BrokerFaults
+from playground.systems.broker.workload import BrokerWorkload
 
 
 @pytest.mark.parametrize("write", dict.fromkeys(DRILLS))
@@ -27,6 +34,37 @@ def test_a_lost_first_batch_shows_a_leader_that_accepts_any_first_sequence() -> 
         cluster = Drilled()
         cluster.drill(Drill.lose_a_batch)
     assert "lost-write" in cluster.failed()
+
+
+def draws_drills(without: str = "", fixed: tuple[str, ...] = (), stated: tuple[str, ...] = ()) -> bool:
+    scenario = load("broker-random-chaos")
+    assert scenario.chaos is not None
+    kinds = tuple(each for each in scenario.chaos.kinds if each != without)
+    chaos = replace(scenario.chaos, profile="rounds", kinds=kinds, fixed=fixed, stated=stated)
+    return any("drills=" in each for seed in range(4) for each in draw(chaos, scenario.spec, "", seed)[0].settings)
+
+
+def test_drills_are_drawn_only_if_the_scenario_permits_their_faults() -> None:
+    assert draws_drills()
+    assert draws_drills(without="skew")
+    assert not any(draws_drills(without=each) for each in DRILL_KINDS)
+    assert not draws_drills(fixed=("victims",))
+    assert not draws_drills(stated=("longest",))
+
+
+def test_a_drill_ends_within_the_time_for_faults() -> None:
+    session, scenario = Drilled().session, load("broker-random-chaos")
+    assert scenario.chaos is not None
+    session.spec = replace(session.spec, workload=BrokerWorkload(drills=100))
+    chaos = replace(scenario.chaos, profile="rounds", start=session.world.now)
+    drawn, times = replace(draw(chaos, scenario.spec, "", 1)[0], duration=SECOND), []
+    for seed in range(20):
+        swarm = Swarm(chaos, drawn, seed, session.spec, ())
+        faults = DrilledFaults(BrokerFaults("broker", partitions=2))
+        swarm.session = session
+        faults.begin(swarm)
+        times.append(sum(each.delay for each in faults.deeds("elect", 0, swarm)))
+    assert 0 < max(times) <= SECOND
 
 
 def test_two_sequences_together_keep_their_own_times() -> None:
