@@ -12,6 +12,7 @@ from algorithms.broker.commands import ProduceRecord
 from algorithms.broker.errors import Error
 from algorithms.broker.records import BATCH_OVERHEAD, KeyValue, RecordBatch, size_of
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.corrections import corrected
 from algorithms.machine import Record
 
 
@@ -47,6 +48,7 @@ class Batch:
         "target",
         "topic_id",
         "tries",
+        "was_turned_away",
     )
 
     def __init__(self, partition: TopicPartition, acks: int, is_transactional: bool, began: int, deadline: int) -> None:
@@ -64,6 +66,8 @@ class Batch:
         self.retry_at = 0
         self.perhaps_written = False
         """Whether an attempt may have been appended without an acknowledgement."""
+        self.was_turned_away = False
+        """Whether a broker refused an attempt as not its own. It may have led when another copy of it arrived."""
         self.last_error = Error.NONE
         self.topic_id = NO_TOPIC_ID
         """The topic that had this name when the batch was created."""
@@ -89,6 +93,13 @@ class Batch:
         """Drop the sequence, under which no broker can have appended the batch: the next attempt gets another."""
         assert not self.perhaps_written, "a batch that may have been written keeps its sequence"
         self.producer, self.sequence, self.has_sequence = (-1, -1), -1, False
+
+    def is_in_doubt(self) -> bool:
+        """Whether an attempt may have been appended, or a copy that the network made of one."""
+        if self.was_turned_away and not self.perhaps_written:
+            corrected("0.2.0", "a batch that a broker refused as not its own may have been written from another copy")
+            self.perhaps_written = True
+        return self.perhaps_written
 
     def as_record(self) -> RecordBatch:
         """The batch as it is sent."""

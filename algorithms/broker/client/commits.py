@@ -119,6 +119,9 @@ class Commits:
             self._end(pending, OffsetsCommitted(request.generation, offsets))
         else:
             perhaps = response.error in (Error.NOT_COORDINATOR, Error.REQUEST_TIMED_OUT)
+            if response.error.is_retriable and not perhaps:
+                corrected("0.2.0", "offsets that were refused for now may have been committed from another copy")
+                perhaps = True
             words = response.error.words()
             self._end(pending, Unknown(words) if perhaps else Failed(words))
 

@@ -39,6 +39,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.group import CommittedOffset
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.view import ConsumedPartition
+from algorithms.corrections import corrected
 from algorithms.machine import Failed, Ok, Record, Unknown
 
 TRY_ELSEWHERE = (Error.NOT_COORDINATOR, Error.COORDINATOR_NOT_AVAILABLE, Error.COORDINATOR_LOAD_IN_PROGRESS)
@@ -280,6 +281,8 @@ class Consumer:
     def _ask_offsets(self) -> None:
         wanted = tuple(each.partition for each in self._fetcher.positions.values() if each.position == UNKNOWN)
         self._needs_offsets = False
+        if wanted and self._session.withdraw("consumer", ("offsets",)):
+            corrected("0.2.0", "a consumer ignores the answer to an earlier request for the committed offsets")
         request = OffsetFetchRequest("", 0, self.group, wanted, self._fetcher.read_committed)
         if wanted and not self._membership.ask(request, "offsets"):
             self._needs_offsets = True

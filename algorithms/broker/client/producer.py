@@ -252,6 +252,7 @@ class Producer:
             self._sequence_refused(batch, error)
         elif error.is_retriable:
             batch.perhaps_written |= error in PERHAPS_WRITTEN or answer.base_offset >= 0
+            batch.was_turned_away |= error is not Error.NOT_ENOUGH_REPLICAS and not batch.is_transactional
             self._session.refresh()
             self._again(batch, error)
         else:
@@ -327,7 +328,7 @@ class Producer:
             else:
                 self._raise_epoch()
         for ask in batch.asks:
-            self._refuse(ask, error, what, batch.perhaps_written)
+            self._refuse(ask, error, what, batch.is_in_doubt())
 
     def _refuse(self, ask: Ask, error: Error, what: str = "", perhaps_written: bool = False) -> None:
         """End a record that was not written, or may not have been."""

@@ -180,7 +180,7 @@ class Sender:
     def _assign_sequence(self, batch: Batch) -> None:
         """Assign a sequence of the current epoch, unless a broker may have the batch under an earlier one."""
         producer = self._identity.producer
-        if batch.has_sequence and batch.producer != producer and not batch.perhaps_written:
+        if batch.has_sequence and batch.producer != producer and not batch.is_in_doubt():
             batch.drop_sequence()
         if not batch.has_sequence:
             batch.set_sequence(producer, self._identity.sequence(batch.partition, len(batch.records)))

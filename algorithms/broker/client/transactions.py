@@ -37,6 +37,7 @@ from algorithms.broker.messages import (
     TxnOffsetCommitRequest,
 )
 from algorithms.broker.messages.group import CommittedOffset
+from algorithms.corrections import corrected
 from algorithms.machine import Failed, Ok, Record, Unknown
 
 NONE, READY, ONGOING, COMMITTING, ABORTING, FENCED = "", "ready", "ongoing", "committing", "aborting", "fenced"
@@ -89,6 +90,8 @@ class Ending:
         """Local time (us), counted from the end of the first stage."""
         self.is_silent = False
         """Whether a request to commit went unanswered, so that the outcome is unknown."""
+        self.was_put_off = False
+        """Whether a request to commit was refused for now. Another copy of it may have been accepted."""
 
 
 class Program:
@@ -352,6 +355,7 @@ class ProducerTransactions:
         self._last_error = error
         if isinstance(request, EndTxnRequest) and request.committed and self._ending is not None:
             self._ending.is_silent |= error in PERHAPS_DECIDED
+            self._ending.was_put_off = True
         if error is Error.UNKNOWN_TOPIC_OR_PARTITION:
             self._session.refresh()  # The topic may have been created again with fewer partitions.
         if error in TRY_ELSEWHERE and isinstance(request, TxnOffsetCommitRequest):
@@ -403,6 +407,9 @@ class ProducerTransactions:
         """The transaction ended as requested, or `error` says why not."""
         if error is not Error.NONE:
             perhaps = ending.is_silent or isinstance(ending.command, AbortTransaction)
+            if ending.was_put_off and not perhaps:
+                corrected("0.2.0", "a commit that was refused for now may have been decided from another copy")
+                perhaps = True
             words = error.words(words_of(error))
             outcome: Record = Unknown(words) if perhaps else Failed(words)
         elif self.state == COMMITTING or isinstance(ending.command, AbortTransaction):

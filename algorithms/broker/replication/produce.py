@@ -18,6 +18,7 @@ from algorithms.broker.replica import ProduceWritten, Replica, WaitingProduce
 from algorithms.broker.replication.leader import append_as_leader, delay
 from algorithms.broker.state import State
 from algorithms.broker.topics import INTERNAL, TopicPartition
+from algorithms.corrections import corrected
 
 ALL = -1
 
@@ -40,6 +41,10 @@ def _append(
     partition, batch = each.partition, each.batch
     replica = state.leading(partition)
     error = Error.INVALID_REQUIRED_ACKS if request.acks not in (0, 1, ALL) else _why_not(state, replica, request, each)
+    is_short = error is Error.NOT_ENOUGH_REPLICAS and batch.producer_id >= 0
+    if is_short and replica is not None and isinstance(replica.producers.verdict(batch, replica.log.start_offset), int):
+        corrected("0.2.0", "a leader with too few replicas does not deny that it has written another copy of a batch")
+        error = Error.NOT_ENOUGH_REPLICAS_AFTER_APPEND
     if error is not Error.NONE or replica is None:
         return _refusal(state, partition, error)
     verdict = replica.producers.verdict(batch, replica.log.start_offset) if batch.producer_id >= 0 else None

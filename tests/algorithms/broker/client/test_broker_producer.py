@@ -141,6 +141,25 @@ def test_a_record_that_was_rejected_every_time_has_failed() -> None:
     assert "NOT_ENOUGH_REPLICAS" in talk.answers[2].reason
 
 
+def test_a_record_that_a_former_leader_refused_is_unknown_because_a_duplicate_may_be_written() -> None:
+    for error in (Error.NOT_LEADER_OR_FOLLOWER, Error.UNKNOWN_TOPIC_OR_PARTITION):
+        talk = ready(retries=0)
+        talk.ask(2, record())
+        talk.produced(talk.take(ProduceRequest), error)
+        assert isinstance(talk.answers[2], Unknown)
+
+
+def test_a_batch_that_a_former_leader_refused_keeps_its_sequence_in_a_new_epoch() -> None:
+    talk = ready()
+    talk.ask(2, record())
+    talk.ask(3, record(number=1))
+    talk.produced(talk.take(ProduceRequest), Error.NOT_LEADER_OR_FOLLOWER)
+    talk.produced(talk.take(ProduceRequest), Error.MESSAGE_TOO_LARGE, number=1)
+    talk.fire("producer due")
+    assert talk.machine.producer.identity.epoch == 1
+    assert sequences(talk.take(ProduceRequest)) == [(7, 0, 1)]
+
+
 def test_a_record_with_an_unanswered_attempt_is_unknown() -> None:
     talk = ready(retries=1)
     talk.ask(2, record())

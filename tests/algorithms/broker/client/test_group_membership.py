@@ -18,11 +18,13 @@ from algorithms.broker.messages import (
     OffsetCommitRequest,
     OffsetCommitResponse,
     OffsetFetchRequest,
+    OffsetFetchResponse,
     SyncGroupRequest,
     SyncGroupResponse,
 )
 from algorithms.broker.messages.data import FetchedPartition
-from algorithms.machine import Failed, Ok
+from algorithms.broker.messages.group import CommittedOffset
+from algorithms.machine import Failed, Ok, Unknown
 
 
 def joined(talk: Talk, generation: int) -> None:
@@ -72,7 +74,26 @@ def test_an_error_for_an_earlier_membership_does_not_end_the_present_one() -> No
     assert talk.machine.consumer.generation == 6
 
 
+def test_offsets_that_were_requested_in_an_earlier_generation_are_ignored() -> None:
+    talk = stable()
+    late = talk.take(OffsetFetchRequest)
+    talk.answer(talk.take(HeartbeatRequest), HeartbeatResponse, error=Error.REBALANCE_IN_PROGRESS)
+    joined(talk, 7)
+    talk.answer(talk.take(SyncGroupRequest), SyncGroupResponse, protocol="range", partitions=(partition(0),))
+    for request, offset in ((late, 1), (talk.take(OffsetFetchRequest), 4)):
+        talk.answer(request, OffsetFetchResponse, offsets=(CommittedOffset(partition(0), offset, -1, 0),))
+    assert [each.committed for each in talk.machine.view().consumed] == [4]
+
+
 # ---------------------------------------------------------------- commits
+
+
+def test_a_commit_that_was_refused_for_now_is_unknown_because_a_duplicate_may_be_written() -> None:
+    talk = stable()
+    talk.ask(2, Seek(partition(0), 3))
+    talk.ask(3, CommitOffsets("g"))
+    talk.answer(talk.take(OffsetCommitRequest), OffsetCommitResponse, error=Error.COORDINATOR_LOAD_IN_PROGRESS)
+    assert isinstance(talk.answers[3], Unknown)
 
 
 def test_only_a_member_commits_for_a_group() -> None:

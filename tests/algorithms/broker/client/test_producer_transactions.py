@@ -297,6 +297,16 @@ def test_a_commit_is_unknown_if_its_coordinator_was_deposed() -> None:
     assert isinstance(talk.answers[1], Unknown)
 
 
+def test_a_commit_that_was_refused_for_now_is_unknown_because_a_duplicate_may_be_decided() -> None:
+    for error in (Error.CONCURRENT_TRANSACTIONS, Error.COORDINATOR_LOAD_IN_PROGRESS):
+        talk = whole(unidentified(), "a")
+        talk.produced(talk.take(ProduceRequest))
+        ended(talk, error)
+        talk.now += talk.machine.session.settings.default_api_timeout
+        talk.fire("transactions again")
+        assert isinstance(talk.answers[1], Unknown)
+
+
 def test_a_commit_is_retried_while_another_transaction_is_being_completed() -> None:
     talk = whole(unidentified(), "a")
     talk.produced(talk.take(ProduceRequest))

@@ -212,6 +212,13 @@ def test_the_response_to_a_duplicate_waits_until_the_original_is_committed() -> 
     assert len(produced(talk.follower_fetches("n3", 1))) == 2
 
 
+def test_too_few_in_sync_replicas_do_not_deny_the_original_of_a_duplicate() -> None:
+    talk = leader(TopicConfig(min_insync_replicas=2))
+    talk.produce("a", **named(0))
+    talk.partition(isr=("n1",), partition_epoch=1)
+    assert [each.error for each in produced(talk.produce("a", **named(0)))] == [Error.NOT_ENOUGH_REPLICAS_AFTER_APPEND]
+
+
 def test_a_batch_whose_predecessor_is_missing_is_out_of_order() -> None:
     talk = leader()
     talk.produce("a", acks=1, **named(0))
