@@ -9,7 +9,7 @@ The parts of a client keep their state private. These checks read it all the sam
 from __future__ import annotations
 
 import pickle
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from algorithms.broker.client.machine import BrokerClient
@@ -32,12 +32,13 @@ from algorithms.broker.messages import (
     TxnOffsetCommitRequest,
 )
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer, CancelTimer, Failed, Received, Send, SetTimer, Started, TimerFired
+from algorithms.machine import Answer, CancelTimer, Effect, Failed, Received, Send, SetTimer, Started, TimerFired
 from nodes.observation import Turn
 from nodes.world import World
 from playground.systems.broker import overview
+from playground.systems.broker.checks.attempts import Attempts
 from playground.systems.broker.checks.coordinator_logs import Broken, received
-from playground.systems.broker.checks.setbacks import Setbacks
+from playground.systems.broker.checks.setbacks import Setbacks, expulsion
 from playground.systems.broker.checks.transaction_invariants import IN_DOUBT
 
 Wrong = tuple[str, str] | None
@@ -58,6 +59,9 @@ class _Client:
         self.program: Program | None = None
         self.polled_in = -1
         """The consumer's generation when that transaction began."""
+        self.owed: dict[TopicPartition, int] = {}
+        """The last offset in each partition that it has polled for a group, until it sends a commit beyond it."""
+        self.attempts = Attempts(machine)
         self.unfinished: dict[TopicPartition, tuple[Position, int]] = {}
         """The first offset in each partition of the poll that the application processes until `busy_until`."""
         self.busy_until = 0
@@ -88,26 +92,26 @@ class ClientInvariants:
             if is_busy and "consumer commit" in self._timers(turn.node) and _has_something_to_commit(client):
                 setback = self._setbacks.while_busy()
             if setback is not None:
-                self._try(turn, client, *setback)
+                self._try(turn, _spare(client), setback[:1], setback[1])
+        if client.owed and _only_awaits_records(turn, client) and self._setbacks.takes_expulsion():
+            spare = _spare(client)
+            self._try(turn, spare, expulsion(spare.machine), "its group removes it now")
 
-    def _try(self, turn: Turn, client: _Client, event: Received | TimerFired, words: str) -> None:
-        """Give the event to a spare copy of the client, right after this turn."""
-        spare: _Client = pickle.loads(pickle.dumps(client))
-        try:
-            effects = tuple(spare.machine.handle(event, self._world.nodes[turn.node].clock.read(turn.at)))
-        except Exception as error:
-            self._broken(turn.node, f"crashes with {error!r}, if {words}", "retries")
-            return
+    def _try(self, turn: Turn, spare: _Client, events: Iterable[Received | TimerFired], words: str) -> None:
+        """Give the events to a spare copy of the client, right after this turn."""
         timers = self._timers(turn.node)
-        fired = [CancelTimer(event.name)] if isinstance(event, TimerFired) else []
-        for each in (*turn.effects, *fired, *effects):
-            if type(each) is SetTimer:
-                timers.add(each.name)
-            elif type(each) is CancelTimer:
-                timers.discard(each.name)
-        found = _follow(Turn(turn.at, turn.node, turn.service, event, effects), spare)
-        for what, source in (*found, *_stuck(spare.machine, timers)):
-            self._broken(turn.node, f"{what}, if {words}", source)
+        _change_timers(timers, turn.effects)
+        for event in events:
+            try:
+                effects = tuple(spare.machine.handle(event, self._world.nodes[turn.node].clock.read(turn.at)))
+            except Exception as error:
+                self._broken(turn.node, f"crashes with {error!r}, if {words}", "retries")
+                return
+            fired = [CancelTimer(event.name)] if isinstance(event, TimerFired) else []
+            _change_timers(timers, (*fired, *effects))
+            found = _follow(Turn(turn.at, turn.node, turn.service, event, effects), spare)
+            for what, source in (*found, *_stuck(spare.machine, timers)):
+                self._broken(turn.node, f"{what}, if {words}", source)
 
     def look(self) -> None:
         """Check that every client waits only for answers and timers that are still to come."""
@@ -117,6 +121,25 @@ class ClientInvariants:
 
     def _timers(self, name: str) -> set[str]:
         return {timer for service, timer in self._world.nodes[name].timers if service == self._service}
+
+
+def _spare(client: _Client) -> _Client:
+    spare: _Client = pickle.loads(pickle.dumps(client))
+    return spare
+
+
+def _change_timers(timers: set[str], effects: Iterable[Effect]) -> None:
+    for each in effects:
+        if type(each) is SetTimer:
+            timers.add(each.name)
+        elif type(each) is CancelTimer:
+            timers.discard(each.name)
+
+
+def _only_awaits_records(turn: Turn, client: _Client) -> bool:
+    """Whether the client has sent the last records of its transaction in this turn."""
+    sends = any(type(each) is Send and type(each.message) is ProduceRequest for each in turn.effects)
+    return sends and not client.machine.producer.accumulator.buffered
 
 
 def _follow(turn: Turn, client: _Client) -> list[tuple[str, str]]:
@@ -132,10 +155,13 @@ def _follow(turn: Turn, client: _Client) -> list[tuple[str, str]]:
         ending = transactions._ending
         if ending is not None and ending.request_id in client.in_doubt and not ending.is_silent:
             found.append(("takes a commit for refused, which the coordinator may have written", "KIP-98"))
+    if client.attempts.requests:
+        client.attempts.take_end(turn.event)
     if client.unfinished and type(turn.event) is TimerFired and turn.event.name == "consumer busy":
         client.unfinished = {}
     if transactions._program is not client.program:
         client.program, client.polled_in = transactions._program, client.machine.consumer.generation
+        client.owed = _uncommitted_input(client)
     for effect in turn.effects:
         if type(effect) is Send:
             if (check := SENDING.get(type(effect.message))) and (wrong := check(turn, client, effect.message)):
@@ -143,6 +169,13 @@ def _follow(turn: Turn, client: _Client) -> list[tuple[str, str]]:
         elif type(effect) is Answer and (wrong := _answers(client, effect)):
             found.append(wrong)
     return found
+
+
+def _uncommitted_input(client: _Client) -> dict[TopicPartition, int]:
+    consumer = client.machine.consumer
+    polled = client.program.polled if client.program is not None and consumer.group else ()
+    found = ((each, consumer._fetcher.positions.get(each.partition)) for each in polled)
+    return {each.partition: each.offset for each, position in found if position and position.committed <= each.offset}
 
 
 def _answers(client: _Client, answer: Answer) -> Wrong:
@@ -228,10 +261,14 @@ def _produces(turn: Turn, client: _Client, request: ProduceRequest) -> Wrong:
     for each in request.batches:
         if each.batch.is_transactional and each.partition not in client.added:
             return f"writes to {each.partition} before the coordinator has added it to the transaction", "KIP-98"
-    return None
+    wrong = client.attempts.sends(request)
+    return (wrong, "KIP-98") if wrong else None
 
 
 def _commits_in_transaction(turn: Turn, client: _Client, request: TxnOffsetCommitRequest) -> Wrong:
+    for each in request.offsets:
+        if each.offset > client.owed.get(each.partition, -1):
+            client.owed.pop(each.partition, None)
     if request.group not in client.added:
         return f"sends offsets of {request.group} before the coordinator has added it to the transaction", "KIP-98"
     if client.program is not None and request.generation != client.polled_in:
@@ -246,6 +283,8 @@ def _ends(turn: Turn, client: _Client, request: EndTxnRequest) -> Wrong:
         client.asked[request.correlation_id] = request, ending.request_id
         if producer.has_unfinished or producer.broken is not Error.NONE:
             return "commits a transaction although not all of its records are acknowledged", "KIP-98"
+        if client.owed:
+            return f"commits a transaction without the offset of its input from {next(iter(client.owed))}", "KIP-447"
     return None
 
 

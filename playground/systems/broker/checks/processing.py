@@ -9,10 +9,10 @@ from collections.abc import Callable, Mapping, Sequence
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.commands import Consumed, OffsetsCommitted, Polled, Seek, Transacted
-from algorithms.broker.messages import FetchResponse, ListOffsetsResponse
+from algorithms.broker.messages import EndTxnRequest, FetchResponse, ListOffsetsResponse
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer, Asked, Failed, Received
+from algorithms.machine import Answer, Asked, Failed, Received, Send, Started
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -24,6 +24,10 @@ PROCESSED_ONCE = "processed-once"
 PROMISE = "no group committed past a record that it never got, and no two committed transactions had the same input"
 
 
+def _is_commit(message: object) -> bool:
+    return type(message) is EndTxnRequest and message.committed
+
+
 class Processing:
     """Follows the groups of one service. `name` gives a partition's name in the history."""
 
@@ -31,7 +35,9 @@ class Processing:
         self._world, self._name = world, name
         self._has_real_clients = False
         self.undecided: dict[tuple[str, int, int], tuple[str, tuple[Consumed, ...]]] = {}
-        """By client, life and request: the group and the input of each transaction that may have committed."""
+        """By client, life and request: the group and the input of each transaction that may have committed, or
+        still may."""
+        self._asked_to_commit: set[tuple[str, int, int]] = set()
         self._delivered: set[tuple[str, TopicPartition, int, int]] = set()
         """Group, partition, topic id and offset."""
         self._inputs: dict[tuple[str, Consumed], tuple[str, int]] = {}
@@ -54,7 +60,14 @@ class Processing:
         life = self._world.nodes[turn.node].life
         if program is not None and program.polled:
             self.undecided[turn.node, life, program.request_id] = program.positions.group, program.polled
-        if group and type(event) is Received:
+            if any(type(each) is Send and _is_commit(each.message) for each in turn.effects):
+                self._asked_to_commit.add((turn.node, life, program.request_id))
+        if type(event) is Started:
+            # A transaction of an earlier life that never asked to commit has processed nothing.
+            for ended in [each for each in self.undecided if each[0] == turn.node and each[1] < life]:
+                if ended not in self._asked_to_commit:
+                    del self.undecided[ended]
+        elif group and type(event) is Received:
             self._hears(group, event.message)
         elif type(event) is Asked and type(event.command) is Seek:
             self._sought.add((group, event.command.partition))

@@ -7,7 +7,9 @@ are therefore given each of their bad endings on trial. The run does not change.
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterator
 
+from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.errors import Error
 from algorithms.broker.messages import (
     AddOffsetsToTxnRequest,
@@ -30,6 +32,8 @@ from algorithms.broker.messages import (
     OffsetCommitResponse,
     OffsetFetchRequest,
     OffsetFetchResponse,
+    ProduceRequest,
+    ProduceResponse,
     Request,
     Response,
     SyncGroupRequest,
@@ -37,9 +41,11 @@ from algorithms.broker.messages import (
     TxnOffsetCommitRequest,
     TxnOffsetCommitResponse,
 )
+from algorithms.broker.messages.data import PartitionProduceResponse
 from algorithms.machine import Received, Send, TimerFired
 
 BUSY_POLLS = 3
+EXPULSIONS = 2
 OF_GROUPS = (Error.NOT_COORDINATOR, Error.REBALANCE_IN_PROGRESS, Error.UNKNOWN_MEMBER_ID)
 OF_TRANSACTIONS = (Error.NOT_COORDINATOR, Error.PRODUCER_FENCED)
 REFUSALS: dict[type, tuple[type[Response], tuple[Error, ...]]] = {
@@ -64,6 +70,7 @@ class Setbacks:
     def __init__(self) -> None:
         self._tried = Counter[type]()
         self._busy_polls = 0
+        self._expulsions = 0
 
     def of(self, send: Send) -> tuple[Received | TimerFired, str] | None:
         """The next bad ending for a request of this type, and words for it; None if all have been tried."""
@@ -86,3 +93,24 @@ class Setbacks:
         """The same for a consumer whose application has just begun to process a poll."""
         self._busy_polls += 1
         return (TimerFired("consumer commit"), "its auto commit is due now") if self._busy_polls <= BUSY_POLLS else None
+
+    def takes_expulsion(self) -> bool:
+        """Whether `expulsion` is still to be tried."""
+        self._expulsions += 1
+        return self._expulsions <= EXPULSIONS
+
+
+def expulsion(machine: BrokerClient) -> Iterator[Received | TimerFired]:
+    """A member is removed from its group, and then the records of its open transaction are acknowledged.
+
+    The machine must handle each event before the next one is taken.
+    """
+    yield TimerFired("consumer heartbeat")
+    pending = tuple(machine.session._pending.values())
+    for each in [each for each in pending if isinstance(each.request, HeartbeatRequest)][-1:]:
+        header = each.request.client_id, each.request.correlation_id
+        yield Received(each.target, HeartbeatResponse(*header, Error.UNKNOWN_MEMBER_ID))
+    for each in pending:
+        if isinstance(request := each.request, ProduceRequest):
+            answers = tuple(PartitionProduceResponse(it.partition, Error.NONE, 0) for it in request.batches)
+            yield Received(each.target, ProduceResponse(request.client_id, request.correlation_id, partitions=answers))

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import pytest
+from helpers.broker.drilled import Drilled
 from helpers.catching import finding
 from msgspec.structs import replace
 
-from algorithms.broker.commands import BeginTransaction, CommitTransaction, ProduceRecord
+from algorithms.broker.commands import BeginTransaction, CommitTransaction, ProduceRecord, Transact
 from algorithms.machine import Ok
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario, read_scenario
@@ -89,6 +90,11 @@ BUGS = {
         "in PERHAPS_DECIDED",
         "is Error.REQUEST_TIMED_OUT",
     ),
+    "without the offset of its input": (
+        "client.transactions:ProducerTransactions._end",
+        "if self._program is None else self._program.positions",
+        "",
+    ),
     "before the coordinator has added it": (
         "client.transactions:ProducerTransactions._end_step",
         "= GROUP if",
@@ -106,6 +112,19 @@ def test_a_decided_transaction_must_have_a_timer_for_its_markers() -> None:
     bug = "transactions.markers:_set_timer", 'state.timer("transaction markers", RETRY)', "pass"
     steps = "wait 1500ms\ncut all -- all of WriteTxnMarkersRequest\nwait 1s"
     assert "no timer to request the markers" in found("lemmas", *bug, scenario(steps))
+
+
+def test_a_retried_batch_must_keep_its_records() -> None:
+    bug = "client.accumulator:Accumulator.add", " or last.tries or last.has_sequence", ""
+    steps = "wait 1500ms\ncut all -> c2 of ProduceResponse\nproduce orders k a on c2\nwait 1015ms\n"
+    steps += "produce orders k b on c2\nwait 200ms\nheal"
+    assert "again with other records" in found("lemmas", *bug, scenario(steps))
+
+
+def test_a_batch_that_may_be_written_must_keep_its_sequence() -> None:
+    bug = "client.sender:Sender._assign_sequence", "if not batch.has_sequence:", "if True:"
+    steps = "wait 1500ms\ncut all -> c1 of ProduceResponse\nwait 1500ms\nheal"
+    assert "gives a new sequence" in found("lemmas", *bug, scenario(steps))
 
 
 def test_a_late_marker_is_tried_while_the_next_transaction_is_open() -> None:
@@ -126,6 +145,17 @@ def test_a_stepwise_transaction_takes_one_operation_for_each_step() -> None:
 def test_a_group_must_not_skip_the_input_of_an_aborted_transaction() -> None:
     bug = "client.delivery:Delivery.rewind", "if self.is_held:", "if False:"
     assert "never processed offset" in found("processed-once", *bug, scenario())
+
+
+@pytest.mark.parametrize(("lost", "is_in_doubt"), [("ProduceResponse", False), ("EndTxnResponse", True)])
+def test_the_input_of_a_crashed_transaction_counts_only_if_it_asked_to_commit(lost: str, is_in_doubt: bool) -> None:
+    drilled = Drilled()
+    drilled.do("group g add c4 orders", 1_000)
+    drilled.session.world.ask("c4", "broker", Transact((ProduceRecord("orders", "k", "first"),), poll=True))
+    drilled.do(1_000, "produce orders k input on c1", 200, f"cut all -> c4 of {lost}")
+    drilled.session.world.ask("c4", "broker", Transact((ProduceRecord("orders", "k", "output"),), poll=True))
+    drilled.do(200, "restart c4", 100)
+    assert bool(drilled._checkers[0].collector.processing.undecided) is is_in_doubt
 
 
 def test_two_transactions_must_not_commit_with_the_same_input() -> None:
