@@ -74,6 +74,8 @@ GLOSSARY = {
 
 DEMO = KeeperWorkload(keys=2, get=5, delete=0, create=1, set=3, ephemeral=30, watched=20, careful=True, start=1_000_000)
 
+READ_ONLY = "read_only_mode=true client.can_be_read_only=true"
+
 UNDONE = (
     "multi set /k1 undone; delete /missing", "set /k1 next",
     "multi create /gone; delete /missing", "create /gone", "delete /gone",
@@ -87,6 +89,12 @@ ENDING = (
     "sync /", "watch / --recursive after 100ms",
 )  # fmt: skip
 """A session ends while it holds a lock, between requests whose transactions are outstanding."""
+PAUSE = "sync / after 50ms"
+INTERRUPTED = (
+    "auth digest bob:secret", 'create /private --acl "auth::cdrwa"', "enqueue /items first", "barrier enter /alone 1",
+    "enqueue /items second after 200ms", "barrier leave /alone", "reconnect", "get /private",
+)  # fmt: skip
+"""A client that has logged in changes servers while two recipes wait for their replies."""
 
 
 class KeeperMachines(Machines):
@@ -167,7 +175,7 @@ class KeeperFaultModel(FaultModel):
     rare_variations = (
         ("max_in_flight=2",),
         ("initial_zxid=4294967200",),
-        ("read_only_mode=true client.can_be_read_only=true",),
+        (READ_ONLY,),
         ("client.request_timeout=500ms",),
         ("client.lock_wait=300ms",),
         ("client.checks_before_guarded_write=false",),
@@ -177,14 +185,15 @@ class KeeperFaultModel(FaultModel):
     small_variations = (
         ("", *(f"snap_count={count} keep_transactions={kept}" for count, kept in ((2, 0), (5, 1), (20, 5)))),
         ("", "container_interval=10ms"),
+        ("", "", READ_ONLY),
     )
     extra_requests = (
         '{service}: create /hidden --acl "world:anyone:cdw" then {service}: delete /hidden after 200ms',
         "{service}: lock /long --timeout 1s then {service}: unlock /long after 3s",
     )
-    # A run makes only a few extra requests, so each one stages two races.
+    # A run makes only a few extra requests, so each one stages several races.
     rare_requests = tuple(
-        " then ".join(f"{{service}}: {each}" for each in (*one, "sync / after 50ms", *other))
+        " then ".join(f"{{service}}: {each}" for each in (*INTERRUPTED, PAUSE, *one, PAUSE, *other))
         for one, other in combinations((UNDONE, MOVED, ENDING), 2)
     )
 

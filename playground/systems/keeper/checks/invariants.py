@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterable, Mapping
 from itertools import dropwhile
 
@@ -10,6 +11,7 @@ from algorithms.channels.segment import Segment
 from algorithms.keeper.forwarding import Revalidate, Touched
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.messages import ConnectRequest, Ping, WriteResource
+from algorithms.keeper.resource import REMEMBERED, Resources
 from algorithms.keeper.state import Reign, State
 from algorithms.keeper.txns import Txn
 from algorithms.keeper.zab.messages import (
@@ -49,6 +51,8 @@ class Life:
         self.phase = zab.phase
         self.leases = Leases(state)
         self.fences = {name: each.token for name, each in state.resources.held.items()}
+        self.written: dict[str, deque[WriteResource]] = {}
+        """By resource: the last writes that it has decided on, and must recognise."""
         self.acks: dict[str, Zxid] = {}
         """By follower: the newest zxid that it has acknowledged to this server."""
         self.connections: dict[tuple[Channels, str], int] = {}
@@ -226,6 +230,17 @@ class KeeperInvariants(ProtocolInvariants[State]):
         if held is None or held.token < newest:
             what = f"forgets that the resource {request.name} has seen the token {zxid_of(newest)}"
             self.broken(turn.node, what, "Kleppmann 2016")
+        elif any(type(each) is Save for each in turn.effects):
+            self._recognises(turn.node, state, request)
+
+    def _recognises(self, name: str, state: State, request: WriteResource) -> None:
+        """The network rarely delays a copy of a write for long. So a spare resource is given one."""
+        written = self._lives[name].written.setdefault(request.name, deque(maxlen=REMEMBERED))
+        written.append(request)
+        spare = Resources(state.resources.fencing)
+        spare.held = dict(state.resources.held)
+        if any(type(each) is Save for each in spare.write(name, written[0])):
+            self.broken(name, f"would not recognise a late copy of a write to {request.name}", "Kleppmann 2016")
 
     # ------------------------------------------------------------ epochs
 

@@ -77,6 +77,7 @@ BUGS = [
     (OLD_TOKEN, "resource:Resources.write", ", held), Send", ", held, sync=False), Send", "lemmas", "not synced"),
     (OLD_TOKEN, "resource:Resources.write", "request.name, answer.value,", "request.name, request.value,",
      "guarded-writes", "instead of"),
+    (OLD_TOKEN, "resource:Resources.write", "in found.answered:", "in found.answered[-1:]:", "lemmas", "a late copy"),
     (NEW_LIFE, "client.commands:_resource_header", ".{client.life}", "", "guarded-writes", "never stored"),
     (NEW_LIFE, "recipes.group:GroupRecipe._occupied", "is_own(self.client, found.stat)", "True",
      "groups", "does not own that znode"),
