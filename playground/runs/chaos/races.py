@@ -76,6 +76,8 @@ class Races:
         races += [self._wake_the_old_leader, *[self._interrupt_catching_up] * 2]
         if injector.permits("kill", "power-loss"):
             races += [self._keep_one_copy] * 2
+        if injector.permits("power-loss") and injector.permits("disk slow"):
+            races += [self._recover_on_slow_disks] * 2
         if self._swarm.own_kinds():
             races += [self._split_during_a_change] * 4
         if injector.permits("cut") and injector.permits("hold"):
@@ -116,6 +118,34 @@ class Races:
         else:  # Late copies of messages can take the write away, too.
             yield from injector.wait(2 * ROUND_TRIP)
         yield from injector.end((NETWORK,))
+        yield from self._let_clients_see()
+
+    def _recover_on_slow_disks(self) -> Lines:
+        """The middle misses some writes, and the leader alone takes another. Then the middle catches up on a slow disk.
+
+        Either it does so with the leader, loses power halfway, and forms a majority with the others. Or it does so with
+        the others, and the leader returns before they have finished.
+        """
+        injector, swarm, steps, (one, middle, other) = self._injector, self._swarm, self._steps, self._sides()
+        sync, is_with_leader = swarm.between(60 * MS, 150 * MS), swarm.sometimes(0.7)
+        yield from injector.partition((*one, *other), middle)
+        yield from self._wait_for_writes(2)
+        yield from injector.crash((*middle, *other))
+        yield from steps.wait_for(injector, lambda it: it.node == one[0] and self._promises(it), 4 * ROUND_TRIP)
+        yield from injector.wait(GLANCE)
+        yield from injector.crash(one)
+        yield from injector.end_all_but(other if is_with_leader else one)
+        yield from injector.begin("disk slow", middle, sync)
+        # Its first promise is usually a vote, and its second is about the writes that it has missed.
+        for _ in range(swarm.any((2, 2, 2, 2, 1, 3)) if is_with_leader else 1):
+            yield from steps.wait_for(injector, lambda it: it.node == middle[0] and self._promises(it), PATIENCE)
+        if is_with_leader:
+            yield from read_everywhere(injector)
+            yield from injector.wait(swarm.between(sync // 2, sync) - MS)
+            yield from injector.crash(one)
+            yield from injector.begin("power-loss", middle)
+            yield from injector.end(middle)
+        yield from injector.end(other if is_with_leader else one)
         yield from self._let_clients_see()
 
     def _let_two_compete(self) -> Lines:

@@ -16,7 +16,7 @@ from playground.session.planted_bugs.mutation import Mutation, planted
 FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
 
 
-def scenario(system="raft", nodes=3, only=(), fixed=()):
+def scenario(system="raft", nodes=3, only=(), fixed=(), mix="get = 0\nput = 0\ncas = 0"):
     kinds = ["kill", "power-loss", "pause", "halves", "cut", "reorder", "slow-disk", *only]
     text = f"""title = "t"
         [cluster]
@@ -28,9 +28,7 @@ def scenario(system="raft", nodes=3, only=(), fixed=()):
         kind = "closed"
         think = "60ms"
         keys = 1
-        get = 0
-        put = 0
-        cas = 0
+        {mix}
         until = "4s"
         [chaos]
         start = "500ms"
@@ -92,6 +90,19 @@ def test_a_race_reaches_a_guard_against_late_or_missing_messages(monkeypatch, ra
     assert failed(scenario(system)) == set()
     with planted(Mutation("m", "", "", "", Rule("", ""), f"algorithms.{target}", old, new, ())):
         assert failed(scenario(system)) & {"lemmas", "linearizable"}
+
+
+@pytest.mark.parametrize(
+    ("is_with_leader", "bug", "check"),
+    [(True, "new-leader-acknowledged-early", "committed-is-kept"), (False, "newer-history-ignored", "lemmas")],
+)
+def test_a_recovery_on_a_slow_disk_is_interrupted(monkeypatch, is_with_leader, bug, check):
+    stage(monkeypatch, "_recover_on_slow_disks")
+    monkeypatch.setattr(Swarm, "sometimes", lambda _, probability: is_with_leader and probability > 0.4)
+    source = scenario("keeper", mix="")
+    assert failed(source) == set()
+    with with_bug(bug):
+        assert check in failed(source)
 
 
 def test_a_server_is_restarted_while_it_catches_up(monkeypatch):
