@@ -146,3 +146,41 @@ def test_only_a_login_that_would_hide_an_event_counts_as_corrected(steps: str, d
     with listening(lambda _, now_true: heard.append(now_true)):
         failures(steps, tmp_path)
     assert any("repeated login" in each for each in heard) == differs
+
+
+LATE_LOGIN = '''title = "SetWatches overtakes a login that max_in_flight holds back"
+steps = """
+wait 500ms
+auth digest ann:secret on c1
+create /a --acl "auth::cdrwa,world:anyone:w" on c1
+reconnect n3 on c2
+get /a --watch on c1
+wait 200ms
+cut n1 -> c1
+set /a x on c2
+wait 100ms
+disk n1 n2 slow 200ms
+create /z on c2 then reconnect n3 on c1 after 10ms
+wait 500ms
+exists /b on c1
+wait 100ms
+"""
+[cluster]
+services = ["keeper"]
+nodes = 3
+clients = 2
+keeper.max_in_flight = 1
+keeper.client.server = "n1"
+'''
+
+
+def test_a_login_that_is_held_back_counts_for_the_watches_that_overtake_it(tmp_path: Path) -> None:
+    def failed() -> list[str]:
+        return [each.name for each in run(load(str(path)), 1).checks if each.verdict != "pass"]
+
+    path = tmp_path / "late.toml"
+    path.write_text(LATE_LOGIN, encoding="utf-8")
+    assert failed() == []
+    target, old = "algorithms.keeper.requests:set_watches", "_held_back_logins(state, connection)"
+    with planted(Mutation("bug", "", "", "", None, target, old, "()", ())):
+        assert failed() == ["watch-before-read"]
