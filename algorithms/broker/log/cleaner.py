@@ -18,6 +18,7 @@ import msgspec
 
 from algorithms.broker.log.partition_log import PartitionLog
 from algorithms.broker.records import RecordBatch
+from algorithms.corrections import corrected
 
 
 def retention_start(log: PartitionLog, now: int, retention_time: int, retention_bytes: int, upto: int) -> int:
@@ -71,8 +72,22 @@ def compacted(
                 purged_offset = each.next_offset
         if cleaned is not None:
             kept.append(cleaned)
+    if _loses_an_epoch(log, kept):
+        corrected("0.2.0", "compaction keeps a log's first batch if a leader epoch would be forgotten without it")
+        kept[:0] = filter(None, [_clean(log.batches[0], {}, True, 0, True)])
     changed = len(kept) < len(log.batches) or any(a is not b for a, b in zip(kept, log.batches, strict=True))
     return Compacted(kept, purged_offset) if changed else None
+
+
+def _loses_an_epoch(log: PartitionLog, kept: list[RecordBatch]) -> bool:
+    """Whether the first batch is not kept, though it is all that is left of its epoch or ends the one before.
+
+    Followers learn the epochs only from batches, and so does a restart whose checkpoint is older than they are.
+    """
+    offset, epoch = log.batches[0].base_offset, log.batches[0].partition_leader_epoch
+    if not kept or kept[0].base_offset == offset:
+        return False
+    return kept[0].partition_leader_epoch != epoch or 0 <= log.epochs.epoch_at(offset - 1) < epoch
 
 
 def _has_tombstones(batch: RecordBatch | None) -> bool:

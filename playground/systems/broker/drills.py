@@ -133,15 +133,12 @@ class Drill:
         self._come_back(RECREATED, away)
 
     def delete_records(self) -> None:
-        """Records are deleted while a replica is down, and retention often passes the end of its log.
-
-        The offset is a high watermark, because a follower cannot copy a log that begins in the middle of a batch.
-        """
+        """Records are deleted while a replica is down, and retention often passes the end of its log."""
         known = overview.leading_replica(self._world, self._service, TRIMMED)
         away = self._leave(TRIMMED, replace(SAFE, retention_bytes=200))
         self._produce(TRIMMED, 6)
         self._wait(900, 1_300)
-        self._ask(DeleteRecords(TRIMMED, known.high_watermark if known else 0))
+        self._ask(DeleteRecords(TRIMMED, (known.high_watermark if known else 0) + self._draws.between(0, 8)))
         self._come_back(TRIMMED, away)
 
     def delete_a_key(self) -> None:

@@ -146,8 +146,7 @@ class BrokerChecking(Checking):
         return (*checks.checkers(world, service.name, service.settings, clients), invariants)
 
 
-OFTEN_CLEANED = "log_retention_check_interval=200ms replica_high_watermark_checkpoint_interval=200ms"
-"""Checkpoints keep pace with compaction. A restart cannot correct old leader epochs from batches that are gone."""
+OFTEN_CLEANED = "log_retention_check_interval=200ms"
 EAGER_CLEANING = f"segment_bytes=128 {OFTEN_CLEANED}"
 
 
