@@ -35,6 +35,7 @@ DRILL_KINDS = "kill", "bounce", "cut", "reorder", "reassign", "elect"
 """The kinds of faults that drills use. To hold messages back is a form of `reorder`."""
 
 RECREATED, TRIMMED, COMPACTED = (TopicPartition(f"drill-{each}", 0) for each in ("recreated", "trimmed", "compacted"))
+MOVED = TopicPartition("drill-moved", 0)
 SAFE = TopicConfig(min_insync_replicas=2, flush_messages=1, cleanup_policy="delete", segment_bytes=128)
 TABLE = TopicConfig(
     min_insync_replicas=2, flush_messages=1, cleanup_policy="compact", segment_bytes=64, delete_retention_time=1
@@ -122,6 +123,20 @@ class Drill:
         self._wait(10, 200)
         self._ask(Reassign(record.partition, draws.any((second, ()))))
 
+    def move_to_a_laggard(self) -> None:
+        """A move takes a replica away while one of those that stay is out of sync."""
+        servers, laggard = self._draws.servers, self._leave(MOVED, SAFE)
+        self._links("hold", servers, servers, "AlterPartitionRequest")
+        self._do(OnNodes("restart", (Named(laggard),)))
+        self._wait(300, 500)
+        partner = self._draws.any([each for each in servers if each != laggard])
+        self._ask(Reassign(MOVED, (Named(laggard), Named(partner))))
+        self._produce(MOVED, 2)
+        self._wait(50, 150)
+        self._links("release", servers, servers, "AlterPartitionRequest")
+        self._wait(50, 150)
+        self._ask(Reassign(MOVED, tuple(map(Named, servers))))
+
     def create_again(self) -> None:
         """A topic is deleted and created again while one of its brokers is down."""
         away = self._leave(RECREATED, SAFE)
@@ -208,7 +223,7 @@ class Drill:
 DRILLS = (
     *[Drill.move_leadership] * 4,
     *[Drill.outlive_a_restart, Drill.elect_a_joiner, Drill.lose_a_batch, Drill.create_again] * 2,
-    Drill.change_a_move,
+    *[Drill.change_a_move, Drill.move_to_a_laggard] * 2,
     Drill.delete_records,
     Drill.delete_a_key,
 )

@@ -20,7 +20,7 @@ from playground.systems.broker.drills import Drill
 from playground.systems.broker.overview import record_of
 
 CLIENTS = ("c1", "c2", "c3", "c4")
-TRANSACTOR = ClientSpec("c4", BrokerClientSettings(transactional_id="app"))
+TRANSACTOR = ClientSpec("c4", BrokerClientSettings(transactional_id="app", isolation_level="read_committed"))
 USUAL = BrokerSettings(flush_messages=1, log_retention_check_interval=200 * MS)
 
 

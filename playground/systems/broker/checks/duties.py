@@ -89,7 +89,7 @@ def producers(replica: Replica) -> Iterator[Derived]:
     recent = [each for batches in latest.values() for each in batches[-REMEMBERED:] if each.base_sequence >= 0]
     known = [each.base_offset for each in recent if type(kept.verdict(each)) is int]
     yield Derived(f"batches that it knows as duplicates in {where}", known, [each.base_offset for each in recent])
-    if (told := _last_stable_offset(replica)) > (stable := min([stable, *opened.values()])):
+    if (told := spare_replica(replica).last_stable_offset) > (stable := min([stable, *opened.values()])):
         yield Derived(f"last stable offset of {where}", told, stable)
 
 
@@ -98,8 +98,8 @@ def _has_written(replica: Replica, batch: RecordBatch) -> bool:
     return replica.leading is not None and batch.partition_leader_epoch == replica.leader_epoch
 
 
-def _last_stable_offset(replica: Replica) -> int:
-    """It is read from a copy, because reading it drops decided transactions."""
+def spare_replica(replica: Replica) -> Replica:
+    """A copy from which a check can read the last stable offset. Reading that drops decided transactions."""
     spare = copy(replica)
     spare.producers = copy(replica.producers)
-    return spare.last_stable_offset
+    return spare

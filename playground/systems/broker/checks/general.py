@@ -6,7 +6,10 @@ Brokers acknowledge what they have written, synced or not, because they rely on 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from copy import copy
 from itertools import pairwise
+
+from msgspec.structs import replace
 
 from algorithms.broker.errors import Error
 from algorithms.broker.log.partition_log import PartitionLog
@@ -18,11 +21,13 @@ from algorithms.broker.messages import (
     ProduceRequest,
     ProduceResponse,
 )
+from algorithms.broker.messages.data import FetchPartition
 from algorithms.broker.records import RecordBatch, batch_size
 from algorithms.broker.replica import Replica
+from algorithms.broker.replication.fetch import fetch
 from algorithms.broker.state import State
 from algorithms.lives import Life
-from algorithms.machine import Append, Received
+from algorithms.machine import Append, Received, Send
 from algorithms.raft.machine import RaftMachine
 from nodes.observation import Turn
 from playground.checks.invariants import Derived, Held
@@ -69,6 +74,24 @@ def _serves(turn: Turn, state: State, disk: Held, response: FetchResponse) -> st
         if is_early and response.client_id.rpartition(".")[0] not in state.image.brokers:
             return f"of records in {each.partition} that are not committed"
     return None
+
+
+def served_to_any_reader(state: State, request: FetchRequest) -> str | None:
+    """What a consumer's fetch would wrongly get without read_committed, which often no client of a run asks for.
+
+    A spare copy of the broker answers it, and only while one of its partitions has records that are not committed.
+    """
+    held = filter(None, (state.replicas.get(each.partition) for each in request.partitions))
+    ahead = [each for each in held if each.log.end_offset > each.high_watermark]
+    if not ahead:
+        return None
+    spare = copy(state)
+    spare.effects, spare.replicas = [], {each.partition: duties.spare_replica(each) for each in ahead}
+    asked = tuple(FetchPartition(each.partition, each.high_watermark) for each in ahead)
+    fetch(spare, "", replace(request, read_committed=False, max_wait=0, min_bytes=1, partitions=asked))
+    answers = (each.message for each in spare.effects if type(each) is Send)
+    found = (each for answer in answers if type(answer) is FetchResponse for each in answer.partitions)
+    return next((f"records of {each.partition} that are not committed" for each in found if each.batches), None)
 
 
 def _registers(turn: Turn, state: State, disk: Held, request: BrokerRegistrationRequest) -> str | None:

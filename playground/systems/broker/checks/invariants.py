@@ -114,6 +114,8 @@ class BrokerInvariants(ProtocolInvariants[State]):
         return general.derived(state)
 
     def _fetched(self, turn: Turn, state: State, request: FetchRequest) -> None:
+        if request.read_committed and not request.replica and (wrong := general.served_to_any_reader(state, request)):
+            self.broken(turn.node, f"would send {wrong}, if a consumer read with read_uncommitted", "KIP-98")
         known = state.image.brokers.get(request.replica)
         if known is None:
             return

@@ -31,7 +31,7 @@ from algorithms.broker.metadata import (
 )
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Send
+from algorithms.machine import Send, TimerFired
 from algorithms.replicated.messages import Carried
 from nodes.observation import Turn
 from playground.checks.invariants import Held
@@ -68,10 +68,12 @@ CLAIMS = dict.fromkeys(
 class _Term:
     """What is known of one active controller."""
 
-    __slots__ = ("deciding", "epoch", "image", "outdated")
+    __slots__ = ("deciding", "epoch", "heard", "image", "outdated")
 
     def __init__(self, state: State) -> None:
         self.epoch, self.deciding = state.active.epoch, -1
+        self.heard = dict.fromkeys(state.image.brokers, state.now)
+        """By broker: when its last request arrived, or else when this controller became active (its local us)."""
         self.image = state.image.copy()
         """The metadata as far as they have been checked."""
         self.outdated: dict[tuple[str, int], tuple[TopicPartition, ...]] = {}
@@ -113,6 +115,18 @@ class Decisions:
             self._follow(term, state)
         if term.outdated:
             self._must_refuse(turn, term)
+        if type(turn.event) is TimerFired and turn.event.name == "controller":
+            self._must_watch_brokers(term, state)
+
+    def _must_watch_brokers(self, term: _Term, state: State) -> None:
+        """Every broker that is not fenced has a session. It is fenced when that expires, unless a decision is due."""
+        leading = state.raft.leading
+        is_free = leading is not None and leading.transfer is None and not state.active.deciding
+        for name in (name for name, each in state.image.brokers.items() if not each.is_fenced):
+            if name not in state.active.contact:
+                self._broken(state.name, f"has no session for {name}, so it would not notice its failure", "KIP-631")
+            elif is_free and state.now - term.heard.get(name, state.now) > state.settings.broker_session_timeout:
+                self._broken(state.name, f"does not fence {name}, though its session has expired", "KIP-631")
 
     def _must_know_its_log(self, state: State) -> None:
         for index in range(state.raft.last_applied + 1, state.raft.log.last_index + 1):
@@ -170,6 +184,8 @@ class Decisions:
             self._may_be_unclean.add(request.partition)
 
     def asked_to_register(self, turn: Turn, state: State, request: BrokerRegistrationRequest) -> None:
+        if turn.node in self._terms:
+            self._terms[turn.node].heard[request.broker] = state.now
         if not request.is_clean:
             self._crashed[request.broker] = request.incarnation
 
@@ -178,6 +194,7 @@ class Decisions:
         term = self._terms.get(turn.node)
         if term is None or term.epoch != state.active.epoch:
             return
+        term.heard[request.broker] = state.now
         image, key = term.image, (request.client_id, request.correlation_id)
         if request.broker in image.brokers and request.broker_epoch < image.brokers[request.broker].broker_epoch:
             term.outdated[key] = ()

@@ -36,6 +36,14 @@ def test_a_lost_first_batch_shows_a_leader_that_accepts_any_first_sequence() -> 
     assert "lost-write" in cluster.failed()
 
 
+def test_a_move_to_a_laggard_shows_a_controller_that_waits_only_for_added_replicas() -> None:
+    target, old = "algorithms.broker.controller.partitions:finished", "for each in target):"
+    with planted(Mutation("added", "", "", "", rules.REASSIGN, target, old, "for each in record.adding):", ())):
+        cluster = Drilled()
+        cluster.drill(Drill.move_to_a_laggard)
+    assert "before all of its new replicas are in sync" in cluster.failed()["lemmas"]
+
+
 def draws_drills(without: str = "", fixed: tuple[str, ...] = (), stated: tuple[str, ...] = ()) -> bool:
     scenario = load("broker-random-chaos")
     assert scenario.chaos is not None

@@ -62,6 +62,19 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
         "replication.fetch:_batches", "None if request.replica else stable", "None",
         (*STALL, *produce("a", "2"), "consume orders/0 on c2", 200), "lemmas: that are not committed",
     ),
+    "only a reader of committed transactions is held back": (
+        "replication.fetch:_batches", "None if request.replica else stable",
+        "stable if request.read_committed else None",
+        (*STALL, *produce("a", "2"), "consume orders/0 on c4", 200), "lemmas: read with read_uncommitted",
+    ),
+    "a new controller starts no sessions": (
+        "controller.active:_activate", "dict.fromkeys(state.image.brokers, state.now)", "{}",
+        ("kill n3", "restart n1 n2", 900), "lemmas: has no session for n3",
+    ),
+    "a silent broker is not fenced": (
+        "controller.active:decide", "active.queue or _silent(state) or", "active.queue or",
+        ("kill n3", 2_500), "lemmas: does not fence n3",
+    ),
     "an answer before the decision is committed": (
         "controller.active:_propose", "    active.deciding, active.answers = draft.offset, answers",
         "    active.deciding = draft.offset\n    for each in answers:\n        state.send(*each)",
