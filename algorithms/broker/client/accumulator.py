@@ -49,6 +49,7 @@ class Batch:
         "topic_id",
         "tries",
         "was_turned_away",
+        "went_behind",
     )
 
     def __init__(self, partition: TopicPartition, acks: int, is_transactional: bool, began: int, deadline: int) -> None:
@@ -68,6 +69,8 @@ class Batch:
         """Whether an attempt may have been appended without an acknowledgement."""
         self.was_turned_away = False
         """Whether a broker refused an attempt as not its own. It may have led when another copy of it arrived."""
+        self.went_behind = False
+        """Whether the last attempt left while an earlier batch of its partition was in flight."""
         self.last_error = Error.NONE
         self.topic_id = NO_TOPIC_ID
         """The topic that had this name when the batch was created."""

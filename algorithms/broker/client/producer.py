@@ -19,6 +19,7 @@ from algorithms.broker.messages import InitProducerIdResponse, ProduceResponse, 
 from algorithms.broker.messages.data import PartitionProduceResponse
 from algorithms.broker.records import KeyValue, size_of
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
+from algorithms.corrections import corrected
 from algorithms.machine import Failed, Record, Unknown
 
 ACKS = {"0": 0, "1": 1, "all": -1}
@@ -293,11 +294,19 @@ class Producer:
             self._give_up(batch, error)
         elif batch.perhaps_written:
             self._give_up(batch, error)
+        elif self._may_have_overtaken(batch, error):
+            corrected("0.2.0", "a batch that may only have overtaken an earlier one keeps its sequence")
+            self._again(batch, error)
         else:
             if batch.producer == self.identity.producer:
                 self._raise_epoch()
             batch.drop_sequence()
             self._again(batch, error)
+
+    def _may_have_overtaken(self, batch: Batch, error: Error) -> bool:
+        """The earlier batch has been written since, so the gap is closed, and a copy of this one may be written too."""
+        is_gap = error is Error.OUT_OF_ORDER_SEQUENCE_NUMBER
+        return is_gap and batch.went_behind and batch.producer == self.identity.producer
 
     def _has_before(self, batch: Batch) -> bool:
         """Whether an unfinished batch of the partition has an earlier sequence."""

@@ -164,6 +164,7 @@ class Sender:
     def _send(self, leader: str, acks: int, batches: list[Batch]) -> None:
         session = self._session
         for batch in batches:
+            batch.went_behind = bool(self._accumulator.in_flight.get(batch.partition))
             self._accumulator.begin(batch)
             batch.tries += 1
             if self.needs_sequence(batch):

@@ -184,7 +184,8 @@ def test_every_change_that_is_drawn_by_machine_compiles() -> None:
 
 
 def test_a_bug_that_harms_nobody_goes_unnoticed() -> None:
-    assert hunt(planted_bug("read-without-asking"), Method(range(1, 2), QUIET)).result == "unnoticed"
+    harmless = planted_bug("read-without-asking")._replace(mutation=TERM_SEVEN)
+    assert hunt(harmless, Method(range(1, 2), QUIET)).result == "unnoticed"
 
 
 def test_names_are_of_bugs_or_of_systems() -> None:

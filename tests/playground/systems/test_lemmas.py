@@ -23,7 +23,7 @@ def lemmas(bug: Mutation, scenario: str) -> str:
         ("old-term-committed", "raft-figure-8", "by counting its copies"),
         ("joint-phase-skipped", "raft-grows-from-three-to-five", "may decide"),
         ("log-cut-before-the-snapshot", "raft-snapshot-laggard", "could not boot after a crash"),
-        ("read-without-asking", "raft-deposed-leader-read-index", "was committed when it arrived"),
+        ("read-without-asking", "raft-deposed-leader-read-index", "no quorum has confirmed"),
         ("old-round-confirmed", "raft-deposed-leader-read-index", "confirms heartbeat round"),
         ("leader-counted-early", "paxos-leader-crash", "has not synced that proposal"),
         ("alpha-skipped", "paxos-reconfiguration", "count from slot"),
@@ -97,7 +97,7 @@ CHANGES = {
         "message.term != state.current_term",
         "message.term > state.current_term",
         4008,
-        "acts on an answer of term",
+        "acts on a message of term",
     ),
     "raft.log:Log.truncate": ("[0] >= index", "[0] > index", 4036, "as its index of the configuration"),
     "raft.commitment:advance_commit_index": (

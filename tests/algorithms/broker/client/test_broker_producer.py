@@ -217,6 +217,20 @@ def test_a_retried_batch_goes_alone_and_before_later_ones() -> None:
     assert [talk.answers[number] for number in (2, 3, 4)] == [Produced(partition(0), each) for each in (1, 2, 3)]
 
 
+def test_a_batch_that_overtook_another_keeps_its_sequence_until_it_is_refused_alone() -> None:
+    talk = ready()
+    for number in (2, 3):
+        talk.ask(number, record(value=f"v{number}"))
+    first, request = talk.take(ProduceRequest), talk.take(ProduceRequest)
+    talk.produced(first, offset=1)
+    retries = []
+    for _ in range(2):
+        talk.produced(request, Error.OUT_OF_ORDER_SEQUENCE_NUMBER)
+        talk.fire("producer due")
+        retries += sequences(request := talk.take(ProduceRequest))
+    assert retries == [(7, 0, 2), (7, 1, 0)]
+
+
 def test_without_idempotence_one_request_in_flight_keeps_the_order() -> None:
     talk = ready(enable_idempotence=False, max_in_flight=1)
     talk.ask(2, record(value="a"))

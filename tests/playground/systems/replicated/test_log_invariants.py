@@ -47,6 +47,8 @@ BUGS = [
        " or leading.lease_given_up", "") for system, message in (("raft", "TimeoutNow"), ("paxos", "TakeOver"))),
     ("no quorum has confirmed", "raft", 'reads = "lease"', "cut all -> n1\nwait 170ms\nget a\nwait 50ms\nheal",
      f"{SHARED}:has_lease", "settings.election_timeout_shortest - ", "settings.election_timeout_longest - "),
+    ("was committed when it arrived", "raft", "check_quorum = false", f"{DEPOSE}\nget a\nwait 50ms\nheal",
+     f"{SHARED}:take_read", "wait_for_round(server, leading, read)", "answer_read(server, read)"),
     ("within an election timeout", "raft", "pre_vote = false", DEAF_FOLLOWER, f"{RAFT}.election:_hears_leader",
      " or state.heard_lately()", ""),
     ("within an election timeout", "paxos", "pre_prepare = false", DEAF_FOLLOWER, f"{PAXOS}.acceptor:_hears_leader",
