@@ -102,6 +102,9 @@ class Delivery:
         for each in offsets:
             position = self._fetcher.positions.get(each.partition)
             if position is not None:
+                if UNKNOWN < position.consumed < each.offset:  # The partition was assigned anew since the poll.
+                    corrected("0.2.0", "a consumer does not deliver again what its own transaction has committed")
+                    position.begin_at(each.offset, each.leader_epoch)
                 position.committed = position.processed = each.offset
 
     def rewind(self) -> bool:

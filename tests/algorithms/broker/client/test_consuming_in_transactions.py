@@ -113,6 +113,15 @@ def test_it_ends_with_what_it_has_polled() -> None:
     assert talk.answers[4] == Transacted(())
 
 
+def test_a_position_that_was_set_back_during_the_transaction_moves_on_with_its_commit() -> None:
+    talk = consuming()
+    (position,) = talk.machine.consumer._fetcher.positions.values()
+    position.begin_at(POLLED.offset)  # As after a static member has joined again, in the same generation.
+    talk.answer(talk.take(TxnOffsetCommitRequest), TxnOffsetCommitResponse)
+    talk.answer(talk.take(EndTxnRequest), EndTxnResponse, producer_id=7, producer_epoch=4)
+    assert (position.position, position.consumed, position.committed) == (POLLED.offset + 1,) * 3
+
+
 def test_a_rebalance_aborts_the_transaction_and_its_records_are_polled_again() -> None:
     talk = consuming()
     talk.answer(talk.take(TxnOffsetCommitRequest), TxnOffsetCommitResponse, error=Error.ILLEGAL_GENERATION)
