@@ -208,6 +208,8 @@ class Tenancy(Recipe):
         self.may_have_znode = False
         self.left_state = ""
         """The state from which it has begun to leave."""
+        self.left_session = 0
+        """The session in which it has begun to leave."""
         self.may_have_left = False
         """Whether the command under way gives the znode up, and may have done so."""
 
@@ -222,7 +224,7 @@ class Tenancy(Recipe):
 
     def begin_leaving(self) -> None:
         """Enter the state `leaving`."""
-        self.state, self.left_state = "leaving", self.state
+        self.state, self.left_state, self.left_session = "leaving", self.state, self.client.session_id
 
     def sending(self, operation: Sendable) -> None:
         if isinstance(operation, Create | Delete | Multi):
@@ -240,8 +242,13 @@ class Tenancy(Recipe):
     def stay(self, state: str, error: Error) -> None:
         """The server has refused to delete the znode, so the client remains in `state`.
 
-        A command that was to begin anew after this one cannot.
+        A command that was to begin anew after this one cannot. If it has replaced this recipe in the client's table,
+        this one was not told when its session ended, and the znode with it.
         """
+        if self.left_session not in (0, self.client.session_id):
+            corrected("0.2.0", "a client whose session ends while it leaves does not stay in the lock or the group")
+            self.end(Ok(None))
+            return
         self.state, self.may_have_left = state, False
         self.answer(Failed(error.reason))
         successor = self.client.recipes.get((self.name, self.path))

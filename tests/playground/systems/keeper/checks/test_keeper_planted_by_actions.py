@@ -174,13 +174,49 @@ keeper.client.server = "n1"
 '''
 
 
-def test_a_login_that_is_held_back_counts_for_the_watches_that_overtake_it(tmp_path: Path) -> None:
+LATE_LEAVE = '''title = "A read-only server refuses a leave whose session has ended"
+steps = """
+wait 500ms
+join /team on c1
+wait 100ms
+isolate n1
+cut c1 -- all
+wait 2s
+leave /team on c1
+join /team on c1
+heal c1 -- n3
+wait 300ms
+cut c1 -- n3
+heal c1 -- n1
+wait 1s
+heal
+wait 1s
+"""
+[cluster]
+services = ["keeper"]
+nodes = 3
+quiet = true
+keeper.read_only_mode = true
+keeper.client.can_be_read_only = true
+keeper.client.server = "n3"
+keeper.client.request_timeout = "10s"
+'''
+
+
+@pytest.mark.parametrize(
+    ("text", "target", "old", "new", "check"),
+    [
+        (LATE_LOGIN, "requests:set_watches", "_held_back_logins(state, connection)", "()", "watch-before-read"),
+        (LATE_LEAVE, "client.state:Tenancy.stay", "self.left_session not in", "0 not in", "groups"),
+    ],
+    ids=["a held-back login counts for the watches that overtake it", "a membership ends with its session"],
+)
+def test_a_correction_is_needed(text: str, target: str, old: str, new: str, check: str, tmp_path: Path) -> None:
     def failed() -> list[str]:
-        return [each.name for each in run(load(str(path)), 1).checks if each.verdict != "pass"]
+        return [each.name for each in run(load(str(path)), 1).checks if each.verdict != "pass" and each.name != "steps"]
 
     path = tmp_path / "late.toml"
-    path.write_text(LATE_LOGIN, encoding="utf-8")
+    path.write_text(text, encoding="utf-8")
     assert failed() == []
-    target, old = "algorithms.keeper.requests:set_watches", "_held_back_logins(state, connection)"
-    with planted(Mutation("bug", "", "", "", None, target, old, "()", ())):
-        assert failed() == ["watch-before-read"]
+    with planted(Mutation("bug", "", "", "", None, f"algorithms.keeper.{target}", old, new, ())):
+        assert failed() == [check]
