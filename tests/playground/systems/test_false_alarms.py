@@ -49,6 +49,11 @@ WITHOUT_EXEMPTION = {
         "watch-before-read",
         "before the event data changed of /a",
     ),
+    "keeper-multi-deletes-a-hidden-znode": (
+        ("keeper.checks.access:AccessRules.acl_at", "held or self._sequence.held(path, zxid - 1)", "held"),
+        "watch-before-read",
+        "children changed of /box",
+    ),
     "keeper-missed-deletion-has-no-acl": (
         ("keeper.checks.access:AccessRules.event", "if may_be_missed and", "if False and"),
         "acls-are-asked",

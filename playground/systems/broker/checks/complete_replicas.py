@@ -40,6 +40,8 @@ class CompleteReplicas:
         """What a follower has asked for right after an answer that told it to truncate, and how often."""
         self._topic_ids: dict[str, dict[Replica, int]] = {}
         """By broker: the topic of each replica at the last look."""
+        self._newest: dict[tuple[int, TopicPartition], int] = {}
+        """By topic id and partition: the highest partition epoch so far."""
 
     def led(self, state: State, replica: Replica, newest: Image | None) -> None:
         """Check the leader's high watermark, if it has moved."""
@@ -55,12 +57,14 @@ class CompleteReplicas:
             self._must_be_complete(newest, record, (*record.in_sync_replicas, *eligible))
 
     def changed(self, image: Image, before: PartitionRecord, after: PartitionRecord) -> None:
-        """Check the replicas that have joined the ISR."""
+        """Check the replicas that have joined the ISR, unless a later change is known and may have removed them."""
+        log = image.topic_id(after.partition.topic), after.partition
+        newest = self._newest[log] = max(after.partition_epoch, self._newest.get(log, 0))
         for name in before.replicas:
             if name not in after.replicas:
                 self._removed[name, after.partition] = after.leader_epoch
         joined = [each for each in after.in_sync_replicas if each not in before.in_sync_replicas]
-        if joined and image.partitions.get(after.partition) is after:
+        if joined and after.partition_epoch == newest and image.partitions.get(after.partition) is after:
             self._must_be_complete(image, after, joined)
 
     def answered(self, turn: Turn, state: State, response: FetchResponse) -> None:

@@ -52,6 +52,7 @@ class AccessRules:
     def acl_at(self, event: EventType, path: str, zxid: int) -> tuple[Acl, ...]:
         """The ACL that decides who may be notified of this change; empty if it is unknown."""
         held = self._sequence.held(path, zxid - (event is EventType.NODE_DELETED))
+        held = held or self._sequence.held(path, zxid - 1)  # A multi may change a znode and then delete it.
         return held.acl if held is not None else ()
 
     def must_be_notified(self, client: str, event: EventType, path: str, zxid: int) -> bool:
