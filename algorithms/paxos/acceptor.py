@@ -54,6 +54,10 @@ def prepare(state: State, source: str, message: Prepare) -> None:
         state.note(f"refuses to prepare {ballot}: it has promised {promised}", rules.P1A)
         state.send(source, Refused(ballot, promised))
         return
+    if not message.first_slot:
+        if ballot == promised and state.role == "follower":
+            state.effects.append(state.election_timer)
+        return
     if ballot > promised:
         if max(state.commit_index, message.first_slot - 1) < state.joins_at:
             corrected("0.2.0", "a wiped server promises nothing to a proposer with an outdated configuration")

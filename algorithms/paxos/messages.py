@@ -91,7 +91,8 @@ class PrePromise(Record, frozen=True):
 class Prepare(Record, frozen=True):
     """1a: promise to accept nothing below `ballot`, and report what you have accepted from `first_slot` on.
 
-    `handover` is the ballot of a leader that hands over. Its followers answer, although they hear a leader.
+    `handover` is the ballot of a leader that hands over. Its followers answer, although they hear a leader. With a
+    `first_slot` of 0, the message asks for nothing: it tells an acceptor that has answered that phase 1 is going on.
     """
 
     ballot: Ballot

@@ -7,6 +7,7 @@ Its own promise and its own acceptances count like any other's: once they are du
 from __future__ import annotations
 
 from algorithms.ballots import NO_BALLOT, Ballot
+from algorithms.corrections import corrected
 from algorithms.machine import Send, SetTimer
 from algorithms.paxos import rules
 from algorithms.paxos.learner import ask, learn
@@ -33,7 +34,7 @@ def make_ballot(state: State, handover: Ballot = NO_BALLOT) -> None:
     ballot, first = Ballot(state.highest_round + 1, state.name), state.commit_index + 1
     state.role, state.leader, state.ballot = "preparing", None, ballot
     promise_ballot(state, ballot)
-    preparation = state.preparation = Preparation(ballot, handover, state.settings.heartbeat_interval)
+    preparation = state.preparation = Preparation(ballot, handover, state.settings.heartbeat_interval, state.now)
     for proposal in state.acceptor.proposals(first, state.acceptor.last_slot):
         preparation.adopt(proposal)
     state.effects.append(state.election_timer)
@@ -107,10 +108,28 @@ def take_promise(state: State, source: str, message: Promise) -> bool:
         _learn_from(state, preparation, source, message)
     if message.next_slot:
         ask_one(state, preparation, source, message.next_slot)
+        _ask_for_patience(state, preparation)
         return False
     preparation.asked[source] = 0
     preparation.promised[source] = None
     return True
+
+
+def _ask_for_patience(state: State, preparation: Preparation) -> None:
+    """Keep the acceptors that have answered in full from timing out, while a long answer arrives in parts.
+
+    Each of them would start a higher ballot, whose phase 1 takes just as long, and so on for ever. With `pre_prepare`
+    they cannot: they are no quorum, and the acceptors that are still answering advise against it.
+    """
+    settings = state.settings
+    if settings.pre_prepare or state.leading is not None:
+        return
+    waiting = [name for name in preparation.promised if name != state.name]
+    if waiting and state.now - preparation.told_at >= settings.heartbeat_interval:
+        corrected("0.2.0", "a proposer that collects a long promise keeps the other acceptors from timing out")
+        preparation.told_at = state.now
+        for name in waiting:
+            state.send(name, Prepare(preparation.ballot, 0))
 
 
 def _learn_from(state: State, preparation: Preparation, source: str, message: Promise) -> None:

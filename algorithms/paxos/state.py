@@ -164,9 +164,9 @@ class Question:
 class Preparation:
     """Phase 1 of one ballot, for all slots at once. A leader keeps it, for acceptors that are added later."""
 
-    __slots__ = ("adopted", "asked", "ballot", "handover", "known", "patience", "promised", "who_knows")
+    __slots__ = ("adopted", "asked", "ballot", "handover", "known", "patience", "promised", "told_at", "who_knows")
 
-    def __init__(self, ballot: Ballot, handover: Ballot, patience: int) -> None:
+    def __init__(self, ballot: Ballot, handover: Ballot, patience: int, told_at: int = NEVER) -> None:
         self.ballot = ballot
         self.handover = handover
         """The ballot of the leader that asked for this one, if any."""
@@ -177,6 +177,8 @@ class Preparation:
         """How long to wait before missing answers are asked for again; it doubles each time."""
         self.promised: dict[str, None] = {}
         """The acceptors whose answer is complete."""
+        self.told_at = told_at
+        """When they were last told that this ballot is being prepared (local time)."""
         self.known = 0
         """Up to which slot some acceptor knows what is chosen."""
         self.who_knows = ""

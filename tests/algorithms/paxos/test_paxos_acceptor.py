@@ -57,6 +57,12 @@ def test_a_long_promise_comes_in_parts_each_of_them_asked_for() -> None:
     assert ([each.slot for each in last.accepted], last.next_slot) == ([5], 0)
 
 
+def test_a_prepare_that_asks_for_nothing_puts_off_the_election_only_for_the_promised_ballot() -> None:
+    machine = server(proposal(1, ballot(1), "a"), promised=ballot(3))
+    assert hear(machine, "n2", Prepare(ballot(3), 0)) == [machine.state.election_timer]
+    assert hear(machine, "n2", Prepare(ballot(4), 0)) == []
+
+
 def test_a_lower_ballot_is_refused_and_told_of_the_promise() -> None:
     machine = server(promised=ballot(5))
     effects = hear(machine, "n3", Prepare(ballot(4, "n3"), 1))

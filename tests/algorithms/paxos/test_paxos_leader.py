@@ -167,6 +167,17 @@ def test_a_promise_in_parts_counts_when_all_are_here() -> None:
     assert machine.state.role == "leader"
 
 
+def test_while_a_promise_comes_in_parts_the_acceptors_that_have_answered_are_told_to_wait() -> None:
+    machine = preparing(promised=ballot(2), acceptors=FIVE)
+    promise(machine, "n3")
+    told_at = []
+    for slot in range(1, 8):
+        now = slot * 20_000
+        effects = promise(machine, "n2", proposal(slot, ballot(2), "a"), next_slot=slot + 1, now=now)
+        told_at += [now] * effects.count(Send("n3", Prepare(Ballot(3, "n1"), 0)))
+    assert told_at == [60_000, 120_000]
+
+
 def test_a_copy_of_a_part_of_a_promise_asks_for_nothing_again() -> None:
     machine = preparing(promised=ballot(2))
     part = Promise(Ballot(3, "n1"), 1, (proposal(1, ballot(2), "a"),), 2, 0)
