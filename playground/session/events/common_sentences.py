@@ -116,6 +116,7 @@ FAULTS = Sentences(
     phrases=(
         ("{n1} ⇄ {n2}", "between {n1} and {n2}", "{} cut"),
         ("{n1} ⇄ {n2 n3}", "between {n1} and several nodes ({n2 n3})", "{} cut"),
+        ("{n1} ↔ {n2 n3}", "between any two of {n1}, {n2 n3}", "{} cut"),
         ("{n1 n2} → {n3 n4}", "from {n1 n2} to {n3 n4}", "{} cut"),
         ("{n1 ⇄ n2} and {n3 → n4}", "{n1 ⇄ n2}, and also {n3 → n4}", "{} cut"),
         ("{n1} killed", "{n1} will be killed", "when it sends AppendEntries: {}"),

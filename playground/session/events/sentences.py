@@ -11,7 +11,7 @@ from playground.session.events.common_sentences import FAULTS, LOSSES, REFUSALS
 from playground.session.events.faults import fault_line
 from playground.session.events.happening import Happening, Sort
 from playground.session.events.service_log import ServiceLog
-from playground.session.events.templates import Sentences
+from playground.session.events.templates import LONGEST, Sentences
 from playground.session.plugin.registry import system_of
 
 MAX_NAMES = 5
@@ -43,9 +43,19 @@ def _sentence(system: str, sort: Sort, node: str, text: str) -> str:
         whole = _sentence(system, sort, node, limited[1])
         return f"{whole.removesuffix('.')}, for {limited[2]} messages only."
     for table in _tables(system, sort):
-        if found := table.sentence(text, who, " " in node):
+        if found := table.sentence(text if system else _with_all_pairs_joined(text), who, " " in node):
             return found
     return f"{who}: {text}" if who else text
+
+
+def _with_all_pairs_joined(text: str) -> str:
+    """`n1 ↔ n2 n3 cut` for `n1 ⇄ n2 n3 and n2 ⇄ n3 cut`, whose sentence would name each node many times."""
+    if " ⇄ " not in text or len(text) > LONGEST:
+        return text
+    names = text.partition(" and ")[0].replace(" ⇄ ", " ").split()
+    pairs = " and ".join(f"{name} ⇄ {' '.join(names[place:])}" for place, name in enumerate(names[:-1], 1))
+    rest = text.removeprefix(f"{pairs} ")
+    return f"{names[0]} ↔ {' '.join(names[1:])} {rest}" if len(names) > 2 and rest != text else text
 
 
 def _tables(system: str, sort: Sort) -> tuple[Sentences, ...]:

@@ -68,6 +68,18 @@ def test_only_a_request_is_said_to_be_run_by_a_client():
     ]
 
 
+@pytest.mark.parametrize(
+    ("links", "expected"),
+    [
+        ("n1 ⇄ n2 n3 c1 and n2 ⇄ n3 c1 and n3 ⇄ c1", "between any two of n1, n2, n3 and c1"),
+        ("n1 ⇄ n2 n3 and n2 ⇄ n3 and n4 → n1", "between any two of n1, n2 and n3, and also from n4 to n1"),
+        ("n1 ⇄ n2 n3 and n2 ⇄ n4", "between n1 and several nodes (n2 and n3), and also between n2 and n4"),
+    ],
+)
+def test_a_fault_of_all_links_within_a_group_names_each_node_once(links, expected):
+    assert sentence(line("", f"{links} cut", "", Sort.TROUBLE)) == f"The network blocks all messages {expected}."
+
+
 def test_a_noun_agrees_with_its_number():
     said = [note_sentence("broker", "n1", f"boots with {count} replicas on disk") for count in (1, 2)]
     assert said == [f"Broker n1 boots with {each} on disk." for each in ("1 partition replica", "2 partition replicas")]
