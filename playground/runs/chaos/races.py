@@ -14,7 +14,7 @@ from algorithms.machine import Append, Received, Save, TimerFired
 from algorithms.units import MS, SECOND
 from nodes.observation import Turn
 from playground.runs.chaos.injector import NETWORK, Injector, Lines
-from playground.runs.chaos.read_back import read_everywhere
+from playground.runs.chaos.read_back import read_with_two_clients
 from playground.runs.chaos.steps import Awaited, Steps
 from playground.runs.chaos.swarm import Names, Swarm, minority_of
 
@@ -98,7 +98,7 @@ class Races:
         if swarm.sometimes(0.75):
             yield from injector.restart(middle)
             yield from self._split((*old, *middle), other)
-        yield from read_everywhere(injector)
+        yield from read_with_two_clients(injector)
         yield from injector.wait(GLANCE)
         yield from injector.end(old)
         yield from self._let_clients_see()
@@ -140,7 +140,7 @@ class Races:
         for _ in range(swarm.any((2, 2, 2, 2, 1, 3)) if is_with_leader else 1):
             yield from steps.wait_for(injector, lambda it: it.node == middle[0] and self._promises(it), PATIENCE)
         if is_with_leader:
-            yield from read_everywhere(injector)
+            yield from read_with_two_clients(injector)
             yield from injector.wait(swarm.between(sync // 2, sync) - MS)
             yield from injector.crash(one)
             yield from injector.begin("power-loss", middle)
@@ -322,9 +322,9 @@ class Races:
 
     def _let_clients_see(self, times: int = 1) -> Lines:
         for _ in range(times):
-            yield from read_everywhere(self._injector)
+            yield from read_with_two_clients(self._injector)
             yield from self._wait_for_writes(1)
-        yield from read_everywhere(self._injector)
+        yield from read_with_two_clients(self._injector)
         yield from self._injector.wait(ROUND_TRIP)
 
     def _speaks_up(self, turn: Turn) -> bool:

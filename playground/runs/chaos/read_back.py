@@ -48,7 +48,7 @@ def read_own_write(injector: Injector) -> Lines:
     return injector.do(*(replace(each, client=activity.writer) for each in reads))
 
 
-def read_everywhere(injector: Injector) -> Lines:
+def read_with_two_clients(injector: Injector) -> Lines:
     """Let two clients read the key of the latest write. In a partition, the first two are often on different sides."""
     swarm = injector.swarm
     reads = [ask for each in injector.activity.writes[-1:] for ask in _plain_reads(swarm.session, each)]

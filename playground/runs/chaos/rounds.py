@@ -8,6 +8,7 @@ number of unusual steps, without time to heal. The cluster is small and its load
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import permutations
 
 from algorithms.units import MS, SECOND
 from playground.runs.chaos.injector import ECHO, NETWORK, Injector, Lines
@@ -96,7 +97,14 @@ class Rounds:
         self.is_stuck = not self._has_recovered()
 
     def _has_recovered(self) -> bool:
-        return all(model.has_recovered(self._swarm.session.world, name) for name, model in self._models)
+        """A cluster cannot be expected to recover while the scenario's own steps keep a server out."""
+        world = self._swarm.session.world
+        return all(model.has_recovered(world, name) for name, model in self._models) or self._is_a_server_out()
+
+    def _is_a_server_out(self) -> bool:
+        world, servers = self._swarm.session.world, self._swarm.present()
+        is_cut = any(world.network.blocked(*pair) for pair in permutations(servers, 2))
+        return is_cut or any(world.nodes[each].paused or not world.nodes[each].up for each in servers)
 
     def _let_a_change_run(self) -> Lines:
         """A system's own fault can have many steps, and most rounds would interrupt it at the first."""

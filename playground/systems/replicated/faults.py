@@ -18,9 +18,9 @@ class LogFaults:
 
     kinds = ("transfer", "members")
 
-    def __init__(self, is_bold: bool = False) -> None:
-        """A bold change may leave a single voter, and may be followed by one to entirely different voters."""
-        self._is_bold = is_bold
+    def __init__(self, is_drastic: bool = False) -> None:
+        """A drastic change may leave a single voter, and may be followed by one to entirely different voters."""
+        self._is_drastic = is_drastic
 
     @old_keywords(weather="draws")
     def begin(self, draws: FaultDraws) -> None: ...
@@ -34,9 +34,9 @@ class LogFaults:
     def _members(self, lasts: int, draws: FaultDraws) -> StepActions:
         """Reduce the voters for a while."""
         servers = draws.shuffled(draws.servers)
-        count = draws.between(1 if self._is_bold else min(3, len(servers)), len(servers))
+        count = draws.between(1 if self._is_drastic else min(3, len(servers)), len(servers))
         fewer, again = StepAction(_only(servers[:count])), Ask(Members((Some(Choice.ALL),)))
-        if self._is_bold and draws.sometimes(0.5):
+        if self._is_drastic and draws.sometimes(0.5):
             others = servers[-draws.between(1, len(servers)) :]
             return fewer, StepAction(_only(others), lasts // 2), StepAction(again, lasts - lasts // 2)
         return fewer, StepAction(again, lasts)

@@ -151,7 +151,7 @@ class LogFaultModel(FaultModel):
         return LogFaults()
 
     def rare_faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> LogFaults:
-        return LogFaults(is_bold=True)
+        return LogFaults(is_drastic=True)
 
     def has_recovered(self, world: World, service: str) -> bool:
         """There is a leader, no change of members is half done, and every voter has applied what is committed."""

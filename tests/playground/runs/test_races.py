@@ -16,9 +16,10 @@ from playground.session.planted_bugs.mutation import Mutation, planted
 FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
 
 
-def scenario(system="raft", nodes=3, only=(), fixed=(), mix="get = 0\nput = 0\ncas = 0"):
+def scenario(system="raft", nodes=3, only=(), fixed=(), steps="", mix="get = 0\nput = 0\ncas = 0"):
     kinds = ["kill", "power-loss", "pause", "halves", "cut", "reorder", "slow-disk", *only]
     text = f"""title = "t"
+        steps = "{steps}"
         [cluster]
         services = ["{system}"]
         nodes = {nodes}
@@ -128,3 +129,13 @@ def test_a_cluster_that_does_not_recover_in_a_rest_gets_no_further_fault(monkeyp
                           "apply_committed(state)", "pass", ())):  # fmt: skip
         result = Run(scenario(), 1).play().result()
     assert (result.faults, [each.name for each in result.checks if each.verdict != "pass"]) == ((), ["liveness"])
+
+
+@pytest.mark.parametrize("step", ["kill n3", "pause n3", "isolate n3"])
+def test_a_server_that_the_steps_keep_out_does_not_end_the_faults(monkeypatch, step):
+    def play(rounds):
+        yield from rounds._rest()
+        yield from rounds._injector.restart(("n1",)) if not rounds.is_stuck else ()
+
+    monkeypatch.setattr(Rounds, "play", play)
+    assert "restart n1" in [each.text for each in Run(scenario(steps=step), 1).play().result().faults]
