@@ -104,7 +104,7 @@ class RaftProtocolInvariants(ReadInvariants[State]):
         if request.pre_vote and self.promised(state) != self.promised_before(turn.node):
             self.broken(turn.node, "changes its term or its vote for a pre-vote", "Ongaro's dissertation 9.6")
         if (request.pre_vote or not is_granted) and state.current_term == term and _resets_election(turn):
-            self.broken(turn.node, f"puts off its own election for {request.candidate_id}", "Raft Figure 2")
+            self.broken(turn.node, "resets its election timer without granting a vote", "Raft Figure 2")
         if state.current_term > term and state.settings.leader_stickiness and not request.leadership_transfer:
             self.must_be_free(turn, state, request.candidate_id)
         if answer is not None and is_granted:
@@ -189,13 +189,13 @@ class RaftProtocolInvariants(ReadInvariants[State]):
                 index = response.installed * response.last_included_index
             index = tenure.acknowledged[follower] = max(index, tenure.acknowledged.get(follower, 0))
             if leading is not None and follower in leading.progress and leading.progress[follower].match_index > index:
-                what = f"counts on more entries of {follower} than the {index} that {follower} has acknowledged"
+                what = f"counts entries after index {index} as stored on {follower}, which has not acknowledged them"
                 self.broken(turn.node, what, "Raft 5.3")
 
     def _compares_terms(self, turn: Turn, state: State, message: _WithTerm) -> None:
         terms = f"of term {message.term} in term {state.current_term}"
         if message.term > state.current_term:
-            self.broken(turn.node, f"does not catch up with a message {terms}", "Raft 5.1")
+            self.broken(turn.node, f"receives a message {terms}, but keeps its own term", "Raft 5.1")
         elif message.term < self.promised_before(turn.node)[0] and turn.effects:
             self.broken(turn.node, f"acts on a message {terms}", "Raft 5.1")
 

@@ -96,7 +96,7 @@ class PaxosInvariants(ReadInvariants[State]):
             self.hears_leader(turn, state)
         for slot in range(self.commit_indexes[turn.node] + 1, state.commit_index + 1):
             if slot > message.commit_index or (slot in state.accepted and state.accepted[slot].ballot != ballot):
-                what = f"takes its value of slot {slot} for chosen, which the leader of {ballot} has not said"
+                what = f"treats its value in slot {slot} as chosen, but the leader of {ballot} has not said so"
                 self.broken(turn.node, what, f"{PAPER} 2.3")
 
     def _hears(self, turn: Turn, state: State, answer: HeartbeatReply | Accepted) -> None:
@@ -148,12 +148,12 @@ class PaxosInvariants(ReadInvariants[State]):
         asked = [each.target for each in turn.effects if type(each) is Send]
         for name in _counting(state) if not state.relieved else ():
             if name != turn.node and name not in asked:
-                self.broken(turn.node, f"misses a leader, and does not ask the acceptor {name}", f"{PAPER} 2.4")
+                self.broken(turn.node, f"times out, but does not contact the acceptor {name}", f"{PAPER} 2.4")
 
     def _leads(self, turn: Turn, state: State, leading: Leading) -> None:
         for name in _counting(state) if turn.event == HEARTBEAT else ():
             if name != turn.node and name not in leading.progress:
-                self.broken(turn.node, f"sends nothing to {name}, which counts for an open slot", f"{PAPER} 3")
+                self.broken(turn.node, f"sends nothing to {name}, an acceptor of an undecided slot", f"{PAPER} 3")
         if turn.node in self._reported:
             self._must_propose_what_was_reported(turn.node, state, leading)
         if leading.sent > state.commit_index + state.settings.alpha:
@@ -178,7 +178,7 @@ class PaxosInvariants(ReadInvariants[State]):
         """Values may have been proposed up to alpha slots ahead, so the acceptors of these slots are fixed."""
         has_heard_acceptor = type(turn.event) is Received and type(turn.event.message) is Accepted
         if turn.node in self.tenures and state.leading is not None and not has_heard_acceptor:
-            self.broken(turn.node, "learns from another server while it leads", f"{PAPER} 2.3")
+            self.broken(turn.node, "learns a chosen value from another server while it leads", f"{PAPER} 2.3")
         slot = state.commit_index
         if type(state.chosen(slot)) is Configuration and state.configurations.newest.slot < slot + state.settings.alpha:
             what = f"lets the acceptors chosen in slot {slot} count from slot {state.configurations.newest.slot} on"
