@@ -98,6 +98,8 @@ class State:
         self.is_expiring = False
         """Whether the timer `expire` is set."""
         self.produces: dict[int, WaitingProduce] = {}
+        self.refused: dict[tuple[str, int, TopicPartition], Error] = {}
+        """By client id, correlation id and partition: the latest batches whose producer heard that they failed."""
         self.markers: dict[int, WaitingMarkers] = {}
         self._numbers = 0
         # Coordinators.

@@ -21,6 +21,15 @@ from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.corrections import corrected
 
 ALL = -1
+NOT_WRITTEN = (
+    Error.NOT_ENOUGH_REPLICAS,
+    Error.OUT_OF_ORDER_SEQUENCE_NUMBER,
+    Error.INVALID_PRODUCER_EPOCH,
+    Error.MESSAGE_TOO_LARGE,
+)
+"""The refusals from which a producer concludes that its attempt has written nothing."""
+REMEMBERED = 1_000
+"""How many of those refusals a broker remembers."""
 
 
 def produce(state: State, source: str, request: ProduceRequest) -> None:
@@ -31,7 +40,20 @@ def produce(state: State, source: str, request: ProduceRequest) -> None:
         answer = _append(state, number, request, each)
         if answer is not None:
             waiting.answered[each.partition] = answer
+            if answer.error in NOT_WRITTEN and request.acks != 0:
+                _remember_refusal(state, request, answer)
     _answer_if_complete(state, number)
+
+
+def _remember_refusal(state: State, request: ProduceRequest, answer: PartitionProduceResponse) -> None:
+    """A copy that the network made of the request must not be appended after its producer has heard this answer.
+
+    The producer may report the records as failed, or send them again under another sequence. It could instead doubt
+    every refusal, but then it would have to give up each batch that follows a lost one. A retry is another request.
+    """
+    state.refused[request.client_id, request.correlation_id, answer.partition] = answer.error
+    if len(state.refused) > REMEMBERED:
+        del state.refused[next(iter(state.refused))]
 
 
 def _append(
@@ -55,6 +77,9 @@ def _append(
     deadline = state.now + request.timeout
     if verdict is not None:
         return _append_no_duplicate(state, number, request, replica, batch, verdict, deadline)
+    if state.refused and (earlier := state.refused.get((request.client_id, request.correlation_id, partition))):
+        corrected("0.2.0", "a leader that has refused a batch does not append it from a copy of the same request")
+        return _refusal(state, partition, earlier)
     base = replica.log.end_offset
     then = ProduceWritten(number, partition, base) if request.acks == ALL else None
     append_as_leader(state, replica, batch, then, deadline)
