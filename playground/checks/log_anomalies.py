@@ -132,7 +132,7 @@ class _Search:
         self.sent_last: dict[tuple[str, Partition], tuple[int, str]] = {}
         self.polled_last: dict[tuple[str, Partition], int] = {}
         self.polled: dict[str, None] = {}
-        self.failed: dict[str, None] = {}
+        self.failed: dict[str, Send] = {}
         self.read_committed: list[Poll] = []
         self.acknowledged: list[Send] = []
         self.transactions: dict[int, list[Send]] = {}
@@ -176,7 +176,7 @@ class _Search:
         if send.transaction and send.value:
             self.transactions.setdefault(send.transaction, []).append(send)
         if send.outcome == "fail" and send.value:
-            self.failed[send.value] = None
+            self.failed[send.value] = send
         if send.outcome == "info":
             self.doubtful_keys[send.key] = None
         if send.outcome != "ok":
@@ -253,9 +253,11 @@ class _Search:
                 )
                 self._add(UNSEEN, sentence, send, self.known.all_read[send.partition])
         for poll in self.read_committed:
-            if poll.value in self.failed:
-                who = self._who(poll.value)
-                sentence = f"{poll.value}{who} was read, but its transaction failed"
+            if (failed := self.failed.get(poll.value)) is not None:
+                # A record that has an offset was acknowledged, so only its transaction can have failed.
+                is_aborted = failed.transaction or failed.offset >= 0
+                why = "its transaction failed" if is_aborted else f"{failed.process} had reported it as failed"
+                sentence = f"{poll.value}{self._who(poll.value)} was read, but {why}"
                 self.findings.add(ABORTED_READ, sentence, (poll.process,), at=poll.at)
         for sends in self.transactions.values():
             self._torn(sends)

@@ -174,3 +174,16 @@ def test_a_serial_history_has_none(writes: list[tuple[int, str]], data: st.DataO
             history += [Poll(reader, name, offset, value, offset == begin) for offset, value in log[begin:]]
     found = find(history, logs, LogFacts(dict.fromkeys(logs, "")))
     assert [name for name in NAMES if found.count(name)] == []
+
+
+@pytest.mark.parametrize(
+    ("failed", "why"),
+    [
+        (send("b", -1, "fail"), "c1 had reported it as failed"),
+        (send("b", -1, "fail", transaction=1), "its transaction failed"),
+        (send("b", 1, "fail"), "its transaction failed"),
+    ],
+)
+def test_the_read_of_a_failed_record_blames_a_transaction_only_if_there_was_one(failed: Send, why: str) -> None:
+    found = find([failed, poll("b", 1, True, True)], {P: LOG})
+    assert f"b was read, but {why}" in found.result(ABORTED_READ, "").detail
