@@ -19,7 +19,7 @@ from algorithms.broker.topics import INTERNAL, TRANSACTIONS_TOPIC, TopicPartitio
 from algorithms.broker.transactions.transaction import Transaction
 from algorithms.broker.view import BrokerClientView
 from nodes.world import World
-from playground.session.workload import Workload
+from playground.checks import calls
 
 
 def brokers(world: World, service: str) -> dict[str, State]:
@@ -43,9 +43,8 @@ def client_views(world: World, service: str) -> dict[str, BrokerClientView]:
 
 def client_of(world: World, name: str, service: str) -> BrokerClient | None:
     """The running client on this node, with or without a workload; None if there is none."""
-    machine = world.machine(name, service)
-    inner = machine.client if isinstance(machine, Workload) else machine
-    return inner if isinstance(inner, BrokerClient) else None
+    client = calls.client_of(world, name, service)
+    return client if isinstance(client, BrokerClient) else None
 
 
 def broker_services(world: World) -> tuple[str, ...]:

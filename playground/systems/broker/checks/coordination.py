@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from algorithms.broker.machine import receive
 from algorithms.broker.messages import HeartbeatRequest, ProduceRequest, Request, Response, WriteTxnMarkersRequest
 from algorithms.broker.records import RecordBatch
@@ -10,12 +12,13 @@ from algorithms.broker.topics import TopicPartition
 from algorithms.machine import Append, Received, Send, TimerFired
 from nodes.observation import Observation, Turn
 from nodes.world import World
+from playground.checks.verdict import CheckResult
 from playground.systems.broker import overview
 from playground.systems.broker.checks import group_invariants, transaction_invariants
 from playground.systems.broker.checks.client_invariants import ClientInvariants
 from playground.systems.broker.checks.coordinator_logs import Broken, received
 from playground.systems.broker.checks.group_invariants import GroupInvariants
-from playground.systems.broker.checks.invariants import BrokerInvariants
+from playground.systems.broker.checks.invariants import BrokerInvariants, must_write_new_markers
 from playground.systems.broker.checks.late_copies import LateCopies
 from playground.systems.broker.checks.transaction_invariants import TransactionInvariants
 
@@ -26,28 +29,24 @@ REMEMBERED = 1_000
 ANSWERS = frozenset((*group_invariants.ANSWERS, *transaction_invariants.ANSWERS))
 
 
-class ServiceInvariants(BrokerInvariants):
-    """All invariants of one broker service."""
+class ServiceInvariants:
+    """All invariants of one broker service. Those of the brokers collect the findings."""
+
+    names = BrokerInvariants.names
 
     def __init__(self, world: World, service: str) -> None:
-        self._on_trial = ""
-        """The type of the request that a spare broker is handling; empty outside a trial."""
-        super().__init__(world, service)
-        self._coordinators = _Coordinators(world, service, self.broken)
-        self._of_clients = ClientInvariants(world, service, self.broken)
+        self._world, self._service = world, service
+        self._of_brokers = BrokerInvariants(world, service)
+        self._coordinators = _Coordinators(world, service, self._of_brokers.broken)
+        self._of_clients = ClientInvariants(world, service, self._of_brokers.broken)
         self._inspected_at = 0
         self._loading: dict[TopicPartition, int] = {}
         """The last leader epoch of each log in which a request was tried before the coordinator had loaded it."""
 
-    def broken(self, node: str, what: str, source: str) -> None:
-        super().broken(
-            node, f"{what}, if a late copy of a {self._on_trial} arrives" if self._on_trial else what, source
-        )
-
     def observe(self, seen: Observation) -> None:
-        super().observe(seen)
+        self._of_brokers.observe(seen)
         if type(seen) is Turn:
-            if (state := self.states.get(seen.node)) is not None:
+            if (state := self._of_brokers.states.get(seen.node)) is not None:
                 self._coordinators.turn(seen, state)
                 is_in_transaction = type(request := received(seen)) is ProduceRequest and request.transactional_id
                 if is_in_transaction and (chosen := self._coordinators.late_copies.marker(state)):
@@ -58,16 +57,19 @@ class ServiceInvariants(BrokerInvariants):
                 self._of_clients.turn(seen)
 
     def look(self, world: World) -> None:
-        super().look(world)
+        self._of_brokers.look(world)
         if world.now >= self._inspected_at + LOOK:
             self._inspected_at = world.now
-            brokers = [*overview.brokers(world, self.service).values()]
+            brokers = [*overview.brokers(world, self._service).values()]
             for state in brokers:
                 self._coordinators.groups.look(state)
                 self._coordinators.transactions.look(state)
             self._of_clients.look()
             if chosen := self._coordinators.late_copies.choose(brokers):
                 self._try(*chosen)
+
+    def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
+        return self._of_brokers.results(world, expired)
 
     def _try_while_loading(self, state: State) -> None:
         """A member seldom asks a new coordinator before the followers have fetched from it."""
@@ -79,17 +81,20 @@ class ServiceInvariants(BrokerInvariants):
                     self._try(*chosen)
 
     def _try(self, spare: State, event: Received) -> None:
-        request, self._on_trial = event.message, type(event.message).__name__
+        request = event.message
+
+        def broken(node: str, what: str, source: str) -> None:
+            self._of_brokers.broken(node, f"{what}, if a late copy of a {type(request).__name__} arrives", source)
+
         try:
             receive(spare, event.source, request)
         except Exception as error:
-            self.broken(spare.name, f"crashes with {error!r}", "late copies")
+            broken(spare.name, f"crashes with {error!r}", "late copies")
         else:
-            turn = Turn(self.world.now, spare.name, self.service, event, tuple(spare.effects))
-            _Coordinators(self.world, self.service, self.broken).turn(turn, spare)
+            turn = Turn(self._world.now, spare.name, self._service, event, tuple(spare.effects))
+            _Coordinators(self._world, self._service, broken).turn(turn, spare)
             if isinstance(request, WriteTxnMarkersRequest):
-                self._marks(turn, spare, request)
-        self._on_trial = ""
+                must_write_new_markers(turn, spare, request, broken)
 
 
 class _Coordinators:

@@ -1,11 +1,11 @@
 """What follows from a broker's metadata and logs: its roles, its timers, and what it knows of producers.
 
-These are derived values for audits. They are computed here without the broker's own code, which would repeat its bugs.
+They are computed here without the broker's own code, which would repeat its bugs.
 """
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator
+from collections.abc import Iterator
 from copy import copy
 
 from algorithms.broker.image import Image
@@ -45,8 +45,8 @@ def snapshot(image: Image) -> Iterator[Derived]:
         yield Derived(f"{name.replace('_', ' ')} in a snapshot", getattr(spare, name), getattr(image, name))
 
 
-def unset_timers(state: State, running: Container[str]) -> list[str]:
-    """The timers that a periodic task or a waiting request needs, and that are not `running`."""
+def timers(state: State) -> list[str]:
+    """The timers that the periodic tasks and the waiting requests need."""
     needed = ["controller"] if state.active.epoch else []
     if not state.is_shut_down:
         needed += ["checkpoint", "isr", "retention", *["heartbeat"] * (state.broker_epoch >= 0)]
@@ -55,7 +55,7 @@ def unset_timers(state: State, running: Container[str]) -> list[str]:
         needed += (f"fetch {client} {number}" for client, number in state.parked)
         waiting = (each for replica in state.replicas.values() if replica.leading for each in replica.leading.delayed)
         needed += ["expire"] * any(each.deadline >= 0 for each in waiting)
-    return [each for each in needed if each not in running]
+    return needed
 
 
 def producers(replica: Replica) -> Iterator[Derived]:

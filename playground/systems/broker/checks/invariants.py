@@ -33,10 +33,10 @@ from playground.checks.invariants import Derived, ProtocolInvariants, sent
 from playground.systems.broker.checks import duties, general
 from playground.systems.broker.checks.appends import Appends
 from playground.systems.broker.checks.complete_replicas import CompleteReplicas
-from playground.systems.broker.checks.metadata_changes import Decisions
+from playground.systems.broker.checks.metadata_changes import Broken, Decisions
 
 LOOK = 250_000
-"""The minimum virtual time between two checks of the timers and topic ids (us)."""
+"""The minimum virtual time between two checks of the topic ids (us)."""
 
 
 class BrokerInvariants(ProtocolInvariants[State]):
@@ -96,16 +96,14 @@ class BrokerInvariants(ProtocolInvariants[State]):
                 self._proposals.setdefault(turn.node, []).append(asked)
 
     def look(self, world: World) -> None:
-        """Timers are checked between turns, because a turn is observed before its timers are set."""
         if world.now < self._next_look:
             return
         self._next_look = world.now + LOOK
-        for name, state in self.states.items():
-            if name in world.nodes and getattr(world.machine(name, self.service), "state", None) is state:
-                self._complete.look(state)
-                running = {timer for service, timer in world.nodes[name].timers if service == self.service}
-                for timer in duties.unset_timers(state, running):
-                    self.broken(name, f'waits for its timer "{timer}", which is not set', "timers")
+        for state in self.states.values():
+            self._complete.look(state)
+
+    def timers(self, state: State) -> Iterable[str]:
+        return duties.timers(state)
 
     def persistent(self, state: State) -> Mapping[str, object]:
         return general.persistent(state)
@@ -179,16 +177,20 @@ class BrokerInvariants(ProtocolInvariants[State]):
             self.broken(turn.node, what, "KAFKA-1740")
 
     def _marks(self, turn: Turn, state: State, request: WriteTxnMarkersRequest) -> None:
-        """With transaction version 2, no marker is in a log twice."""
-        written = [each.journal for each in turn.effects if type(each) is Append]
-        for partition in request.partitions if state.settings.transaction_version == 2 else ():
-            replica = state.leading(partition)
-            if replica is not None and replica.log.journal in written:
-                markers = (each for each in reversed(replica.log.batches) if each.control)
-                own = (_identity(each) for each in markers if each.producer_id == request.producer_id)
-                if next(own, ()) == next(own, None):
-                    what = f"ends a transaction of producer {request.producer_id} in {partition} with an old marker"
-                    self.broken(turn.node, what, "KIP-890")
+        must_write_new_markers(turn, state, request, self.broken)
+
+
+def must_write_new_markers(turn: Turn, state: State, request: WriteTxnMarkersRequest, broken: Broken) -> None:
+    """With transaction version 2, no marker is in a log twice."""
+    written = [each.journal for each in turn.effects if type(each) is Append]
+    for partition in request.partitions if state.settings.transaction_version == 2 else ():
+        replica = state.leading(partition)
+        if replica is not None and replica.log.journal in written:
+            markers = (each for each in reversed(replica.log.batches) if each.control)
+            own = (_identity(each) for each in markers if each.producer_id == request.producer_id)
+            if next(own, ()) == next(own, None):
+                what = f"ends a transaction of producer {request.producer_id} in {partition} with an old marker"
+                broken(turn.node, what, "KIP-890")
 
 
 def _identity(marker: RecordBatch) -> tuple[int, ...]:
