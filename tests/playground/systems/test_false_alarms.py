@@ -64,6 +64,41 @@ WITHOUT_EXEMPTION = {
         "replicas-placed",
         "ranges were moving",
     ),
+    "ring-write-lost-with-a-full-disk": (
+        ("ring.checks.checker:RingChecker._fault", "elif disk.full:", "elif False:"),
+        "replicas-placed",
+        "x is not on",
+    ),
+    "ring-coordinator-restarts-with-an-older-table": (
+        ("ring.checks.checker:RingChecker._server", "type(event) is Started", "False"),
+        "distinct-replicas",
+        "after hearing from 0 replicas",
+    ),
+    "ring-unacknowledged-delete-is-collected": (
+        ("ring.checks.durable:DurableCopies._look", "self._was_deleted_and_collected(written)", "False"),
+        "durable-copies",
+        "since n1 lost power",
+    ),
+    "ring-slow-anti-entropy": (
+        ("ring.checks.replicas:time_to_converge", "max(CONVERGE_WITHIN, cycle)", "CONVERGE_WITHIN"),
+        "replicas-converge",
+        "10 s are allowed",
+    ),
+    "ring-range-fetched-again-after-a-power-loss": (
+        ("ring.checks.movement:LeastMoved._repeated", " or first_life < life", ""),
+        "least-moved",
+        "70 bytes of values moved",
+    ),
+    "ring-siblings-fetched-twice": (
+        ("ring.checks.movement:LeastMoved._repeated", "knows(held.clock, each.dot) or ", ""),
+        "least-moved",
+        "102 bytes of values moved",
+    ),
+    "ring-former-owner-returns-during-the-next-move": (
+        ("ring.checks.movement:LeastMoved.fetches", "(node, answer.exchange) in change.exchanges", "True"),
+        "least-moved",
+        "35 bytes of values moved",
+    ),
 }
 """By scenario: the change that takes the exemption out, the check that then objects, and some of its words."""
 

@@ -14,7 +14,7 @@ from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Written
-from playground.systems.ring.checks.replicas import CONVERGE_WITHIN
+from playground.systems.ring.checks.replicas import time_to_converge
 from playground.systems.ring.checks.sentences import moment, names, version
 
 ACKNOWLEDGED_WRITES = "acknowledged-writes"
@@ -68,7 +68,7 @@ class Findings:
     def _may_come(self, written: Written) -> bool:
         """Whether another node still has the write, and has not had enough time to hand it over."""
         calm = self.evidence.calm_since
-        soon = calm is None or self.evidence.world.now - calm < CONVERGE_WITHIN
+        soon = calm is None or self.evidence.world.now - calm < time_to_converge(self.evidence)
         return soon and bool(_others(self.evidence, written))
 
     def result(self) -> CheckResult:

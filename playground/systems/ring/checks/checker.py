@@ -8,9 +8,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from algorithms.machine import Answer, Erase, Failed, Received, Record, Save, Send, TimerFired
+from algorithms.machine import Answer, Erase, Failed, Received, Record, Save, Send, Started, TimerFired
 from algorithms.ring.machine import RingMachine
-from algorithms.ring.messages import Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
+from algorithms.ring.messages import (
+    Compare,
+    Fetched,
+    KeysFetched,
+    ReadRequest,
+    RingResponse,
+    Store,
+    Stored,
+    WriteRequest,
+)
 from algorithms.ring.preload import preloaded
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring
@@ -42,7 +51,7 @@ PROMISES = {
     DISTINCT_REPLICAS: "each success is confirmed by R or W different replicas, or by nodes with hints for them",
     NO_RESURRECTION: "a value never comes back after an acknowledged write or delete has replaced it",
     REPLICAS_PLACED: "in the end each key is on its N nodes and no other, in different zones if there are enough",
-    REPLICAS_CONVERGE: "within 10 s after everything has healed, the replicas of each key are equal",
+    REPLICAS_CONVERGE: "the replicas of each key are equal within 10 s after healing, or one cycle of anti-entropy",
     ONE_OWNER: "each epoch of the ring has one member list, so each range has one owner",
     DURABLE_COPIES: "an acknowledged write always has a durable copy on some disk",
     LEAST_MOVED: "a membership change moves at most the necessary data, plus 10% and one chunk",
@@ -147,12 +156,18 @@ class RingChecker:
         event = turn.event
         if type(event) is Received and (type(event.message) is Stored or type(event.message) is Fetched):
             self.quorums.answered(turn.node, event.source, event.message)
+        elif type(event) is Received and type(event.message) is KeysFetched:
+            self.moved.fetches(turn.node, event.message)
+        elif type(event) is Started:
+            self._ask_what_it_believes(turn.node)  # A crash may have taken its latest table.
         for effect in turn.effects:
             if type(effect) is Send:
                 if type(effect.message) is RingResponse:
                     self.quorums.told(turn, effect.message)
                 elif type(effect.message) is Store and effect.message.hint_for:
                     self.quorums.hinted(turn.node, effect.target, effect.message)
+                elif type(effect.message) is Compare and effect.message.span is not None:
+                    self.moved.asks(turn.node, effect.target, effect.message)
             elif type(effect) is Save:
                 self._save(turn, effect.cell, effect.value)
             elif type(effect) is Erase:
@@ -223,6 +238,8 @@ class RingChecker:
         if isinstance(fault, WipeDisk | PowerLoss):
             does = "was wiped" if isinstance(fault, WipeDisk) else "lost power"
             self._damage.append((node, f"{node} {does} at {moment(evidence.world.now)}"))
+        elif disk.full:  # Only the process has the writes that found no room.
+            self._damage.append((node, f"{node} stopped with a full disk at {moment(evidence.world.now)}"))
 
     def _look_at_damage(self) -> None:
         """Examine the disks after the fault."""
@@ -243,11 +260,13 @@ class RingChecker:
             self.convergence.look()
 
     def _ask_what_they_believe(self) -> None:
-        world, service = self.evidence.world, self.evidence.service
-        for name in world.nodes:
-            machine = world.machine(name, service)
-            if isinstance(machine, RingMachine):
-                self._table(name, machine.state.ring)
+        for name in self.evidence.world.nodes:
+            self._ask_what_it_believes(name)
+
+    def _ask_what_it_believes(self, node: str) -> None:
+        machine = self.evidence.world.machine(node, self.evidence.service)
+        if isinstance(machine, RingMachine):
+            self._table(node, machine.state.ring)
 
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:
         """The current verdicts of all checks, in the order of `names`."""

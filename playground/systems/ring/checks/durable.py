@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import islice
 
-from algorithms.machine import Save, counted
+from algorithms.machine import Erase, Save, counted
 from algorithms.ring.versions import Dot, Versions
 from nodes.disk import Disk
 from playground.checks.verdict import MOST, CheckResult, Finding
 from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
-from playground.systems.ring.checks.holdings import versions_in
+from playground.systems.ring.checks.holdings import key_of, versions_in
 from playground.systems.ring.checks.ledger import Written
 from playground.systems.ring.checks.sentences import moment, more, version
 
@@ -60,8 +60,11 @@ class DurableCopies:
         for holder, name, held in self.evidence.holdings.cells_of(written.key):
             if (holder, name) == (node, cell) or not knows(held.clock, written.dot):
                 continue
-            if holder == node or _durable_on(nodes[holder].disk, service, name, written.dot):
+            disk = nodes[holder].disk
+            if holder == node or _durable_on(disk, service, name, written.dot) or _is_moving(disk, service, written):
                 return
+        if self._was_deleted_and_collected(written):
+            return
         assert written.acked_at is not None, "only an acknowledged write must be durable"
         sentence = (
             f"{version(written.key, written.version)}, acknowledged to {written.client} by {written.coordinator} at "
@@ -70,6 +73,12 @@ class DurableCopies:
         concerned = tuple(filter(None, (node, written.coordinator)))
         self._gone[written.key, written.dot] = Finding(sentence, self.evidence.world.now, concerned)
 
+    def _was_deleted_and_collected(self, written: Written) -> bool:
+        """A delete whose answer was lost leaves the write in the frontier, and takes effect all the same."""
+        known = self.evidence.ledger.writes[written.key].values()
+        collected = (each for each in known if each.forgotten and knows(each.clock, written.dot))
+        return any(self.evidence.forgettable(written.key, (each.version,)) for each in collected)
+
     def result(self) -> CheckResult:
         """The verdict so far."""
         if self._gone:
@@ -77,6 +86,16 @@ class DurableCopies:
             return CheckResult(DURABLE_COPIES, "fail", f"{findings[0].sentence}{more(len(self._gone))}", findings)
         size = f"looked {counted(self.looked, 'time')}, and what was acknowledged always had a durable copy"
         return CheckResult(DURABLE_COPIES, "pass", size)
+
+
+def _is_moving(disk: Disk, service: str, written: Written) -> bool:
+    """Whether the write is still durable in a cell that the node has erased after copying it to another one.
+
+    That happens when a hint becomes a stray.
+    """
+    file = disk.files.get(service)
+    erased = (write.cell for write in (*file.unsynced, *file.blocked) if type(write) is Erase) if file else ()
+    return any(_durable_on(disk, service, cell, written.dot) for cell in erased if key_of(cell) == written.key)
 
 
 def _durable_on(disk: Disk, service: str, cell: str, dot: Dot) -> bool:

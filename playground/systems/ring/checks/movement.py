@@ -3,19 +3,22 @@
 The minimum is the size of every key whose home nodes change, once for each node that it gains, as of the beginning of
 the change. Ten per cent more is allowed. So is movement for other reasons: writes that are sent or that first
 reach an owner during the change, keys whose replicas differed (two of them may have to be copied), one chunk, and one
-more for each crash during the change.
+more for each crash during the change. A version may come twice: along with a new sibling, or after a crash has taken
+it. What a node fetches because of an earlier change is excused too.
 """
 
 from __future__ import annotations
 
 from algorithms.machine import counted
 from algorithms.placement.ring import HashRing
+from algorithms.ring.machine import RingMachine
+from algorithms.ring.messages import Compare, KeysFetched
 from algorithms.ring.table import Ring, placement
-from algorithms.ring.versions import Dot, Version, Versions
+from algorithms.ring.versions import NOTHING, Dot, Version, Versions
 from algorithms.ring.view import RingView
 from algorithms.units import SECOND
 from playground.checks.verdict import MOST, CheckResult, Finding
-from playground.systems.ring.checks.dots import together, value_bytes
+from playground.systems.ring.checks.dots import knows, together, value_bytes
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.sentences import more
 
@@ -27,7 +30,10 @@ SHARE = 0.1
 class Change:
     """A change of members in progress."""
 
-    __slots__ = ("before", "began", "counted", "excuse", "gained", "gone", "least", "lives_ended", "old", "rings")
+    __slots__ = (
+        "before", "began", "counted", "exchanges", "excuse", "fetched", "gained", "gone", "latest", "least",
+        "lives_ended", "old", "rings",
+    )  # fmt: skip
 
     def __init__(self, old: Ring, began: int) -> None:
         self.old, self.began = old, began
@@ -46,6 +52,12 @@ class Change:
         self.gone: dict[str, int] = {}
         """By node: the bytes received in lives that have ended."""
         self.lives_ended = 0
+        self.latest: dict[str, int] = {}
+        """By node: its counter when it last received keys."""
+        self.exchanges: set[tuple[str, int]] = set()
+        """The exchanges that fetch the ranges of this change: the node that asks, and the number."""
+        self.fetched: dict[tuple[str, Dot, str], int] = {}
+        """By key, dot and node: the life in which the node first fetched that version."""
 
 
 class LeastMoved:
@@ -65,6 +77,7 @@ class LeastMoved:
             if change is None and old is not None:
                 change = self._change = Change(old, self.evidence.world.now)
                 change.before = {name: self._counter(name) for name in self.evidence.world.names}
+                change.latest = change.before.copy()
             if change is not None:
                 self._more_to_gain(change, new)
         elif change is not None:
@@ -86,6 +99,8 @@ class LeastMoved:
                 self._count(change, held, len(gained))
                 dots = [each.dot for copy in held for each in copy.siblings]
                 change.counted.update((key, dot, node) for dot in dots for node in gained)
+            for owner in owners if already else ():  # The key may have been written under a goal in between.
+                self.stores(owner, key, copies.get(owner, NOTHING))
 
     def _hands(self, rings: tuple[HashRing, HashRing], key: str) -> tuple[tuple[str, ...], list[str]]:
         """The owners of the key, and the nodes that will become owners."""
@@ -124,6 +139,36 @@ class LeastMoved:
         most = max((value_bytes(each.siblings) for each in copies.values()), default=0)
         change.excuse += len(nodes) * (value_bytes((version,)) + most)
 
+    def asks(self, node: str, peer: str, question: Compare) -> None:
+        """A node compares a range with a peer. It may be behind, or still lack the writes of a former owner."""
+        change, machine = self._change, self.evidence.world.machine(node, self.evidence.service)
+        if change is None or question.epoch <= change.old.epoch or not isinstance(machine, RingMachine):
+            return
+        if all((each.owner, each.span) != (peer, question.span) for each in machine.state.unheard):
+            change.exchanges.add((node, question.exchange))
+
+    def fetches(self, node: str, answer: KeysFetched) -> None:
+        """A node has received keys, and is about to store them."""
+        change = self._change
+        if change is None:
+            return
+        counter = self._counter(node)
+        taken, change.latest[node] = counter - change.latest.get(node, 0), counter
+        if taken > 0:
+            is_of_this_change = (node, answer.exchange) in change.exchanges
+            change.excuse += min(taken, self._repeated(change, node, answer)) if is_of_this_change else taken
+
+    def _repeated(self, change: Change, node: str, answer: KeysFetched) -> int:
+        """The bytes of the versions in the answer that the node has already, or had fetched before a crash."""
+        life, size = self.evidence.world.node(node).life, 0
+        for key, versions in zip(answer.keys, answer.versions, strict=True):
+            held = self.evidence.holdings.copies.get(key, {}).get(node, NOTHING)
+            for each in versions.siblings:
+                first_life = change.fetched.setdefault((key, each.dot, node), life)
+                if knows(held.clock, each.dot) or first_life < life:
+                    size += value_bytes((each,))
+        return size
+
     def ends(self, node: str) -> None:
         """A node's life ends, and its counter with it."""
         change = self._change
@@ -131,7 +176,7 @@ class LeastMoved:
             return
         change.lives_ended += 1
         taken = self._counter(node) - change.before.get(node, 0)
-        change.before[node] = 0
+        change.before[node] = change.latest[node] = 0
         change.gone[node] = change.gone.get(node, 0) + max(0, taken)
 
     def forgot(self, node: str) -> None:

@@ -1,8 +1,8 @@
 """Checks that every key is stored on the right nodes, and that its replicas become equal after all faults have ended.
 
 Replicas may differ as long as there are faults. After that, the replicas of each key must be equal at least once within
-ten seconds of the last event that concerns it. (Equal versions of every key mean equal Merkle roots of every range,
-Dynamo 4.7.)
+ten seconds of the last event that concerns it, or within one cycle of anti-entropy if that takes longer. (Equal
+versions of every key mean equal Merkle roots of every range, Dynamo 4.7.)
 """
 
 from __future__ import annotations
@@ -21,9 +21,19 @@ REPLICAS_PLACED = "replicas-placed"
 REPLICAS_CONVERGE = "replicas-converge"
 
 CONVERGE_WITHIN = 10 * SECOND
-"""How long replicas may differ without faults (us)."""
+"""How long replicas may always differ without faults (us)."""
 JUST_NOW = SECOND
 """A key written this shortly before the end of a run (us) may still be on its way to its home nodes."""
+
+
+def time_to_converge(evidence: Evidence) -> int:
+    """How long replicas may differ without faults (us).
+
+    A node compares with one peer in each interval, so two replicas may not meet until it has been through all others.
+    """
+    ring, settings = evidence.tables.newest, evidence.settings
+    cycle = len(ring.members) * settings.anti_entropy_interval if ring and settings.anti_entropy else 0
+    return max(CONVERGE_WITHIN, cycle)
 
 
 class Differing:
@@ -79,7 +89,7 @@ class Convergence:
                 self._differing[key] = Differing(now)
             elif not differing.clocks:
                 differing.clocks, differing.written = tuple(each.clock for each in copies), False
-            elif now - differing.since > CONVERGE_WITHIN and key not in self._slow:
+            elif now - differing.since > time_to_converge(self.evidence) and key not in self._slow:
                 self._slow[key] = self._tell(key, differing)
 
     def _copies(self, key: str) -> tuple[Versions, ...]:
@@ -94,7 +104,7 @@ class Convergence:
 
     def result(self) -> CheckResult:
         """The verdict so far."""
-        limit = f"{CONVERGE_WITHIN // SECOND} s"
+        limit = f"{time_to_converge(self.evidence) / SECOND:g} s"
         if self._slow:
             key, first = next(iter(self._slow.items()))
             finding = Finding(first, self.evidence.world.now, self.evidence.tables.homes(key))

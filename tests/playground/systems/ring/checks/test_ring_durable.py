@@ -5,7 +5,7 @@ from __future__ import annotations
 from algorithms.machine import Erase, Save
 from algorithms.ring.hints import Hint
 from algorithms.ring.versions import Versions
-from nodes.faults import FailDisk, Kill, LyingDisk, PowerLoss, Restart, WipeDisk
+from nodes.faults import FailDisk, FullDisk, Kill, LyingDisk, PowerLoss, Restart, WipeDisk
 
 CHECK = "durable-copies"
 
@@ -33,6 +33,21 @@ def test_a_wiped_disk_takes_the_only_copy(stage) -> None:
     play.inject(Kill(homes[0]), WipeDisk(homes[0]))
     play.run(0.001)
     assert f"has no durable copy on any disk since {homes[0]} was wiped at 0.035 s" in play.failed()[CHECK]
+
+
+def test_a_hint_counts_until_the_stray_that_it_becomes_is_durable(stage) -> None:
+    play = stage()
+    home, stand_in = play.homes("k")[0], play.outsider("k")
+    play.put("k", "a", at=(home,), via=home)
+    held, cell = play.held(home, "k"), f"hint/{home}/k"
+    play.act(stand_in, Save(cell, Hint(home, "k", held)))
+    play.run(0.005)
+    play.inject(FullDisk(stand_in))
+    play.act(stand_in, Save("key/k", held), Erase(cell, False))
+    play.run(0.005)
+    play.inject(Kill(home), WipeDisk(home))
+    play.run(0.005)
+    assert play.verdict(CHECK).verdict == "pass"
 
 
 def test_a_disk_that_is_down_counts(stage) -> None:

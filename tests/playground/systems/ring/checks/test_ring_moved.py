@@ -98,6 +98,17 @@ def test_what_is_written_meanwhile_is_excused(move: Move) -> None:
     assert move.play.verdict(CHECK).verdict == "pass"
 
 
+def test_what_is_written_under_another_goal_is_excused_when_the_first_one_returns(move: Move) -> None:
+    old = move.play.ring.members
+    move.table(Ring(3, old, (*old[:3], Member("n4", 1.5))))
+    for number in range(40):
+        move.play.put(f"k{number}", VALUE)
+    move.table(Ring(4, old, move.new))
+    move.take(move.gained * 30_000)
+    move.table(Ring(5, move.new))
+    assert move.play.verdict(CHECK).verdict == "pass"
+
+
 def test_a_change_that_is_taken_back_is_not_judged(move: Move) -> None:
     move.take(10_000_000)
     move.end(move.play.ring.members)
