@@ -94,13 +94,12 @@ class KeeperMachine(WallClock):
     def __init__(self, name: str, ensemble: tuple[str, ...], settings: KeeperSettings) -> None:
         server = Server()
         self.state = server.state = State(name, ensemble, settings, server)
-        self._has_stopped = False
 
     def handle(self, event: Event, now: int) -> list[Effect]:
         """One turn at local time `now` (us). The first event of a life is `Started`."""
         effects: list[Effect] = []
         state = self.state
-        if self._has_stopped:
+        if state.has_stopped:
             return effects  # Its last messages are waiting for the disk.
         state.now, state.clock, state.effects = now, now + self.wall_offset, effects
         if now < state.looking_since:  # The clock was set back.
@@ -132,7 +131,8 @@ class KeeperMachine(WallClock):
 
     def _shut_down(self, request_id: int) -> None:
         """Zab cannot name a successor. But peers and clients whose connections are closed wait for no timeout."""
-        state, self._has_stopped = self.state, True
+        state = self.state
+        state.has_stopped = True
         state.note("shuts down: closes its connections, so that nobody has to wait for it", rules.SHUT_DOWN)
         for connection in tuple(state.connections.values()):
             state.dismiss(connection, "it shuts down")

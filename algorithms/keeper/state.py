@@ -171,6 +171,8 @@ class State:
         self.reign: Reign | None = None
         self.local_sessions = 0
         self.resources = Resources(settings.fencing)
+        self.has_stopped = False
+        """Whether the server has shut down. It ignores all events until its process ends."""
         # The turn under way.
         self.now = 0
         self.clock = 0

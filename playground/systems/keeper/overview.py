@@ -14,7 +14,7 @@ from algorithms.keeper.tree.paths import child_of
 from algorithms.keeper.tree.znode import Znode
 from algorithms.keeper.view import KeeperClientView
 from nodes.world import World
-from playground.session.workload import Workload
+from playground.checks import calls
 
 ROLES = {"leader": "leading", "follower": "following"}
 """The role names that all systems share, with those of Zab."""
@@ -28,9 +28,8 @@ def servers(world: World, service: str) -> dict[str, State]:
 
 def client_of(world: World, name: str, service: str) -> KeeperClient | None:
     """The running client on this node, with or without a workload; None if there is none."""
-    machine = world.machine(name, service)
-    inner = machine.client if isinstance(machine, Workload) else machine
-    return inner if isinstance(inner, KeeperClient) else None
+    machine = calls.client_of(world, name, service)
+    return machine if isinstance(machine, KeeperClient) else None
 
 
 def clients(world: World, service: str) -> dict[str, KeeperClientView]:

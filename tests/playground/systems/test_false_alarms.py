@@ -45,17 +45,56 @@ WITHOUT_EXEMPTION = {
         "the least possible was 0",
     ),
     "keeper-missed-change-is-hidden": (
-        ("keeper.checks.watches:WatchRules._report_missing", "if client in self._away and", "if False and"),
+        ("keeper.checks.watches:WatchRules._is_hidden", "if client in self._away and", "if False and"),
         "watch-before-read",
         "before the event data changed of /a",
     ),
     "keeper-multi-deletes-a-hidden-znode": (
-        ("keeper.checks.access:AccessRules.acl_at", "held or self._sequence.held(path, zxid - 1)", "held"),
+        ("keeper.checks.access:AccessRules.acls_at", "return found or", "return [] or"),
         "watch-before-read",
         "children changed of /box",
     ),
+    "keeper-multi-creates-and-deletes": (
+        ("keeper.checks.access:AccessRules.acls_at", "acl = part.acl", "pass"),
+        "watch-before-read",
+        "before the event created of /a",
+    ),
+    "keeper-hidden-change-leaves-a-watch": (
+        ("keeper.checks.watches:WatchRules.event", " and not is_old", ""),
+        "watch-before-read",
+        "no change since it set the watch",
+    ),
+    "keeper-watch-of-a-read-only-session": (
+        (
+            "keeper.checks.checker:KeeperChecker._heard",
+            "self.servers.origins.connected(client)",
+            "session_id < 0 and self.watches.forget(client)",
+        ),
+        "watch-before-read",
+        "no change since it set the watch",
+    ),
+    "keeper-login-after-a-hidden-change": (
+        ("keeper.checks.watches:WatchRules.pong", "self._silence(client, key)", "pass"),
+        "watch-before-read",
+        "before the event data changed of /a",
+    ),
+    "keeper-two-snapshots-in-one-turn": (
+        ("keeper.checks.servers:ServerRules._moved", "*saved,", "*(),"),
+        "total-order",
+        "n2 delivered 0x1_00000004 right after",
+    ),
+    "keeper-shut-down-gets-a-vote": (
+        ("keeper.checks.invariants:KeeperInvariants._votes", " or state.has_stopped", ""),
+        "lemmas",
+        "n1 has a newer history",
+    ),
+    "keeper-shut-down-gets-a-write": (
+        ("keeper.checks.invariants:KeeperInvariants._fences", "if state.has_stopped", "if False"),
+        "lemmas",
+        "forgets that the resource r has seen",
+    ),
     "keeper-missed-deletion-has-no-acl": (
-        ("keeper.checks.access:AccessRules.event", "if may_be_missed and", "if False and"),
+        ("keeper.checks.access:AccessRules.event", "if may_be_missed and event", "if False and event"),
         "acls-are-asked",
         "got the event deleted of /a",
     ),

@@ -12,6 +12,8 @@ from algorithms.keeper.commands import Acl, AddAuth, GetAcl, GetAllChildrenNumbe
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import AclIs, EventType, Reply, WatchEvent
 from algorithms.keeper.tree.acl import Credentials, address_of, digest_of
+from algorithms.keeper.tree.paths import parent_of
+from algorithms.keeper.txns import CreateTxn, DeleteTxn, MultiTxn, SetDataTxn
 from algorithms.machine import Record
 from playground.checks.findings import Findings
 from playground.systems.keeper.checks.names import ACCESS
@@ -20,6 +22,11 @@ from playground.systems.keeper.checks.sessions import single_reads
 from playground.systems.keeper.checks.specification import permits
 
 PROTECTED = GetData | GetChildren | GetAcl | GetAllChildrenNumber
+EVENTS: dict[type, EventType] = {
+    CreateTxn: EventType.NODE_CREATED,
+    DeleteTxn: EventType.NODE_DELETED,
+    SetDataTxn: EventType.NODE_DATA_CHANGED,
+}
 
 
 class AccessRules:
@@ -49,15 +56,29 @@ class AccessRules:
         if isinstance(operation, AddAuth) and operation.scheme == "digest" and ":" in operation.auth:
             self._sent[client] = (*self._sent.get(client, ()), (operation.scheme, digest_of(operation.auth)))
 
-    def acl_at(self, event: EventType, path: str, zxid: int) -> tuple[Acl, ...]:
-        """The ACL that decides who may be notified of this change; empty if it is unknown."""
-        held = self._sequence.held(path, zxid - (event is EventType.NODE_DELETED))
-        held = held or self._sequence.held(path, zxid - 1)  # A multi may change a znode and then delete it.
+    def _acl(self, path: str, zxid: int) -> tuple[Acl, ...]:
+        """The znode's ACL after the transaction `zxid`; empty if there is no such znode."""
+        held = self._sequence.held(path, zxid)
         return held.acl if held is not None else ()
+
+    def acls_at(self, event: EventType, path: str, zxid: int) -> list[tuple[Acl, ...]]:
+        """The ACLs that decide who may be notified of this change; an empty one is unknown.
+
+        A multi may create, change and delete a znode several times. Each step counts with the ACL of that moment.
+        """
+        txn, found = self._sequence.txn(zxid), []
+        if txn is not None and type(txn.body) is MultiTxn:
+            acl = self._acl(path, zxid - 1)
+            for part in txn.body.txns:
+                if type(part) is CreateTxn and part.path == path:
+                    acl = part.acl
+                if _causes(part, event, path):
+                    found.append(acl)
+        return found or [self._acl(path, zxid - (event is EventType.NODE_DELETED))]
 
     def must_be_notified(self, client: str, event: EventType, path: str, zxid: int) -> bool:
         """Whether the client's server certainly knows that the client may read the znode."""
-        return permits(self.acl_at(event, path, zxid), "r", self._known.get(client, ()))
+        return all(permits(acl, "r", self._known.get(client, ())) for acl in self.acls_at(event, path, zxid))
 
     def was_hidden(self, client: str, path: str, since: int, until: int) -> bool:
         """Whether a transaction after `since`, up to `until`, has left the znode with an ACL that hides it."""
@@ -72,7 +93,10 @@ class AccessRules:
         if may_be_missed and event.event is EventType.NODE_DELETED:
             return  # The next server finds no znode, and so no ACL. Anyone may learn that a znode does not exist.
         zxid = event.zxid.number
-        if not permits(self.acl_at(event.event, event.path, zxid), "r", self._sent.get(client, ())):
+        acls = self.acls_at(event.event, event.path, zxid)
+        if may_be_missed and (present := self._acl(event.path, zxid)):
+            acls.append(present)
+        if not any(permits(acl, "r", self._sent.get(client, ())) for acl in acls):
             what = f"{client} got the event {event.event.value} of {event.path} at {event.zxid}"
             self._findings.add(ACCESS, f"{what}, but the ACL does not let it read the znode", (client,))
 
@@ -107,3 +131,9 @@ class AccessRules:
         if not permits(held.acl, "r", known_as) and not permits(held.acl, "a", known_as):
             return "the ACL, which only others may read,"
         return "" if hidden or permits(held.acl, "a", known_as) else "the hashes of others' passwords in the ACL"
+
+
+def _causes(part: CreateTxn | DeleteTxn | SetDataTxn, event: EventType, path: str) -> bool:
+    if event is EventType.NODE_CHILDREN_CHANGED:
+        return type(part) is not SetDataTxn and parent_of(part.path) == path
+    return part.path == path and EVENTS[type(part)] is event

@@ -10,39 +10,13 @@ from collections.abc import Callable, Container, Iterator
 
 from algorithms.keeper.client.state import Client
 from algorithms.keeper.state import Reign, State
-from nodes.world import World
-
-IsSet = Callable[[str], bool]
-"""Whether the node has set the timer of this name."""
-
-
-def timers(world: World, name: str, service: str) -> IsSet | None:
-    """The node's timers; None if it is shutting down, or if a timer that has run out may be waiting for its turn."""
-    node = world.nodes.get(name)
-    if node is None or node.inbox or node.terminating:
-        return None
-    return lambda timer: (service, timer) in node.timers
-
 
 # ---------------------------------------------------------------- servers
 
 
-def of_server(state: State, is_set: IsSet) -> Iterator[str]:
+def of_server(state: State) -> Iterator[str]:
     """What is wrong with one server."""
-    zab, reign = state.zab.state, state.reign
-    needs = (
-        ("zab notification", zab.role == "looking"),
-        ("zab finalize", zab.role == "looking" and zab.electing.finalizing),
-        ("zab ping", zab.leading is not None),
-        ("zab silence", zab.following is not None),
-        ("zab limit", zab.phase in ("discovery", "synchronisation")),
-        ("keeper touch", state.touched),
-        ("keeper expire", reign is not None and reign.tracker.expires_at),
-        ("keeper clean", reign is not None and state.tree.has_removable),
-    )
-    for timer, is_needed in needs:
-        if is_needed and not is_set(timer):
-            yield f'depends on its timer "{timer}", which is not set'
+    reign = state.reign
     if (reign is not None) != state.zab.leads:
         yield "decides on requests without leading" if reign is not None else "leads without deciding on requests"
     elif reign is not None:
@@ -105,17 +79,21 @@ def _is_quiet(state: State, leader: State) -> bool:
 # ---------------------------------------------------------------- clients
 
 
-def of_client(client: Client, is_set: IsSet, unwatched: Container[str]) -> Iterator[str]:
-    """What is wrong with one client. A command may have removed a recipe's watch of a path in `unwatched`."""
-    if client.is_up and not is_set("ping"):
+def of_client(client: Client, timer: Callable[[str], object], unwatched: Container[str]) -> Iterator[str]:
+    """What is wrong with one client.
+
+    `timer` returns the running timer of a name, or None. A command may have removed a recipe's watch of a path in
+    `unwatched`.
+    """
+    if client.is_up and not timer("ping"):
         yield "is connected, but has no timer for its next ping"
-    elif not client.is_up and client.status != "closed" and not is_set("connect") and not is_set("retry"):
+    elif not client.is_up and client.status != "closed" and not timer("connect") and not timer("retry"):
         yield "has no connection, and no timer for its next attempt"
     for request_id in client.commands:
-        if not is_set(f"{'wait' if request_id in client.working else 'deadline'} {request_id}"):
+        if not timer(f"{'wait' if request_id in client.working else 'deadline'} {request_id}"):
             yield "has a command that can never time out"
     for request_id in client.resource_requests:
-        if not is_set(f"resource {request_id}"):
+        if not timer(f"resource {request_id}"):
             yield "waits for a resource, and has no timer to ask it again"
     if client.requests.sent or client.requests.waiting:
         return

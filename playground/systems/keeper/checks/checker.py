@@ -6,6 +6,7 @@ It only reads the world, and it is not pickled with it.
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 from algorithms.keeper.commands import AddAuth, RemoveWatches, Sync, Write
 from algorithms.keeper.errors import Error
@@ -80,9 +81,10 @@ class KeeperChecker:
         """How many transactions were passed on."""
         self._answered_at: dict[str, Zxid] = {}
         """By client: the newest zxid of a reply or a pong, before which all watch events have arrived."""
-        self._last_xid: dict[str, int] = {}
+        self._logging_in: dict[str, None] = {}
+        """The clients that have sent nothing but logins on their present connections."""
         self._before_watches: dict[str, int] = {}
-        """By client: the xid of the last request that it has sent before it set its watches again."""
+        """By client: the xid of the last of those logins. A long list of watches may leave only after their replies."""
         self._unwatched: dict[str, None] = {}
         """The paths whose watches a client was asked to remove."""
 
@@ -149,20 +151,21 @@ class KeeperChecker:
         machine = client_of(self._world, client, self._service) if client in self._clients else None
         if machine is None:
             return
+        if not isinstance(payload, ClientRequest) or type(payload.operation) is not AddAuth:
+            self._logging_in.pop(client, None)
+        elif client in self._logging_in:
+            self._before_watches[client] = payload.xid
         if isinstance(payload, ClientRequest):
-            self._last_xid[client] = payload.xid
             self.commands.sent(machine.state, session_id, payload.xid)
             if isinstance(payload.operation, Write):
                 self.writes.sent(client, session_id, payload.xid, payload.operation, self.access.credentials(client))
-        elif isinstance(payload, SetWatches):
-            self._before_watches[client] = self._last_xid.get(client, 0)
-            if payload.relative_zxid > self._answered_at.get(client, ZERO):
-                what = f"claims to have all watch events up to {payload.relative_zxid}, though no reply has said so"
-                self._broken(client, what, "acknowledgements")
+        elif isinstance(payload, SetWatches) and payload.relative_zxid > self._answered_at.get(client, ZERO):
+            what = f"claims to have all watch events up to {payload.relative_zxid}, though no reply has said so"
+            self._broken(client, what, "acknowledgements")
 
     def _begun(self, client: str, session_id: int, cause: Record) -> None:
         self.sessions.begun(client)
-        self._last_xid.pop(client, None)
+        self._logging_in[client] = None
         self._before_watches.pop(client, None)
         if isinstance(cause, ConnectRequest):
             self.sessions.resumed(client, cause)
@@ -179,14 +182,14 @@ class KeeperChecker:
             self.servers.origins.connected(client)
         elif type(payload) is Pong:
             self._answered_at[client] = max(payload.zxid, self._answered_at.get(client, ZERO))
+            self.watches.pong(client, payload.zxid.number)
         match payload:
             case Reply():
                 self.commands.replied(client, payload.xid)
                 request = self.sessions.answered(client, payload)
                 if request is not None:
                     # A login shows nothing of the tree, and must reach the server before the watches do.
-                    is_early = 0 < payload.xid <= self._before_watches.get(client, 0)
-                    if not is_early or type(request.operation) is not AddAuth:
+                    if not 0 < payload.xid <= self._before_watches.get(client, 0):
                         self._answered_at[client] = max(payload.zxid, self._answered_at.get(client, ZERO))
                         self.watches.reply(client, request.operation, payload)
                     self.access.reply(client, request.operation, payload)
@@ -200,9 +203,6 @@ class KeeperChecker:
                 self.access.event(client, payload, self.watches.may_be_missed(client, payload))
             case Gone("expired"):
                 self.watches.forget(client)
-            case ConnectResponse(new_id) if not payload.refused and new_id != session_id:
-                self.watches.forget(client)
-                self.sessions.heard(client, session_id, payload)
             case _:
                 self.sessions.heard(client, session_id, payload)
 
@@ -218,9 +218,9 @@ class KeeperChecker:
 
     def _look_at_client(self, name: str) -> None:
         machine = client_of(self._world, name, self._service)
-        is_set = bookkeeping.timers(self._world, name, self._service)
-        if machine is not None and is_set is not None:
-            for what in bookkeeping.of_client(machine.state, is_set, self._unwatched):
+        if machine is not None:
+            timer = partial(self._world.timer, name, self._service)
+            for what in bookkeeping.of_client(machine.state, timer, self._unwatched):
                 self._broken(name, what, "progress")
 
     def results(self, world: World, expired: Callable[[], bool] = never) -> tuple[CheckResult, ...]:

@@ -1,4 +1,4 @@
-"""What the general invariants mean for the keeper: what Zab's answers claim, what is on disk, what is derived."""
+"""What the general invariants mean for the keeper: what Zab's answers claim, and what servers store and await."""
 
 from __future__ import annotations
 
@@ -138,3 +138,22 @@ def _znodes(contents: Contents) -> Mapping[str, object]:
 
 def _children(tree: DataTree) -> Mapping[str, object]:
     return {each.path: tree.children_of(each) for each in tree.walk()}
+
+
+# ---------------------------------------------------------------- timers
+
+
+def timers(state: State) -> list[str]:
+    """The timers that a server needs in this state."""
+    zab, reign = state.zab.state, state.reign
+    needs = (
+        ("zab notification", zab.role == "looking"),
+        ("zab finalize", zab.role == "looking" and zab.electing.finalizing),
+        ("zab ping", zab.leading is not None),
+        ("zab silence", zab.following is not None),
+        ("zab limit", zab.phase in ("discovery", "synchronisation")),
+        ("keeper touch", state.touched),
+        ("keeper expire", reign is not None and reign.tracker.expires_at),
+        ("keeper clean", reign is not None and state.tree.has_removable),
+    )
+    return [timer for timer, is_needed in needs if is_needed]

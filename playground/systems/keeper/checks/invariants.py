@@ -95,6 +95,9 @@ class KeeperInvariants(ProtocolInvariants[State]):
     def derived(self, state: State) -> Iterable[Derived]:
         return general.derived(state)
 
+    def timers(self, state: State) -> Iterable[str]:
+        return () if state.has_stopped else general.timers(state)
+
     def promise_changed(self, turn: Turn, state: State, before: tuple[int, int]) -> None:
         zab, (accepted, current) = state.zab.state, before
         if not zab.votes:
@@ -135,8 +138,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
         self._looked_at = world.now
         running = {name: state for name, state in self.states.items() if world.machine(name, self.service) is not None}
         for name, state in running.items():
-            if (is_set := bookkeeping.timers(world, name, self.service)) is not None:
-                self._report(name, bookkeeping.of_server(state, is_set), "progress")
+            self._report(name, bookkeeping.of_server(state), "progress")
             if (leader := running.get(state.zab.state.leader or "")) is not None:
                 self._report(name, bookkeeping.unanswered(state, leader), "progress")
 
@@ -217,7 +219,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
     def _votes(self, turn: Turn, state: State, message: Notification) -> None:
         """A vote is for the newest history that the voter knows of. Any other server would have to step down again."""
         zab = state.zab.state
-        if zab.role != "looking" or zab.vote is None:
+        if zab.role != "looking" or zab.vote is None or state.has_stopped:
             return
         for other in (Vote(turn.node, zab.current_epoch, zab.last_logged), *zab.electing.received.values()):
             if (other.current_epoch, other.zxid) > (zab.vote.current_epoch, zab.vote.zxid):
@@ -225,6 +227,8 @@ class KeeperInvariants(ProtocolInvariants[State]):
                 self.broken(turn.node, what, "ZooKeeper Internals, Leader Activation")
 
     def _fences(self, turn: Turn, state: State, request: WriteResource) -> None:
+        if state.has_stopped:
+            return
         fences, held = self._lives[turn.node].fences, state.resources.held.get(request.name)
         newest = fences[request.name] = max(request.token, fences.get(request.name, 0))
         if held is None or held.token < newest:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from algorithms.keeper.client.machine import KeeperClient
 from algorithms.keeper.client.state import Recipe
-from algorithms.keeper.commands import Delete, Dequeue, Elect, EnterBarrier, LeaveBarrier, Lock
+from algorithms.keeper.commands import Delete, Dequeue, Elect, EnterBarrier, LeaveBarrier, Lock, Multi
 from algorithms.keeper.recipes.barrier import READY
 from algorithms.keeper.recipes.lock import ElectionRecipe, LockRecipe, contenders
 from algorithms.keeper.recipes.queue import ITEM
@@ -66,7 +66,7 @@ class RecipeRules:
         self._perhaps: dict[tuple[str, str], int] = {}
         """By client and path: the number of requests with an unknown outcome, each of which may remove an item."""
         self._by_hand: dict[str, None] = {}
-        """Items that a client has deleted with `delete`."""
+        """Items that a client has deleted with `delete` or `multi`."""
 
     # ------------------------------------------------------------ commands and outcomes
 
@@ -81,6 +81,8 @@ class RecipeRules:
                 self._dequeuing[client, path] = self._dequeuing.get((client, path), 0) + 1
             case Delete(path):
                 self._by_hand[path] = None
+            case Multi(operations):
+                self._by_hand.update({each.path: None for each in operations if isinstance(each, Delete)})
 
     def ended(self, client: str, command: Record, outcome: Record) -> None:
         """Take the outcome of a client's command."""

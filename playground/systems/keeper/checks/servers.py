@@ -78,7 +78,7 @@ class ServerRules:
         if node not in self._delivered:
             self._booted(node, state)
         elif zab.last_committed.number != self._delivered[node]:
-            self._moved(node, state)
+            self._moved(turn, state)
         if zab.role == "leading" and zab.phase == "broadcast":
             first = self._leaders.setdefault(zab.current_epoch, node)
             if first != node:
@@ -120,20 +120,23 @@ class ServerRules:
 
     # ------------------------------------------------------------ delivering
 
-    def _moved(self, node: str, state: State) -> None:
-        """Take the transactions or the snapshot that the server has just delivered."""
-        zab, before = state.zab.state, self._delivered[node]
-        now = self._delivered[node] = zab.last_committed.number
+    def _moved(self, turn: Turn, state: State) -> None:
+        """Take what the server has just delivered: the leader's snapshot, transactions, or one after the other."""
+        node, before = turn.node, self._delivered[turn.node]
+        now = self._delivered[node] = state.zab.state.last_committed.number
         self.origins.delivered(node, now)
         if now < before:
             self._findings.add(
                 TOTAL_ORDER, f"{node} had delivered {zxid_of(before)}, but went back to {zxid_of(now)}", (node,)
             )
             return
-        log, floor = self._logs.get(node, []), zab.log.floor.number
-        if floor > before and not any(each.zxid.number == floor for _, each in log):
-            self._must_be_known(node, floor)
-            before = floor
+        log = self._logs.get(node, [])
+        # The server may take a snapshot of its own after the leader's. That one ends at a transaction of its log.
+        saved = [each.value.zxid for each in turn.effects if type(each) is Save and type(each.value) is Snapshot]
+        for end in (*saved, state.zab.state.log.floor):
+            if end.number > before and not any(each.zxid == end for _, each in log):
+                self._must_be_known(node, end.number)
+                before = end.number
         while log and (zxid := log[0][1].zxid.number) <= now:
             _, each = log.pop(0)
             if zxid > before:

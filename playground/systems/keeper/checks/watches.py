@@ -3,13 +3,14 @@
 A watch is active from the zxid of the reply that set it. If a client gets a reply with a later zxid than that of a
 change before it gets the event, the event is late or lost. Two cases are no violations: a one-time watch may miss a
 znode that was created and deleted while its client was disconnected, and a client gets no events of znodes that it may
-not read.
+not read. Such a hidden change uses up a one-time watch at the server. The client does not know that, and sets the watch
+again at its next server, which may then report the old change.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 
 from algorithms.keeper.commands import (
     AddWatch,
@@ -40,6 +41,7 @@ FIRES: dict[str, frozenset[EventType]] = {
     "persistent_recursive": DATA,
 }
 STAYS = {WatchMode.PERSISTENT: "persistent", WatchMode.PERSISTENT_RECURSIVE: "persistent_recursive"}
+ONE_TIME = "data", "exists", "child"
 NOTHING = Changes()
 AWAY = -1
 """A persistent watch with this zxid is active from the next reply on."""
@@ -61,6 +63,8 @@ class WatchRules:
         self._sequence, self._findings, self._access, self._leads = sequence, findings, access, leads
         self._watches: dict[str, dict[tuple[str, str], int]] = {}
         """By client: the kind and path of each watch, with the zxid since which it is active."""
+        self._silenced: dict[str, dict[tuple[str, str], None]] = {}
+        """By client: the watches that it still has, although a hidden change has used them up."""
         self._away: set[str] = set()
         """Clients that have a new connection and no reply on it yet."""
         self._received: dict[str, dict[tuple[EventType, str, int], None]] = {}
@@ -70,6 +74,7 @@ class WatchRules:
     def forget(self, client: str) -> None:
         """Forget the watches of a session that has ended."""
         self._watches.pop(client, None)
+        self._silenced.pop(client, None)
         self._received.pop(client, None)
 
     def begun(self, client: str) -> None:
@@ -95,18 +100,27 @@ class WatchRules:
             self._received.setdefault(client, {})[event.event, event.path, zxid] = None
         if event.mode is not WatchMode.STANDARD:
             if not self._happened(event.event, event.path, zxid):
-                self._findings.add(
-                    WATCHES,
-                    f"{client} got the event {event.event.value} of {event.path} at {event.zxid}, but there was none",
-                    (client,),
-                )
+                self._unfounded(client, event, "that transaction made no such change")
             return
-        fired = [key for key in watches if key[1] == event.path and event.event in FIRES[key[0]]]
-        if fired and not any(self._first(key, watches[key]) <= zxid for key in fired):
-            what = f"{client} got the event {event.event.value} of {event.path} at {event.zxid}"
-            self._findings.add(WATCHES, f"{what}, but there was no change since it set the watch", (client,))
+        silenced = self._silenced.get(client, {})
+        fired, revived = _fired_by(event, watches), _fired_by(event, silenced)
+        is_old = revived and client in self._away
+        if fired and not is_old and not any(self._first(key, watches[key]) <= zxid for key in fired):
+            self._unfounded(client, event, "there was no change since it set the watch")
         for key in fired:
             del watches[key]
+        for key in revived:
+            del silenced[key]
+
+    def _unfounded(self, client: str, event: WatchEvent, why: str) -> None:
+        what = f"{client} got the event {event.event.value} of {event.path} at {event.zxid}"
+        self._findings.add(WATCHES, f"{what}, but {why}", (client,))
+
+    def pong(self, client: str, zxid: int) -> None:
+        """Take a pong. The client will not ask for the changes up to it, so a later login cannot reveal hidden ones."""
+        for key, since in tuple(self._watches.get(client, {}).items()):
+            if key[0] in ONE_TIME and self._first(key, since) <= zxid and self._is_hidden(client, key, since, zxid):
+                self._silence(client, key)
 
     def _happened(self, event: EventType, path: str, zxid: int) -> bool:
         changes = self._sequence.changes.get(path, NOTHING)
@@ -132,14 +146,22 @@ class WatchRules:
             case AddWatch(path, mode) if reply.error is Error.OK and mode in STAYS:
                 self._set(client, STAYS[mode], path, zxid)
             case RemoveWatches(path):
-                for key in [key for key in watches or {} if key[1] == path]:
-                    del self._watches[client][key]
-            case RemoveWatchesOfKinds(path, kinds) if watches:
-                for kind in kinds:
-                    watches.pop((kind, path), None)
+                self._remove(client, FIRES, path)
+            case RemoveWatchesOfKinds(path, kinds):
+                self._remove(client, kinds, path)
 
     def _set(self, client: str, kind: str, path: str, zxid: int) -> None:
         self._watches.setdefault(client, {})[kind, path] = zxid
+        self._silenced.get(client, {}).pop((kind, path), None)
+
+    def _remove(self, client: str, kinds: Iterable[str], path: str) -> None:
+        for kind in kinds:
+            self._watches.get(client, {}).pop((kind, path), None)
+            self._silenced.get(client, {}).pop((kind, path), None)
+
+    def _silence(self, client: str, key: tuple[str, str]) -> None:
+        del self._watches[client][key]
+        self._silenced.setdefault(client, {})[key] = None
 
     # ------------------------------------------------------------ missing events
 
@@ -154,25 +176,26 @@ class WatchRules:
             elif self._first(key, since) <= zxid:
                 if kind == "exists" and client in self._away and self._sequence.held(path, zxid) is None:
                     watches[key] = zxid  # The znode was created and deleted while the client was disconnected.
-                    continue
-                del watches[key]
-                self._report_missing(client, key, since, zxid)
+                elif self._is_hidden(client, key, since, zxid):
+                    self._silence(client, key)
+                else:
+                    del watches[key]
+                    self._missing(client, kind, zxid, self._sequence.changes[path], self._place(key, since))
 
-    def _report_missing(self, client: str, key: tuple[str, str], since: int, zxid: int) -> None:
-        """Report a watch that should have fired, unless its client may not read the znode."""
-        kind, path = key
-        place = self._place(key, since)
+    def _is_hidden(self, client: str, key: tuple[str, str], since: int, zxid: int) -> bool:
+        """Whether an ACL may have kept the client from learning of the change that has fired this watch."""
+        path, place = key[1], self._place(key, since)
         changes = self._sequence.changes[path]
         event, at = changes.events[place], changes.zxids[place]
         if client in self._away and self._access.was_hidden(client, path, at, zxid):
-            return  # The next server goes by the ACL that the znode has when the watch is set again.
-        if self._access.must_be_notified(client, event, path, at):
-            what = f"{client} got a reply at {zxid_of(zxid)} before the event {event.value} of {path}"
-            self._missing(what, client, kind, at)
+            return True  # The next server goes by the ACL that the znode has when the watch is set again.
+        return not self._access.must_be_notified(client, event, path, at)
 
-    def _missing(self, what: str, client: str, kind: str, zxid: int) -> None:
-        sentence = f"{what} at {zxid_of(zxid)}, which it watched ({kind})"
-        self._findings.add(WATCHES, sentence, (client,), leads=self._leads(client, zxid))
+    def _missing(self, client: str, kind: str, zxid: int, changes: Changes, place: int) -> None:
+        event, path, at = changes.events[place], changes.paths[place], changes.zxids[place]
+        what = f"{client} got a reply at {zxid_of(zxid)} before the event {event.value} of {path}"
+        sentence = f"{what} at {zxid_of(at)}, which it watched ({kind})"
+        self._findings.add(WATCHES, sentence, (client,), leads=self._leads(client, at))
 
     def _first(self, key: tuple[str, str], since: int) -> int:
         """The zxid of the first change after `since` that fires this watch; a very large number if there is none."""
@@ -198,5 +221,8 @@ class WatchRules:
                 and (event, where, at) not in received
                 and self._access.must_be_notified(client, event, where, at)
             ):
-                what = f"{client} got a reply at {zxid_of(zxid)} before the event {event.value} of {where}"
-                self._missing(what, client, kind, at)
+                self._missing(client, kind, zxid, changes, place)
+
+
+def _fired_by(event: WatchEvent, watches: Iterable[tuple[str, str]]) -> list[tuple[str, str]]:
+    return [key for key in watches if key[1] == event.path and event.event in FIRES[key[0]]]

@@ -46,6 +46,13 @@ WAITER = "lock /l; lock /l --timeout 50ms on c2; lock /l on c2; wait 200ms"
 REJOIN = "kill n2; disk n2 slow 50ms; every 10ms for 500ms create /b; restart n2; wait 400ms"
 ECHOES = "duplicate c1 -> n1 100%; reorder c1 -> n1 50% within 300ms; every 20ms for 300ms reconnect n1; wait 600ms"
 IDLE = "wait 600ms"
+MANY_WATCHES = (
+    "auth digest ann:secret; create /a; "
+    + " then ".join(f"exists /{'x' * 200}{number} --watch" for number in range(12))
+    + "; get /a --watch; cut n1 -> c1 then set /a x on c2; reconnect n2; exists /b"
+)
+"""The list of watches exceeds the channel's window, so the reply to the login arrives before all of it has left."""
+DELETED_ITEM = "enqueue /q a; multi delete /q/qn-0000000000; dequeue /q; close session"
 
 # fmt: off
 BUGS = [
@@ -111,6 +118,8 @@ BUGS = [
     (LOGIN, "client.session:_accepted", "in client.auths:", "in ():", "acls-are-asked", "was denied /a"),
     (LOST_EVENT, "client.state:Client.see", "self.requests.sent[0].for_connection", "False",
      "watch-before-read", "before the event data changed of /a"),
+    (MANY_WATCHES, "requests:_missed", "znode.mzxid > seen", "False",
+     "watch-before-read", "before the event data changed of /a"),
 ]
 # fmt: on
 
@@ -124,7 +133,7 @@ def failures(steps: str, folder: Path) -> dict[str, str]:
     return {each.name: " ".join(map(str, each.findings)) for each in checks}
 
 
-@pytest.mark.parametrize("steps", dict.fromkeys(each[0] for each in BUGS))
+@pytest.mark.parametrize("steps", [*dict.fromkeys(each[0] for each in BUGS), DELETED_ITEM])
 def test_the_steps_pass_without_a_bug(steps: str, tmp_path: Path) -> None:
     assert failures(steps, tmp_path) == {}
 
