@@ -89,7 +89,7 @@ BUGS = [
      "learn_accepted(state, ballot, first)"),
     ("has accepted nothing in slot", "paxos", "", HOLE, f"{PAXOS}.acceptor:_promise", "first, part, next_slot",
      "first, (), next_slot"),
-    ("does not ask the acceptor", "paxos", "", "", f"{PAXOS}.election:_ask", "!= state.name", '== "n2"'),
+    ("does not contact the acceptor", "paxos", "", "", f"{PAXOS}.election:_ask", "!= state.name", '== "n2"'),
     ("of an undecided slot", "paxos", "", "wait 100ms", f"{PAXOS}.reconfiguration:update_peers",
      "sorted(names)", "sorted(names)[:1]"),
     ('needs its timer "retry"', "synod", "", "isolate n1\npropose red at n1\nwait 500ms",
