@@ -31,18 +31,20 @@ from playground.systems.ring.checks.holdings import KEY
 from playground.systems.ring.checks.transfers import Transfers
 
 LOOK = 500_000
-"""The least virtual time between two looks at the timers (us)."""
+"""The least virtual time between two looks at transfers and clients (us)."""
 
 
 class Known:
     """What a server had after its last turn."""
 
-    __slots__ = ("exchanges", "probes", "reads", "ring", "state")
+    __slots__ = ("exchanges", "indirect", "probes", "reads", "ring", "state")
 
     def __init__(self, state: State) -> None:
         self.state = state
         self.ring: Ring = state.ring
         self.exchanges, self.probes = state.exchanges_done, state.membership.round
+        self.indirect: set[int] = set()
+        """The open probes whose target has not answered in time, so that helpers were asked."""
         self.reads: dict[int, Operation] = {}
         """By number: the reads that wait for more answers. The node forgets a read in the turn of its last answer."""
 
@@ -96,6 +98,9 @@ class RingInvariants(ProtocolInvariants[State]):
 
     def derived(self, state: State) -> Iterable[Derived]:
         return general.derived(state)
+
+    def timers(self, state: State) -> Iterable[str]:
+        return progress.needed_timers(state, self._known[state.name].indirect)
 
     def promise_changed(self, turn: Turn, state: State, before: Acceptor | None) -> None:
         now = state.acceptor
@@ -197,6 +202,8 @@ class RingInvariants(ProtocolInvariants[State]):
             self._forgetting.asks(turn, state)
         elif timer == "hints":
             self._epochs.leaves(turn, state)
+        elif timer.startswith("probe-silent "):
+            known.indirect = {*known.indirect, int(timer.partition(" ")[2])}.intersection(state.membership.probes)
         elif state.membership.round != known.probes:
             known.probes = state.membership.round
             if missing := progress.unprobed(state):
@@ -205,21 +212,14 @@ class RingInvariants(ProtocolInvariants[State]):
     # ------------------------------------------------------------ between turns
 
     def look(self, world: World) -> None:
-        """Check that nothing waits without a timer."""
+        """Check the transfers, and the timers of clients. The general invariant covers only those of servers."""
         if world.now < self._looked_at + LOOK:
             return
         self._looked_at = world.now
         for name, state in self.states.items():
-            if getattr(world.machine(name, self.service), "state", None) is state:
-                self._must_run(name, progress.needed_timers(state))
-                if owner := progress.stuck_transfer(state):
-                    self.broken(name, f"waits for a range from {owner}, which it is not asking any more", "progress")
+            is_up = getattr(world.machine(name, self.service), "state", None) is state
+            if is_up and (owner := progress.stuck_transfer(state)):
+                self.broken(name, f"waits for a range from {owner}, which it is not asking any more", "progress")
         for name, timer in self._clients.timers():
-            if world.machine(name, self.service) is not None:
-                self._must_run(name, [(timer,)])
-
-    def _must_run(self, name: str, needed: Iterable[tuple[str, ...]]) -> None:
-        running = self.world.nodes[name].timers
-        for timers in needed:
-            if (self.service, timers[0]) not in running and (self.service, timers[-1]) not in running:
-                self.broken(name, f'may wait for ever, because its timer "{timers[0]}" is not running', "progress")
+            if world.machine(name, self.service) is not None and world.timer(name, self.service, timer) is None:
+                self.broken(name, f'needs its timer "{timer}", which is not running', "timers")

@@ -5,7 +5,7 @@ A run notices a node that is stuck only if no later restart or new epoch frees i
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 
 from algorithms.lives import Life
 from algorithms.machine import Record
@@ -14,23 +14,28 @@ from algorithms.ring.membership import SUSPECTED
 from algorithms.ring.state import State
 
 
-def needed_timers(state: State) -> Iterator[tuple[str, ...]]:
-    """For everything that the node waits for, the timers of which one must be running."""
-    yield from (("probe",), ("hints",), ("strays",), ("tombstones",))
+def needed_timers(state: State, indirect: Container[int]) -> Iterator[str]:
+    """A timer for everything that the node waits for. `indirect` are the probes that it has passed on to helpers."""
+    yield from ("probe", "hints", "strays", "tombstones")
     if state.settings.anti_entropy:
-        yield ("anti_entropy",)
-    yield from ((f"op {number}",) for number in state.operations)
-    yield from ((f"exchange {number}", f"paced {number}") for number in state.exchanges)
-    yield from ((f"probe-silent {number}", f"probe-failed {number}") for number in state.membership.probes)
-    yield from ((f"suspicion {name}",) for name, each in state.membership.standing.items() if each.status == SUSPECTED)
+        yield "anti_entropy"
+    for number in state.operations:
+        yield f"op {number}"
+    for number, exchange in state.exchanges.items():
+        yield f"exchange {number}" if exchange.waiting else f"paced {number}"
+    for number in state.membership.probes:
+        yield f"probe-failed {number}" if number in indirect else f"probe-silent {number}"
+    for name, each in state.membership.standing.items():
+        if each.status == SUSPECTED:
+            yield f"suspicion {name}"
     if state.moving is not None:
-        yield ("moving",)
+        yield "moving"
     if state.unheard:
-        yield ("unheard",)
+        yield "unheard"
     if state.proposal is not None or state.transition.pending:
-        yield ("proposal",)
-    if state.transition.settling:
-        yield "settle", "proposal"
+        yield "proposal"
+    elif state.transition.settling:
+        yield "settle"
 
 
 def stuck_transfer(state: State) -> str | None:

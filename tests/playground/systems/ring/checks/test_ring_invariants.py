@@ -80,7 +80,7 @@ BUGS = [
     ("silent server", "client:RingClient._give_up", "self._is_uncertain(request)", "False", "was not refused"),
     ("dead node", "swim:_shuffled", "name != state.name", "name != state.name and state.is_alive(name)",
      "out of its round of probes"),
-    ("dead node", "anti_entropy:timed_out", "pop(number, None)", "get(number)", "may wait for ever"),
+    ("dead node", "anti_entropy:timed_out", "pop(number, None)", "get(number)", 'needs its timer "exchange'),
     ("missed write", "reads:_found", "join(found, versions, state.last_write_wins)", "found or versions",
      "than the join of the replicas' answers"),
     ("two repairs", "reads:repaired", "_is_ambiguous(operation, source)", "False", "as if n2 had been repaired"),
