@@ -86,7 +86,9 @@ class BalancerChecker:
         if account.answers.get(request) == 0 and TRY + request not in account.timers:
             self.findings.add(NO_SILENT_LOSS, f"{node} has dropped request {request} without an answer", (node,))
         if account.jobs and WORK not in account.timers:
-            self.findings.add(QUEUES_DRAIN, f"{node} is idle and has {counted(account.jobs.total(), 'job')}", (node,))
+            self.findings.add(
+                QUEUES_DRAIN, f"{node} is idle although it has {counted(account.jobs.total(), 'job')}", (node,)
+            )
             account.jobs.clear()
         self._count(node, account)
 
@@ -160,7 +162,7 @@ class BalancerChecker:
             return
         if (jobs := machine.outstanding.total()) != len(machine.pending):
             account.miscounts = True
-            sentence = f"{node} counts {counted(jobs, 'unanswered job')} and waits for {len(machine.pending)}"
+            sentence = f"{node} counts {counted(jobs, 'unanswered job')}, but waits for {len(machine.pending)}"
             self.findings.add(QUEUES_DRAIN, sentence, (node,))
 
     @property

@@ -143,7 +143,7 @@ class PromiseChecker:
         if type(event) is Started or (type(event) is TimerFired and event.name == "probe"):
             is_set = any(type(each) is SetTimer and each.name == "probe" for each in turn.effects)
             if machine.settings.health_checks and not is_set:
-                self._fail(POOL_HOLDS, turn, "does not go on probing its workers")
+                self._fail(POOL_HOLDS, turn, "has stopped probing its workers")
 
     def _receives(self, turn: Turn, front: Front, machine: Balancer, event: Received) -> None:
         message = event.message
@@ -161,7 +161,7 @@ class PromiseChecker:
             else:
                 tries.finished.add(event.source)
             if message.job.attempt != len(tries.workers) and turn.effects:
-                self._fail(TRUE_ANSWERS, turn, f"takes a late answer of {event.source} for that to a later try")
+                self._fail(TRUE_ANSWERS, turn, f"mistakes a late reply from {event.source} for the reply to a retry")
 
     def _changes_pool(self, turn: Turn, front: Front, client: str, request: str, pool: Pool) -> None:
         """A balancer may confirm a pool without saving it only if it has had a later one of the same client."""
@@ -189,11 +189,12 @@ class PromiseChecker:
             return
         front.retries += 1
         if len(tries.workers) > settings.retries + 1:
-            self._fail(LIMITS_HOLD, turn, f"tries request {job.id} {len(tries.workers)} times")
+            self._fail(LIMITS_HOLD, turn, f"tries request {job.id} {len(tries.workers)} times, which exceeds `retries`")
         elif settings.retry_budget and front.retries * RETRY_COST > RESERVE + front.requests * settings.retry_budget:
-            self._fail(LIMITS_HOLD, turn, f"makes {front.retries} retries for {counted(front.requests, 'request')}")
+            what = f"makes {front.retries} retries for {counted(front.requests, 'request')}"
+            self._fail(LIMITS_HOLD, turn, f"{what}, which exceeds `retry_budget`")
         elif +machine.outstanding != Counter(each.workers[-1] for each in front.tries.values()):
-            self._fail(LIMITS_HOLD, turn, "has lost count of the jobs that each worker owes it")
+            self._fail(LIMITS_HOLD, turn, "has a wrong count of the unanswered jobs of some worker")
 
     def _responds(self, turn: Turn, front: Front, machine: Balancer, response: Response) -> None:
         tries, status = front.tries.pop(response.id, None) or Tries(), response.status
@@ -202,7 +203,7 @@ class PromiseChecker:
                 self._fail(TRUE_ANSWERS, turn, f"reports request {response.id} as done, but no worker has said so")
         elif status in REFUSALS and tries.unrefused:
             worker = tries.workers[min(tries.unrefused) - 1]
-            self._fail(TRUE_ANSWERS, turn, f"reports request {response.id} as failed, but {worker} may do it")
+            self._fail(TRUE_ANSWERS, turn, f"reports request {response.id} as failed, but {worker} may still serve it")
         elif status == "no healthy worker" and min(front.missed.values()) <= machine.settings.unhealthy_after:
             self._fail(POOL_HOLDS, turn, "finds no healthy worker, though one answers its probes")
 
@@ -225,9 +226,9 @@ class PromiseChecker:
         if not sends or not isinstance(request := sends[0].message, Request):
             return
         if request.id in self._arrived and not self._amnesia.happened:
-            self._fail(TRUE_ANSWERS, turn, f"uses the id {request.id} again, which a balancer takes for a duplicate")
+            self._fail(TRUE_ANSWERS, turn, f"reuses the id {request.id}, so a balancer may ignore it as a duplicate")
         if not any(type(each) is SetTimer and each.name == request.id for each in turn.effects):
-            self._fail(TRUE_ANSWERS, turn, f"may wait for ever for an answer to request {request.id}")
+            self._fail(TRUE_ANSWERS, turn, f"sets no timeout for request {request.id}, so it may wait for ever")
         self._responses[request.id] = {}
         if isinstance(request.command, Pool):
             self._pools[request.id] = len(self._pools)

@@ -101,7 +101,7 @@ WITHOUT_EXEMPTION = {
     "ring-only-table-lost-with-the-power": (
         ("ring.checks.replicas:replicas_placed", "evidence.tables.is_moving", "ring.coming"),
         "replicas-placed",
-        "ranges were moving",
+        "ranges were still moving",
     ),
     "ring-write-lost-with-a-full-disk": (
         ("ring.checks.checker:RingChecker._fault", "elif disk.full:", "elif False:"),
@@ -121,7 +121,7 @@ WITHOUT_EXEMPTION = {
     "ring-slow-anti-entropy": (
         ("ring.checks.replicas:time_to_converge", "max(CONVERGE_WITHIN, cycle)", "CONVERGE_WITHIN"),
         "replicas-converge",
-        "10 s are allowed",
+        "the limit is 10 s",
     ),
     "ring-range-fetched-again-after-a-power-loss": (
         ("ring.checks.movement:LeastMoved._repeated", " or first_life < life", ""),

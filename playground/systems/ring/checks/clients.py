@@ -59,7 +59,7 @@ class Clients(Part):
         if type(request) is WriteRequest:
             is_same &= self._versions.setdefault((request.key, request.version.dot), request.version) is request.version
         if not is_same and not self.amnesia.happened and self._differs(request):
-            self.broken(source_of(turn), f"uses one name of {request.client_id} for two different requests", NAMES)
+            self.broken(source_of(turn), "uses the same id for two different requests", NAMES)
 
     def _differs(self, request: Message) -> bool:
         if self.requests[request.client_id, request.sequence] != request:
@@ -97,12 +97,12 @@ class Clients(Part):
         seen = (read, last.context if last else None)
         lacks = any(each is not None and not within(each, write.context) for each in seen)
         if lacks or (last is not None and not knows(write.context, last.version.dot)):
-            self.broken(name, f"writes {write.key} without replacing all that it has read and written before", NAMES)
+            self.broken(name, f"writes {write.key} without replacing all versions that it has read or written", NAMES)
 
     def _ends(self, name: str, life: Life, request: Open, result: object, response: RingResponse | None) -> None:
         message = request.message
         if type(result) is Failed and type(message) is not ReadRequest and request.unrefused > 0:
-            self.broken(name, "reports that a request has failed, though one of its tries was not refused", OUTCOMES)
+            self.broken(name, "reports a request as failed, though one of its attempts was not refused", OUTCOMES)
         if type(result) is not Ok and type(result) is not Found:
             return
         expected = message.client_id, message.sequence, "ok"
@@ -112,4 +112,4 @@ class Clients(Part):
             life.read[message.key] = response.versions.clock
             values = [each.value for each in response.versions.siblings if not each.deleted]
             if any(each not in result.values for each in values) or any(each not in values for each in result.values):
-                self.broken(name, f"reports other values of {message.key} than it was sent", OUTCOMES)
+                self.broken(name, f"reports values of {message.key} that differ from the server's reply", OUTCOMES)

@@ -42,7 +42,7 @@ class BlockingReads(Part):
         held = self._held.get(state.name, {}).pop(operation.number, [])
         for node, believed in operation.responses.items():
             if believed == found and (node, found) not in held:
-                self.broken(state.name, f"returns {operation.key} as if {node} had been repaired", "Dynamo 5")
+                self.broken(state.name, f"answers a read of {operation.key} as if {node} had been repaired", "Dynamo 5")
 
 
 def wrong_owners(state: State) -> str | None:
@@ -50,9 +50,9 @@ def wrong_owners(state: State) -> str | None:
     for each in state.operations.values():
         owners, coming = state.preference_list(each.key, each.n), state.coming_list(each.key, each.n)
         if each.owners != owners or (each.next_owners != coming and _needs_next_owners(state, each)):
-            return f"goes on with the former owners of {each.key} in epoch {state.ring.epoch}"
+            return f"still sends a request for {each.key} to the former owners in epoch {state.ring.epoch}"
         if each.responses:
-            return f"counts answers about {each.key} from before epoch {state.ring.epoch}"
+            return f"counts replies about {each.key} that it received before epoch {state.ring.epoch}"
     return None
 
 
@@ -62,17 +62,19 @@ def wrong_answer(state: State, operation: Operation, response: RingResponse) -> 
     if state.ring.coming and _needs_next_owners(state, operation):
         coming, heard = state.coming_list(key, operation.n), {*responses, *map(operation.stand_ins.get, responses)}
         if len(heard.intersection(coming)) < min(operation.wanted, len(coming)):
-            return f"{'acknowledges' if operation.is_write else 'reads'} {key} without its next owners"
+            return (
+                f"answers a {'write' if operation.is_write else 'read'} of {key} without a quorum of its future owners"
+            )
     found = response.versions
     if operation.is_write or all(each == found for each in responses.values()):
         return None
     if not _is_join(found, list(responses.values()), state.last_write_wins):
-        return f"returns something else for {key} than the join of the replicas' answers"
+        return f"answers a read of {key} with something other than the merge of the replicas' replies"
     if state.settings.blocking_read_repair:
         for homes in (operation.owners, operation.next_owners):
             owners = [each for each in homes if each in responses or not state.settings.sloppy_quorum]
             if sum(responses.get(each) == found for each in owners) < min(operation.wanted, len(owners)):
-                return f"returns {key} before R replicas have what it returns"
+                return f"answers a read of {key} before R replicas have the result"
     return None
 
 

@@ -45,7 +45,11 @@ class Copies(Part):
         cells = self.cells[turn.node]
         before, cells[cell] = cells.get(cell), value
         if type(value) is Hint and type(before) is Hint and _is_weaker(value, before):
-            self.broken(turn.node, f"overwrites its hint for {value.key} with a weaker one", "Dynamo 4.6")
+            self.broken(
+                turn.node,
+                f"overwrites its hint for {value.key} with one that lacks a write or may expire",
+                "Dynamo 4.6",
+            )
         if before is not None and type(turn.event) is Received and type(turn.event.message) is Store:
             self._joins += 1
             if self._joins <= FIRST_JOINS or self._joins % LATER_JOINS == 0:
@@ -55,7 +59,7 @@ class Copies(Part):
         siblings = together((before, store.versions), state.last_write_wins)
         is_right = [each.dot for each in siblings] == [each.dot for each in after.siblings]
         if not is_right or not is_union(after.clock, before.clock, store.versions.clock):
-            what = f"stores something else for {store.key} than the join of what it had and what it was sent"
+            what = f"stores a state of {store.key} that is not the merge of what it had and what it was sent"
             self.broken(state.name, what, "Dynamo 4.4")
 
     # ------------------------------------------------------------ erasing
@@ -82,7 +86,7 @@ class Copies(Part):
             if home == state.name:
                 self.broken(home, f"erases {key}, though it is one of its replicas", "Dynamo 4.9")
             elif not self.has_had(home, KEY + key, held):
-                self.broken(state.name, f"erases {key}, though its replica {home} lacks it", "Dynamo 4.9")
+                self.broken(state.name, f"erases {key}, though the replica {home} has not received it", "Dynamo 4.9")
 
     def _may_drop(self, turn: Turn, state: State, cell: str, hint: Hint) -> bool:
         """A hint ends when it is delivered, expires, becomes a stray, or is passed on by a node that leaves."""

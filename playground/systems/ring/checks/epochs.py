@@ -58,7 +58,7 @@ class Epochs(Part):
             return
         proposed.append(state.proposal.ring)
         if state.proposal.ring.members != state.ring.members and state.now < self._held_up[turn.node]:
-            self.broken(turn.node, "proposes to end the move while a leaving node is passing on hints", DURABILITY)
+            self.broken(turn.node, "proposes to finish a change while a leaving node still has hints", DURABILITY)
 
     def proposes(self, turn: Turn, state: State, promise: Promise) -> None:
         accept = next(sent(turn, Accept), None)
@@ -72,7 +72,7 @@ class Epochs(Part):
         if 2 * sum(each.granted and (each.epoch, each.ballot) == asked for each in promises) <= len(state.ring.members):
             self.broken(turn.node, f"proposes epoch {promise.epoch} without the promises of a majority", PAXOS)
         elif rings and rings[max(rings)] not in (None, accept.ring):
-            self.broken(turn.node, f"proposes another ring for epoch {promise.epoch} than the one reported", PAXOS)
+            self.broken(turn.node, f"ignores the table that an acceptor reported for epoch {promise.epoch}", PAXOS)
 
     def accepts(self, turn: Turn, state: State, accept: Accept) -> None:
         if any(each.granted for each in sent(turn, Accepted)):
@@ -87,9 +87,9 @@ class Epochs(Part):
         """A change that is confirmed is in the table. One that is refused cannot be chosen later."""
         dot, node = Dot(request.client_id, request.sequence), request.change.node
         if response.status == "refused" and any(knows(each.changes, dot) for each in self._proposed[turn.node]):
-            self.broken(turn.node, f"refuses the change of {node}, though its own proposal may still make it", PAXOS)
+            self.broken(turn.node, f"rejects a change of {node}, though its own proposal may still be chosen", PAXOS)
         elif response.status == "ok" and not knows(state.ring.changes, dot) and not _has(state.ring, request):
-            self.broken(turn.node, f"confirms the change of {node}, which is not in its table", PAXOS)
+            self.broken(turn.node, f"confirms a change of {node} that is not in its membership table", PAXOS)
 
     # ------------------------------------------------------------ entering an epoch
 
@@ -129,7 +129,7 @@ class Epochs(Part):
         if lost := [each for each in (*before.names, *before.departed) if each not in (*ring.names, *ring.departed)]:
             self.broken(name, f"forgets the former member {lost[0]} in epoch {ring.epoch}", MOVES)
         if not within(before.changes, ring.changes) or (ring.goal != before.goal and ring.changes == before.changes):
-            self.broken(name, f"enters epoch {ring.epoch}, whose table would let a request be made twice", PAXOS)
+            self.broken(name, f"enters epoch {ring.epoch} with a table that omits a completed request", PAXOS)
 
     # ------------------------------------------------------------ leaving
 

@@ -50,7 +50,7 @@ class Forgetting(Part):
         for answer in sent(turn, StillKept):
             hinted = {each.key for target in state.hints.targets() for each in state.hints.of(target)}
             if answer.holds_nothing and (hinted or state.storage.keys):
-                self.broken(turn.node, f"tells {source_of(turn)} wrongly that it holds nothing", SOURCE)
+                self.broken(turn.node, f"tells {source_of(turn)} that it is empty, but still has keys or hints", SOURCE)
             for key in question.keys:
                 siblings = state.storage.get(key).siblings
                 is_stray = bool(siblings) and turn.node not in state.homes(key)
@@ -69,9 +69,9 @@ class Forgetting(Part):
     def drops(self, state: State, cell: str, key: str, held: Versions) -> None:
         age = state.now - self._written[state.name].pop(cell, 0)
         if not all(each.deleted for each in held.siblings):
-            self.broken(state.name, f"collects {key}, which is not deleted", SOURCE)
+            self.broken(state.name, f"garbage-collects {key}, which is not deleted", SOURCE)
         elif age <= state.settings.tombstone_grace:
-            self.broken(state.name, f"drops the tombstone of {key} before the grace time is over", SOURCE)
+            self.broken(state.name, f"drops the tombstone of {key} before the grace period is over", SOURCE)
         elif not self.amnesia.happened and (other := self._objector(state, key, held)):
             self.broken(state.name, f"drops the tombstone of {key}, though {other} may have an older value", SOURCE)
 

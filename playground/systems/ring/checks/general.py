@@ -37,7 +37,7 @@ def _stores(turn: Turn, state: State, disk: Held, stored: Stored) -> str | None:
     if type(store) is not Store:
         return None
     if store.epoch < state.ring.epoch:
-        return f"that it has stored {store.key} for the owners of the past epoch {store.epoch}"
+        return f"that it has stored {store.key} for a write from the outdated epoch {store.epoch}"
     if store.hint_for in ("", turn.node):
         return _has_stored(state, disk, store.key, store.versions)
     if not state.settings.sloppy_quorum:
@@ -69,7 +69,7 @@ def _holds(turn: Turn, state: State, disk: Held, answer: Fetched) -> str | None:
     if type(fetch) is not Fetch:
         return None
     if fetch.epoch < state.ring.epoch:
-        return f"what it holds of {key}, for a read of the past epoch {fetch.epoch}"
+        return f"what it holds of {key}, for a read from the outdated epoch {fetch.epoch}"
     for each in (*state.unheard, *state.moving.unheard) if state.moving else state.unheard:
         if fetch.narrowest < each.narrowest and each.span.has(state.storage.position(key)):
             return f"what it holds of {key}, though the former owner {each.owner} may have a newer write"
@@ -78,7 +78,7 @@ def _holds(turn: Turn, state: State, disk: Held, answer: Fetched) -> str | None:
         return None
     hints = [hint.versions for target in targets if (hint := state.hints.get(target, key))]
     if not all(_knows_all(found, each) for each in (state.storage.get(key), *hints)):
-        return f"less of {key} than it holds"
+        return f"only some of the versions of {key} that it holds"
     cells = [versions_in(disk.cell(cell)) for cell in (KEY + key, *(f"{HINT}{each}/{key}" for each in targets))]
     if not all(any(held and knows(held.clock, each.dot) for held in cells) for each in found.siblings):
         return f"a value of {key} that it has not synced"
@@ -91,7 +91,7 @@ def _takes(turn: Turn, state: State, disk: Held, answer: KeysFetched) -> str | N
     if type(question) is not FetchKeys:
         return None
     if question.epoch != state.ring.epoch:
-        return f"that it has taken the keys of epoch {question.epoch}, which is not its own"
+        return f"that it has stored keys sent in epoch {question.epoch}, though it is in epoch {state.ring.epoch}"
     offered = zip(question.keys, question.versions, strict=True)
     return next(filter(None, (_has_stored(state, disk, key, versions) for key, versions in offered)), None)
 
@@ -99,7 +99,9 @@ def _takes(turn: Turn, state: State, disk: Held, answer: KeysFetched) -> str | N
 def _compares(turn: Turn, state: State, disk: Held, answer: Differ | StillKept) -> str | None:
     """A source of a range must be in the epoch of the move, or it could still take writes that the new owner misses."""
     epoch = getattr(getattr(turn.event, "message", None), "epoch", state.ring.epoch)
-    return None if epoch == state.ring.epoch else f"what it holds in epoch {epoch}, which is not its own"
+    if epoch == state.ring.epoch:
+        return None
+    return f"what it holds, for a request from epoch {epoch}, though it is in epoch {state.ring.epoch}"
 
 
 def _has_ranges(turn: Turn, state: State, disk: Held, report: RangesHeld) -> str | None:
@@ -123,7 +125,7 @@ def _votes(turn: Turn, state: State, disk: Held, vote: Prepare | Promise | Accep
     if type(vote) is Accepted and (saved.accepted_ballot != vote.ballot or saved.accepted is None):
         return f"that it accepts a table for epoch {vote.epoch}, but has not synced that table"
     if type(vote) is Promise and (saved.accepted_ballot, saved.accepted) != (vote.accepted_ballot, vote.accepted):
-        return f"of another table for epoch {vote.epoch} than the one that it has accepted"
+        return f"that it has accepted a table for epoch {vote.epoch} that differs from the one on its disk"
     return None
 
 

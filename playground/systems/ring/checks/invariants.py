@@ -121,7 +121,7 @@ class RingInvariants(ProtocolInvariants[State]):
         before, self._known[name] = self._known.get(name), Known(state)
         life = self.world.node(name).disk.durable.cells.get((self.service, "life"))
         if before is not None and before.state is not state and progress.reuses_numbers(before.state, state, life):
-            self.broken(name, "numbers its questions as it did before its restart", "late answers")
+            self.broken(name, "reuses request numbers from before its restart", "late answers")
         self._copies.booted(name, state)
         self._transfers.booted(name, state)
         self._epochs.booted(name)
@@ -219,7 +219,7 @@ class RingInvariants(ProtocolInvariants[State]):
         for name, state in self.states.items():
             is_up = getattr(world.machine(name, self.service), "state", None) is state
             if is_up and (owner := progress.stuck_transfer(state)):
-                self.broken(name, f"waits for a range from {owner}, which it is not asking any more", "progress")
+                self.broken(name, f"waits for a range from {owner}, but has no open request for it", "progress")
         for name, timer in self._clients.timers():
             if world.machine(name, self.service) is not None and world.timer(name, self.service, timer) is None:
                 self.broken(name, f'needs its timer "{timer}", which is not running', "timers")

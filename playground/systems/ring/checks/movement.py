@@ -202,7 +202,7 @@ class LeastMoved:
             sentence = (
                 f"epoch {new.epoch}: {_difference(change.old, new)}, and {taken:,} bytes of values moved in "
                 f"{(self.evidence.world.now - change.began) / SECOND:.1f} s; the least possible was {change.least:,}, "
-                f"and {allowed:,} are allowed (what was written meanwhile, a tenth, a chunk for each start)"
+                f"and the limit is {allowed:,}, which allows for concurrent writes, crashes and a margin of 10%"
             )
             gainers = sorted({node: None for nodes in change.gained.values() for node in nodes})
             self._wrong.append(Finding(sentence, self.evidence.world.now, tuple(gainers)))

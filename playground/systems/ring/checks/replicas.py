@@ -108,7 +108,7 @@ class Convergence:
         if self._slow:
             key, first = next(iter(self._slow.items()))
             finding = Finding(first, self.evidence.world.now, self.evidence.tables.homes(key))
-            detail = f"{first}, {limit} are allowed{more(len(self._slow))}"
+            detail = f"{first}; the limit is {limit}{more(len(self._slow))}"
             return CheckResult(REPLICAS_CONVERGE, "fail", detail, (finding,))
         if self.evidence.calm_since is None:
             return CheckResult(REPLICAS_CONVERGE, "unknown", "the run ended before everything had healed")
@@ -144,7 +144,7 @@ def _shown(held: Versions | None) -> str:
     if held is None:
         return "has nothing"
     dots = sum(each.last - each.first + 1 for each in held.clock.intervals)
-    return f"has {found(held.siblings)} ({counted(dots, 'dot')} known)"
+    return f"has {found(held.siblings)} ({counted(dots, 'write')} seen)"
 
 
 # ---------------------------------------------------------------- where keys lie
@@ -157,7 +157,7 @@ def replicas_placed(evidence: Evidence) -> CheckResult:
     if ring is None or evidence.calm_since is None:
         return CheckResult(REPLICAS_PLACED, "unknown", "the run ended before everything had healed")
     if evidence.tables.is_moving:
-        return CheckResult(REPLICAS_PLACED, "unknown", f"ranges were moving still at the end, in epoch {ring.epoch}")
+        return CheckResult(REPLICAS_PLACED, "unknown", f"ranges were still moving at the end, in epoch {ring.epoch}")
     zones = {member.name: member.zone for member in ring.members}
     keys, wrong, busy = 0, [], 0
     findings: list[Finding] = []
@@ -190,7 +190,7 @@ def _misplaced(homes: tuple[str, ...], holders: tuple[str, ...], zones: dict[str
     far_apart = min(len(homes), len(set(zones.values())))
     if len({zones[node] for node in homes}) < far_apart:
         lie = names(f"{node} ({zones[node]})" for node in homes)
-        return f"lies on {lie}, and could be in {far_apart} zones"
+        return f"is stored on {lie}, but could be in {far_apart} zones"
     if missing := [node for node in homes if node not in holders]:
         return f"is not on {names(missing)}; its replicas are {names(homes)}"
     if extra := [node for node in holders if node not in homes]:

@@ -16,6 +16,7 @@ from playground.checks.invariants import sent, source_of
 from playground.systems.ring.checks.copies import Copies
 from playground.systems.ring.checks.holdings import KEY
 from playground.systems.ring.checks.part import Part
+from playground.systems.ring.checks.sentences import names
 
 SOURCE = "Dynamo 4.9"
 MOST_KEYS = 200
@@ -89,7 +90,7 @@ class Transfers(Part):
             if own.get(key) != theirs and _is_exchanged(state, offer, key):
                 is_gone = any(copies.has_erased(offer.peer, KEY + key, each) for each in theirs.siblings)
                 if not is_gone and not copies.has_had(turn.node, KEY + key, theirs):
-                    self.broken(turn.node, f"ends an exchange without {offer.peer}'s state of {key}", "Dynamo 4.7")
+                    self.broken(turn.node, f"ends an exchange without {offer.peer}'s versions of {key}", "Dynamo 4.7")
 
     # ------------------------------------------------------------ strays
 
@@ -106,7 +107,7 @@ class Transfers(Part):
         if parcels[home] == answer.step:
             del parcels[home]
         elif (parcel := state.handover.parcels.get(home)) is None or parcel.number != parcels[home]:
-            self.broken(turn.node, f"takes a late answer of {home} for the confirmation of other strays", SOURCE)
+            self.broken(turn.node, f"mistakes a late reply from {home} for the confirmation of other keys", SOURCE)
 
     # ------------------------------------------------------------ ranges
 
@@ -118,7 +119,9 @@ class Transfers(Part):
         spare = Moving(moving.epoch, moving.units)
         spare.load(saved)
         if (spare.held, spare.unheard) != (moving.held, moving.unheard):
-            self.broken(state.name, "would resume its move with other ranges than it has taken over", "stable storage")
+            self.broken(
+                state.name, "saves a list of transferred ranges that differs from the one in memory", "stable storage"
+            )
         new = [place for place, held in enumerate(moving.held) if held and not taker.held[place]]
         taker.held = [*moving.held]
         for unit in (moving.units[place] for place in new if not self.amnesia.happened):
@@ -127,7 +130,7 @@ class Transfers(Part):
                 continue
             is_awaited = any((each.owner, each.span) == (unit.loser, unit.span) for each in moving.unheard)
             if len(unasked) >= min(max(2, state.settings.w), len(unit.owners)) or (unit.loser and not is_awaited):
-                self.broken(state.name, f"takes over a range without the writes of {' '.join(unasked)}", SOURCE)
+                self.broken(state.name, f"takes over a range without the writes of {names(unasked)}", SOURCE)
 
     def stops_waiting(self, state: State) -> None:
         """The node has saved another list of the former owners that it has not heard."""

@@ -68,7 +68,8 @@ def test_moving_more_is_reported(move: Move) -> None:
     move.end()
     assert move.play.failed()[CHECK] == (
         f"epoch 3: n5 joined, and {least * 3:,} bytes of values moved in 0.1 s; the least possible was {least:,}, "
-        f"and {int(least * 1.1) + CHUNK:,} are allowed (what was written meanwhile, a tenth, a chunk for each start)"
+        f"and the limit is {int(least * 1.1) + CHUNK:,}, "
+        "which allows for concurrent writes, crashes and a margin of 10%"
     )
 
 
@@ -125,7 +126,7 @@ def test_what_a_life_took_before_it_ended_counts(move: Move) -> None:
     move.end()
     least = move.gained * 10_000
     assert f"n5 joined, and {3 * least:,} bytes" in move.play.failed()[CHECK]
-    assert f"{int(least * 1.1) + 2 * CHUNK:,} are allowed" in move.play.failed()[CHECK]
+    assert f"the limit is {int(least * 1.1) + 2 * CHUNK:,}" in move.play.failed()[CHECK]
 
 
 def test_a_node_that_has_lost_its_disk_must_take_all_again(move: Move) -> None:

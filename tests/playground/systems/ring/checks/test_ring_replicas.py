@@ -43,7 +43,7 @@ def test_replicas_in_one_zone_are_wrong_where_there_are_more(stage, monkeypatch)
     play.put("k", "a", at=("n1", "n2", "n3"))
     play.run(2)
     monkeypatch.setattr(play.judge.evidence.tables, "homes", lambda key: ("n1", "n2", "n3"))
-    assert "k lies on n1 (east), n2 (east) and n3 (east), and could be in 3 zones" in play.failed()[PLACED]
+    assert "k is stored on n1 (east), n2 (east) and n3 (east), but could be in 3 zones" in play.failed()[PLACED]
     monkeypatch.setattr(play.judge.evidence.tables, "homes", lambda key: ("n1", "n4"))
     assert "k has the replicas n1 and n4 instead of 3 nodes" in play.failed()[PLACED]
 
@@ -105,8 +105,8 @@ def test_replicas_that_stay_different_are_reported(stage) -> None:
     assert play.verdict(CONVERGE).verdict == "unknown"
     play.run(6)
     assert play.failed()[CONVERGE] == (
-        f'k differs on its replicas 10.1 s after 0.065 s: {homes[0]} has "b" (2 dots known), {homes[1]} has '
-        f'"b" (2 dots known), {homes[2]} has "a" (1 dot known), 10 s are allowed'
+        f'k differs on its replicas 10.1 s after 0.065 s: {homes[0]} has "b" (2 writes seen), {homes[1]} has '
+        f'"b" (2 writes seen), {homes[2]} has "a" (1 write seen); the limit is 10 s'
     )
 
 
