@@ -100,12 +100,13 @@ class Consumer:
 
     def transaction_committed(self, offsets: tuple[CommittedOffset, ...]) -> None:
         """A transaction has committed these offsets."""
-        self._delivery.committed(offsets)
+        self._needs_offsets |= self._delivery.committed(offsets if self.group else ())
         self._delivery.transaction_ended()
 
-    def transaction_aborted(self) -> None:
-        """Go back to the committed offsets, so that the records are delivered again."""
-        self._needs_offsets |= self._delivery.rewind()
+    def transaction_aborted(self, in_doubt: tuple[CommittedOffset, ...] = ()) -> None:
+        """Go back to the committed offsets, so that the records are delivered again. `in_doubt` are the offsets of a
+        transaction that may have committed after all."""
+        self._needs_offsets |= self._delivery.rewind(in_doubt if self.group else ())
         self._delivery.transaction_ended()
 
     def poll_now(self) -> tuple[Consumed, ...]:
@@ -345,6 +346,11 @@ class Consumer:
 
     def _take_of_group(self, pending: Pending, response: Response) -> None:
         match response:
+            case JoinGroupResponse() if self._fetcher.positions and response.generation > self.generation + 1:
+                # A late copy of an old JoinGroup may have stood for this member in the generation that it has missed.
+                # That copy did not claim these partitions, so other members may have read them since.
+                corrected("0.2.0", "a cooperative member that has missed a generation has lost its partitions")
+                self._lost_membership(Error.ILLEGAL_GENERATION)
             case JoinGroupResponse():
                 self._membership.is_asking = False
                 self._membership.joined(response)

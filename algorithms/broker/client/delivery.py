@@ -97,22 +97,37 @@ class Delivery:
             each.to_commit(each.consumed) for each in positions if each.consumed not in (UNKNOWN, each.committed)
         )
 
-    def committed(self, offsets: tuple[CommittedOffset, ...]) -> None:
-        """A transaction has committed these offsets."""
+    def committed(self, offsets: tuple[CommittedOffset, ...]) -> bool:
+        """A transaction has committed these offsets. Returns whether the committed offsets must be requested again.
+
+        A partition that was assigned anew since the poll may have an older position, or be about to get one.
+        """
+        must_ask = False
         for each in offsets:
             position = self._fetcher.positions.get(each.partition)
             if position is not None:
-                if UNKNOWN < position.consumed < each.offset:  # The partition was assigned anew since the poll.
+                if position.consumed == UNKNOWN:
+                    corrected("0.2.0", "a consumer requests its offsets again when its own transaction has moved them")
+                    position.is_resetting, must_ask = False, True
+                elif position.consumed < each.offset:
                     corrected("0.2.0", "a consumer does not deliver again what its own transaction has committed")
                     position.begin_at(each.offset, each.leader_epoch)
                 position.committed = position.processed = each.offset
+        return must_ask
 
-    def rewind(self) -> bool:
-        """Go back to the committed offsets after an aborted transaction. Returns whether that moves any position."""
+    def rewind(self, in_doubt: tuple[CommittedOffset, ...]) -> bool:
+        """Go back to the committed offsets after a transaction that has aborted, or may have committed the offsets
+        `in_doubt`. Returns whether that moves any position."""
         uncommitted = [
             each for each in self._fetcher.positions.values() if each.consumed not in (UNKNOWN, each.committed)
         ]
         if self.is_held:
+            for offset in in_doubt:
+                position = self._fetcher.positions.get(offset.partition)
+                if position is not None and position.consumed < offset.offset and position not in uncommitted:
+                    corrected("0.2.0", "a consumer requests its offsets again when its transaction may have moved them")
+                    position.is_resetting = False
+                    uncommitted.append(position)
             for each in uncommitted:
                 each.position = each.consumed = each.processed = UNKNOWN
                 each.buffer = []

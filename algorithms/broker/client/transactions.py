@@ -417,21 +417,24 @@ class ProducerTransactions:
         else:
             why = self._broken if self._broken is not Error.NONE else Error.TRANSACTION_ABORTABLE
             outcome = Failed(why.words("the transaction was aborted"))
-        committed = ending.positions.offsets if self.state == COMMITTING and error is Error.NONE else None
+        offsets = ending.positions.offsets if self.state == COMMITTING else None
         self._ending = None
-        self._close(state, self._program or ending, outcome, committed)
+        self._close(state, self._program or ending, outcome, offsets)
 
     def _close(
         self,
         state: str,
         whose: Program | Ending | None,
         outcome: Record,
-        committed: tuple[CommittedOffset, ...] | None = None,
+        offsets: tuple[CommittedOffset, ...] | None = None,
     ) -> None:
+        """`offsets` are those that the transaction was to commit; None if it was not to commit."""
         self.state, self._program = state, None
         self._producer.close()
-        if committed is not None:
-            self._consumer.transaction_committed(committed)
+        if offsets is not None and isinstance(outcome, Ok):
+            self._consumer.transaction_committed(offsets)
+        elif offsets is not None and isinstance(outcome, Unknown):
+            self._consumer.transaction_aborted(in_doubt=offsets)
         else:
             self._consumer.transaction_aborted()
         if isinstance(whose, Program):

@@ -31,6 +31,7 @@ from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.replica import GroupWritten
 from algorithms.broker.replication.leader import append_as_leader
 from algorithms.broker.state import State
+from algorithms.corrections import corrected
 from algorithms.machine import Record
 
 
@@ -147,7 +148,7 @@ def _may_stay(group: Group, member: Member, request: JoinGroupRequest, is_new: b
     if group.state != STABLE:
         return False
     if request.member_id == UNKNOWN_MEMBER:
-        return bool(member.instance_id) and _wants_the_same(member, request)
+        return bool(member.instance_id) and _wants_the_same(member, request) and not _owes_a_rebalance(group, member)
     return member.member_id != group.leader and member.protocols == request.protocols
 
 
@@ -156,6 +157,19 @@ def _wants_the_same(member: Member, request: JoinGroupRequest) -> bool:
     return [(p.name, p.subscription.topics) for p in member.protocols] == [
         (p.name, p.subscription.topics) for p in request.protocols
     ]
+
+
+def _owes_a_rebalance(group: Group, member: Member) -> bool:
+    """Whether a partition has no owner until this member has given it up and joined again (KIP-429).
+
+    The member no longer knows that after a restart. Only the group's leader notices it by itself (KIP-814).
+    """
+    assigned = group.assigned()
+    claimed = member.subscription(group.protocol).owned_partitions
+    if member.member_id == group.leader or all(each in assigned for each in claimed):
+        return False
+    corrected("0.2.0", "a static member that returns starts a rebalance if a partition that it had is without an owner")
+    return True
 
 
 def _stay(state: State, group: Group, member: Member, asker: Asker) -> None:

@@ -25,8 +25,12 @@ from algorithms.broker.messages import (
     EndTxnResponse,
     FetchRequest,
     FetchResponse,
+    HeartbeatRequest,
+    HeartbeatResponse,
     JoinGroupRequest,
     JoinGroupResponse,
+    ListOffsetsRequest,
+    ListOffsetsResponse,
     OffsetCommitRequest,
     OffsetFetchRequest,
     OffsetFetchResponse,
@@ -36,10 +40,10 @@ from algorithms.broker.messages import (
     TxnOffsetCommitRequest,
     TxnOffsetCommitResponse,
 )
-from algorithms.broker.messages.data import FetchedPartition
+from algorithms.broker.messages.data import FetchedPartition, OffsetListed
 from algorithms.broker.messages.group import CommittedOffset
 from algorithms.broker.records import KeyValue, RecordBatch
-from algorithms.machine import Failed, Ok, TimerFired
+from algorithms.machine import Failed, Ok, TimerFired, Unknown
 
 POLLED = Consumed(partition(0), 3, None, "in")
 POLLED_NEXT = Consumed(partition(0), 4, None, "in")
@@ -120,6 +124,58 @@ def test_a_position_that_was_set_back_during_the_transaction_moves_on_with_its_c
     talk.answer(talk.take(TxnOffsetCommitRequest), TxnOffsetCommitResponse)
     talk.answer(talk.take(EndTxnRequest), EndTxnResponse, producer_id=7, producer_epoch=4)
     assert (position.position, position.consumed, position.committed) == (POLLED.offset + 1,) * 3
+
+
+def joined_again() -> tuple[Talk, OffsetFetchRequest]:
+    """The member has joined again in the same generation, as a static one does, while its offsets are under way."""
+    talk = consuming()
+    talk.fire("consumer heartbeat")
+    talk.answer(talk.take(HeartbeatRequest), HeartbeatResponse, error=Error.ILLEGAL_GENERATION)
+    joined = {"generation": 5, "protocol": "range", "leader": "other", "member_id": "m"}
+    talk.answer(talk.take(JoinGroupRequest), JoinGroupResponse, **joined)
+    talk.answer(talk.take(SyncGroupRequest), SyncGroupResponse, protocol="range", partitions=(partition(0),))
+    return talk, talk.take(OffsetFetchRequest)
+
+
+def next_offset(talk: Talk) -> int:
+    return talk.machine.view().consumed[0].position
+
+
+def commit(talk: Talk) -> None:
+    talk.answer(talk.take(TxnOffsetCommitRequest), TxnOffsetCommitResponse)
+    talk.answer(talk.take(EndTxnRequest), EndTxnResponse, producer_id=7, producer_epoch=4)
+
+
+def test_offsets_that_were_requested_before_the_commit_are_requested_again() -> None:
+    talk, early = joined_again()
+    commit(talk)
+    talk.answer(early, OffsetFetchResponse, offsets=(CommittedOffset(partition(0), 3),))
+    assert next_offset(talk) == -1
+    committed(talk, 4)
+    assert next_offset(talk) == 4
+
+
+def test_the_commit_ends_a_search_for_the_first_offset() -> None:
+    talk, early = joined_again()
+    talk.answer(early, OffsetFetchResponse)
+    commit(talk)
+    talk.answer(talk.take(ListOffsetsRequest), ListOffsetsResponse, partitions=(OffsetListed(partition(0), offset=0),))
+    assert next_offset(talk) == -1
+    committed(talk, 4)
+    assert next_offset(talk) == 4
+
+
+def test_offsets_from_before_a_commit_with_an_unknown_outcome_are_requested_again() -> None:
+    talk, early = joined_again()
+    talk.answer(early, OffsetFetchResponse, offsets=(CommittedOffset(partition(0), 3),))
+    talk.answer(talk.take(TxnOffsetCommitRequest), TxnOffsetCommitResponse)
+    talk.now += talk.machine.session.settings.default_api_timeout
+    talk.silence(talk.take(EndTxnRequest))
+    talk.fire("transactions again")
+    assert isinstance(talk.answers[3], Unknown)
+    assert next_offset(talk) == -1
+    committed(talk, 4)
+    assert next_offset(talk) == 4
 
 
 def test_a_rebalance_aborts_the_transaction_and_its_records_are_polled_again() -> None:

@@ -1,0 +1,90 @@
+"""Races in the rebalances of a cooperative group, played with all checks."""
+
+from __future__ import annotations
+
+from algorithms.broker.messages import JoinGroupRequest
+from algorithms.units import MS
+from playground.runs.run import Run
+from playground.runs.scenario import read_scenario
+from playground.systems.broker import overview
+
+CLUSTER = """
+[cluster]
+services = ["broker"]
+nodes = 3
+clients = 3
+[cluster.broker]
+initial_topics = ["orders"]
+num_partitions = {partitions}
+offsets_topic_num_partitions = 1
+group_initial_rebalance_delay = "0ms"
+[cluster.broker.client]
+partition_assignment_strategy = "cooperative_sticky"
+static_membership = {static}
+"""
+FIRST_MEMBER = """
+wait 1s
+group g add c1 orders
+wait until generation(g) == 1 and group-state(g) == Stable within 3s
+"""
+
+
+def started(steps: str, partitions: int, static: str = "false") -> Run:
+    cluster = CLUSTER.format(partitions=partitions, static=static)
+    return Run(read_scenario(f'title = "t"\nsteps = """{FIRST_MEMBER}{steps}"""\n{cluster}', "t", "t"), 1)
+
+
+def do(running: Run, *steps: str | int) -> None:
+    """Carry out commands, and wait for each number of milliseconds."""
+    session = running.session
+    for step in steps:
+        if isinstance(step, str):
+            session.do(step)
+        else:
+            session.run_until(session.world.now + step * MS)
+
+
+def next_join(running: Run) -> int:
+    """Wait until a JoinGroupRequest is under way, and return the number of that message."""
+    world = running.session.world
+    while not (joins := [each for _, each in world.in_flight() if type(each.message) is JoinGroupRequest]):
+        world.step()
+    return joins[0].number
+
+
+def failures(running: Run) -> list[str]:
+    return [each.detail for each in running.result().checks if each.held is False]
+
+
+def test_a_partition_gets_its_new_owner_although_the_old_one_restarts_as_a_static_member() -> None:
+    steps = """
+    group g add c2 orders
+    wait until owned(g, c2) == 2 and group-state(g) == Stable within 3s
+    wait 10ms
+    hold * -> c2 of SyncGroupResponse
+    group g add c3 orders
+    wait until generation(g) == 4 and group-state(g) == Stable within 3s
+    restart c2
+    heal
+    group g add c2 orders
+    wait until owned(g, c3) == 1 within 2s
+    """
+    running = started(steps, partitions=4, static="true")
+    running.play()
+    assert failures(running) == []
+
+
+def test_a_member_that_a_late_join_has_taken_through_a_generation_does_not_set_its_group_back() -> None:
+    """The late request claims nothing, so c2 gets the partition while c3 still has it."""
+    running = started("", partitions=2)
+    running.play_to(1_500 * MS)
+    do(running, "group g add c3 orders")
+    late = next_join(running)
+    do(running, f"hold #{late}", 2_000, "cut c3 -> * of HeartbeatRequest", "hold c3 -> * of OffsetCommitRequest")
+    do(running, "produce orders k first --partition 1 on c1", 100, "cut * -> c3 of FetchResponse")
+    do(running, "produce orders k second --partition 1 on c1", "group g add c2 orders", 20, f"release #{late}", 1_000)
+    group = overview.groups(running.session.world, "broker")["g"]
+    assert (group.generation, [each.offset for each in group.offsets.values()][-1]) == (4, 2)
+    do(running, "heal c3 -> * of OffsetCommitRequest", 1_000)
+    assert group.generation > 4
+    assert failures(running) == []
