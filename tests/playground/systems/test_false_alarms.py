@@ -34,6 +34,26 @@ WITHOUT_EXEMPTION = {
         "committed-stays",
         "n7: the batch with v1",
     ),
+    "broker-two-epochs-in-one-turn": (
+        ("broker.checks.coordinator_logs:committed_when_sent", ", *offsets)", ",)"),
+        "lemmas",
+        "to begin epoch 0",
+    ),
+    "broker-commit-for-the-previous-group": (
+        ("broker.checks.groups:GroupRules._answered", "self._commits_for[client]", '"b"'),
+        "committed-offsets",
+        "went back from 2 to 1",
+    ),
+    "broker-coordinator-paused-in-a-rebalance": (
+        ("broker.checks.groups:GroupRules._look_for_orphans", "self._cannot_rebalance(name) or", ""),
+        "no-orphaned-partition",
+        "no member of g owns orders-1",
+    ),
+    "broker-poll-and-stop-in-one-turn": (
+        ("broker.checks.processing:Processing.turn", "group = effect.command.group", "pass"),
+        "processed-once",
+        "never processed offset 1",
+    ),
     "keeper-two-read-only-sessions": (
         ("keeper.checks.sessions:SessionRules.forget", "self.of(client).session_id = 0", "pass"),
         "session-fifo",

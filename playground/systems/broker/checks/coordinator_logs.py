@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from itertools import dropwhile
 from typing import Any
 
 from algorithms.broker.discovery import partition_of
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.replica import Replica
 from algorithms.broker.state import State
-from algorithms.machine import Received
+from algorithms.machine import Append, Received, Send
 from nodes.observation import Turn
 
 Broken = Callable[[str, str, str], None]
@@ -39,6 +40,17 @@ def last_record(replica: Replica, key: str, offset: int) -> tuple[Any, int]:
             if record.key == key:
                 return record.value, batch.next_offset
     return None, 0
+
+
+def committed_when_sent(turn: Turn, replica: Replica, message: object) -> int:
+    """How far the log was committed when the broker sent this message.
+
+    A leader without followers commits a record at once, so it can take several steps in one turn.
+    """
+    later = dropwhile(lambda each: type(each) is not Send or each.message is not message, turn.effects)
+    appends = (each for each in later if type(each) is Append and each.journal == replica.log.journal)
+    offsets = (batch.base_offset for each in appends for batch in each.records if isinstance(batch, RecordBatch))
+    return min((replica.high_watermark, *offsets))
 
 
 def received(turn: Turn) -> Any:

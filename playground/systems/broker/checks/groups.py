@@ -13,6 +13,7 @@ from functools import partial
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import CommitOffsets, OffsetsCommitted, Polled, Seek, Transacted
+from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.groups.group import STABLE, Group, Member
 from algorithms.broker.image import Image
 from algorithms.broker.machine import BrokerMachine
@@ -25,7 +26,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.external import CONSUMER, ExternalOffset, ExternalSubscription
 from algorithms.broker.messages.group import NO_GENERATION, CommittedOffset
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer, Asked, Invoke, Received
+from algorithms.machine import Answer, Asked, Invoke, Received, Send
 from algorithms.units import SECOND
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
@@ -72,6 +73,8 @@ class GroupRules:
         """A sentence about the last member that tried to commit a lower offset than the group has."""
         self._confirmed: dict[tuple[str, Log], tuple[int, int]] = {}
         """The offsets whose commit was confirmed to a member, with the time (true us)."""
+        self._commits_for: dict[str, str] = {}
+        """By client: the group of its last commit. It may have left that group when the answer arrives."""
         self._sought: dict[tuple[str, TopicPartition], int] = {}
         """By group and partition: the seeks, each of which may take the committed offset back once."""
         self._requested: dict[tuple[str, TopicPartition], int] = {}
@@ -104,6 +107,8 @@ class GroupRules:
         for effect in turn.effects:
             if type(effect) is Answer:
                 self._answered(turn.node, effect)
+            elif type(effect) is Send and type(effect.message) is OffsetCommitRequest:
+                self._commits_for[turn.node] = effect.message.group
             elif type(effect) is Invoke and type(effect.command) is CommitOffsets:
                 self._commits_by_itself(turn.node, effect.command.group)
 
@@ -157,11 +162,9 @@ class GroupRules:
 
     def _answered(self, client: str, answer: Answer) -> None:
         result = answer.result
-        if isinstance(result, OffsetsCommitted):
-            machine = overview.client_of(self._world, client, self._service)
-            for where in result.offsets if machine is not None else ():
-                assert machine is not None
-                key = machine.consumer.group, (where.partition, where.topic_id)
+        if isinstance(result, OffsetsCommitted) and overview.client_of(self._world, client, self._service):
+            for where in result.offsets:
+                key = self._commits_for[client], (where.partition, where.topic_id)
                 self._confirmed[key] = max(self._confirmed.get(key, (0, 0)), (where.offset, self._world.now))
         records = result.records if isinstance(result, Polled) else ()
         if isinstance(result, Transacted):
@@ -219,7 +222,7 @@ class GroupRules:
                 continue
             patience = self._patience(leader, group)
             for partition in without_owner(group, partial(_partitions_in, images[0])):
-                if not all(partition in image.partitions for image in images):
+                if self._cannot_rebalance(name) or not all(partition in image.partitions for image in images):
                     continue
                 key = name, group.generation, partition
                 since = self._orphans[key] = before.get(key, self._world.now)
@@ -228,6 +231,13 @@ class GroupRules:
                     cause = f"{leader.client}, which leads generation {group.generation}, has not assigned it"
                     self._findings.add(NO_ORPHANS, f"{sentence} {patience // SECOND} s", (leader.client,), cause)
                     self._orphans[key] = REPORTED
+
+    def _cannot_rebalance(self, group: str) -> bool:
+        """A coordinator that is paused, or is still loading its log, neither admits members nor removes any."""
+        found = overview.group_and_coordinator(self._world, self._service, group)
+        assert found is not None, f"{group} has no coordinator."
+        state = overview.brokers(self._world, self._service)[found[1]]
+        return self._world.node(state.name).paused or partition_of(state, GROUP, group) in state.groups.read_up_to
 
     def _patience(self, leader: Member, group: Group) -> int:
         if _is_real_consumer(leader, group):

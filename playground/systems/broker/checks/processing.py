@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 
 from algorithms.broker.client.machine import BrokerClient
-from algorithms.broker.commands import Consumed, OffsetsCommitted, Polled, Seek, Transacted
+from algorithms.broker.commands import Consumed, OffsetsCommitted, Poll, Polled, Seek, Transacted
 from algorithms.broker.messages import EndTxnRequest, FetchResponse, ListOffsetsResponse
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer, Asked, Failed, Received, Send, Started
+from algorithms.machine import Answer, Asked, Failed, Invoke, Received, Send, Started
 from nodes.observation import Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -72,8 +72,10 @@ class Processing:
         elif type(event) is Asked and type(event.command) is Seek:
             self._sought.add((group, event.command.partition))
         for effect in turn.effects:
-            if type(effect) is Answer:
-                self._ends((turn.node, life, effect.request_id), machine, effect.result)
+            if type(effect) is Invoke and type(effect.command) is Poll:
+                group = effect.command.group  # The consumer may have left it later in this turn.
+            elif type(effect) is Answer:
+                self._ends((turn.node, life, effect.request_id), machine, group, effect.result)
 
     def _hears(self, group: str, message: object) -> None:
         if type(message) is FetchResponse:
@@ -86,8 +88,8 @@ class Processing:
                 where = group, listed.partition
                 self._begins[where] = max(self._begins.get(where, 0), listed.offset)
 
-    def _ends(self, request: tuple[str, int, int], machine: BrokerClient, result: object) -> None:
-        client, group = request[0], machine.consumer.group
+    def _ends(self, request: tuple[str, int, int], machine: BrokerClient, group: str, result: object) -> None:
+        client = request[0]
         if type(result) is Polled and result.generation:
             self._deliver(group, result.records)
         elif type(result) is OffsetsCommitted and result.generation == machine.consumer.generation:

@@ -45,6 +45,7 @@ from playground.systems.broker.checks.coordinator_logs import (
     Answering,
     Broken,
     Receiving,
+    committed_when_sent,
     has_deleted_topics,
     last_record,
     received,
@@ -125,7 +126,7 @@ class TransactionInvariants:
         self._markers[key].asked.add(request.correlation_id)
         name = state.transactions.markers_out.get(request.correlation_id)
         if name is not None:
-            now = _committed(state, name)
+            now = _committed(turn, state, name, request)
             wanted = PREPARE_COMMIT if request.committed else PREPARE_ABORT, request.producer_id, request.producer_epoch
             if now is None or (now.state, now.producer_id, now.producer_epoch) != wanted:
                 self._broken(turn.node, f"requests markers for {name}, but {_on_record(now)}", "KIP-98")
@@ -186,9 +187,12 @@ def _wrong_step(last: TransactionState, now: TransactionState, version: int) -> 
 # ---------------------------------------------------------------- answers
 
 
-def _committed(state: State, transactional_id: str) -> TransactionState | None:
+def _committed(turn: Turn, state: State, transactional_id: str, message: object) -> TransactionState | None:
+    """The last record of this id that was committed when the coordinator sent the message."""
     replica = replica_for(state, TRANSACTION, transactional_id)
-    found = last_record(replica, f"transaction {transactional_id}", replica.high_watermark)[0] if replica else None
+    if replica is None:
+        return None
+    found, _ = last_record(replica, f"transaction {transactional_id}", committed_when_sent(turn, replica, message))
     return found if isinstance(found, TransactionState) else None
 
 
@@ -203,7 +207,7 @@ def _gives_an_epoch(
 ) -> str | None:
     if response.error is not Error.NONE or not request.transactional_id:
         return None
-    now = _committed(state, request.transactional_id)
+    now = _committed(turn, state, request.transactional_id, response)
     is_right = now is not None and now.given == (response.producer_id, response.producer_epoch) and now.state != ONGOING
     return None if is_right else f"to begin epoch {response.producer_epoch}, but {_on_record(now)}"
 
@@ -213,7 +217,7 @@ def _adds(
 ) -> str | None:
     if response.error is not Error.NONE:
         return None
-    now = _committed(state, request.transactional_id)
+    now = _committed(turn, state, request.transactional_id, response)
     if now is None or (now.state, *now.given) != (ONGOING, request.producer_id, request.producer_epoch):
         return f"that its transaction is open in epoch {request.producer_epoch}, but {_on_record(now)}"
     added = (
@@ -233,7 +237,8 @@ def _ends(turn: Turn, state: State, request: EndTxnRequest, response: EndTxnResp
         if has_waited and response.error not in IN_DOUBT:
             return f"that it refuses to end the transaction ({response.error.name}), but has written the decision"
         return None
-    now, who = _committed(state, request.transactional_id), (request.producer_id, request.producer_epoch)
+    now = _committed(turn, state, request.transactional_id, response)
+    who = request.producer_id, request.producer_epoch
     states = (PREPARE_COMMIT, COMPLETE_COMMIT) if request.committed else (PREPARE_ABORT, COMPLETE_ABORT)
     if now is not None and now.state in states and now.given == (response.producer_id, response.producer_epoch):
         keeps_epoch = state.settings.transaction_version == 1 or request.keeps_epoch
