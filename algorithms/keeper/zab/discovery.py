@@ -11,6 +11,7 @@ gets its quorum.
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.keeper import rules
 from algorithms.keeper.zab import synchronisation
 from algorithms.keeper.zab.broadcast import hear
@@ -115,10 +116,19 @@ def begin_following(state: State, leader: str) -> None:
 
 
 def leader_info(state: State, following: Following, epoch: int) -> None:
-    """NEWEPOCH: promise it, unless a newer one was promised already. An observer's promise does not count."""
+    """NEWEPOCH: promise it, unless a newer one was promised already. An observer's promise does not count.
+
+    So an observer may follow an older epoch than it has accepted, but none older than its history: that leader is
+    deposed, and would make it drop committed transactions.
+    """
     if epoch < state.accepted_epoch and state.votes:
         why = f"its epoch {epoch} is older than {state.accepted_epoch}, which is accepted"
         leave(state, why, rules.OLD_EPOCH)
+        return
+    joined = max(state.current_epoch, state.last_logged.epoch)
+    if epoch < joined and not state.votes:
+        corrected("0.2.0", "an observer does not follow a deposed leader whose epoch is older than its own history")
+        leave(state, f"its epoch {epoch} is older than {joined}, which is accepted", rules.OLD_EPOCH)
         return
     counts = epoch > state.accepted_epoch
     if counts:

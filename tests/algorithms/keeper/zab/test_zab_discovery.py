@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.keeper.zab_talk import Said, Talk, saved
 
 from algorithms.keeper.zab.messages import AckEpoch, Durable, Epochs, FollowerInfo, LeaderInfo, NewLeader
@@ -128,10 +129,18 @@ def test_a_follower_rejects_a_leader_with_an_older_epoch_than_it_has_accepted() 
     assert not any(isinstance(each, AckEpoch) for each in talk.said_to("n3"))
 
 
-def test_an_observer_follows_a_leader_of_any_epoch() -> None:
+def test_an_observer_follows_an_older_epoch_than_it_has_accepted() -> None:
     talk = Talk("n4", voters=3, observers=1, saved=saved((1, 1), accepted=3))
     talk.elect("n3", "n3", "n2")
     assert talk.say("n3", LeaderInfo(2)) == [Said("n3", AckEpoch(1, Zxid(1, 1), counts=False), False)]
+
+
+@pytest.mark.parametrize(("last", "current"), [((3, 1), 3), ((1, 1), 3), ((3, 1), 1)])
+def test_an_observer_leaves_a_leader_that_is_older_than_its_history(last: tuple[int, int], current: int) -> None:
+    talk = Talk("n4", voters=3, observers=1, saved=saved(last, accepted=3, current=current))
+    talk.elect("n3", "n3", "n2")
+    talk.say("n3", LeaderInfo(2))
+    assert talk.state.role == "looking"
 
 
 def test_a_follower_leaves_a_leader_that_is_silent() -> None:
