@@ -6,11 +6,12 @@ reads its new state before it has been notified.
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.keeper import leader
 from algorithms.keeper.commands import Check, Multi
 from algorithms.keeper.connections import accept
 from algorithms.keeper.messages import ConnectResponse, MultiResult, Nothing, Reply, WatchEvent
-from algorithms.keeper.requests import reply
+from algorithms.keeper.requests import held_back_logins, reply
 from algorithms.keeper.state import State
 from algorithms.keeper.tree.acl import allows
 from algorithms.keeper.tree.data_tree import Change, Done
@@ -58,6 +59,9 @@ def _fire(state: State, zxid: Zxid, change: Change) -> None:
     for session_id, event, path, mode in state.watches.fire(change):
         connection = state.by_session.get(session_id)
         if connection is not None and allows(change.acl, "r", connection.known_as):
+            state.send(connection, WatchEvent(event, path, zxid, mode))
+        elif connection is not None and allows(change.acl, "r", held_back_logins(state, connection)):
+            corrected("0.2.0", "a login that a busy server holds back counts when a watch of its client fires")
             state.send(connection, WatchEvent(event, path, zxid, mode))
 
 

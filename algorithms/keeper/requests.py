@@ -263,12 +263,12 @@ def set_watches(state: State, connection: Connection, message: SetWatches) -> No
             state.watches.add(each.kind, each.path, connection.session_id)
         elif znode is None or allows(znode.acl, "r", connection.known_as):
             state.send(connection, WatchEvent(event, each.path, state.tree.last_zxid))
-        elif allows(znode.acl, "r", _held_back_logins(state, connection)):
+        elif allows(znode.acl, "r", held_back_logins(state, connection)):
             corrected("0.2.0", "a login that a busy server holds back counts for the watches that a client sets again")
             state.send(connection, WatchEvent(event, each.path, state.tree.last_zxid))
 
 
-def _held_back_logins(state: State, connection: Connection) -> tuple[tuple[str, str], ...]:
+def held_back_logins(state: State, connection: Connection) -> tuple[tuple[str, str], ...]:
     """SetWatches does not wait for room, so it can overtake the logins that the client has sent before it."""
     held = (each.request.operation for each in state.late if each.connection is connection)
     return tuple(("digest", digest_of(each.auth)) for each in held if isinstance(each, AddAuth) and _is_digest(each))

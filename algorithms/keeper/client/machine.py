@@ -88,7 +88,7 @@ class KeeperClient:
             case WatchEvent():
                 session.watch_fired(client, message)
             case Pong(zxid):
-                client.see(zxid)
+                client.see_pong(zxid)
             case ConnectResponse():
                 session.connected(client, message)
             case Gone("expired"):

@@ -54,6 +54,8 @@ def connected(client: Client, message: ConnectResponse) -> None:
         _accepted(client, message)
         if client.logged_in_at > client.notified_up_to and client.watches.to_set():
             corrected("0.2.0", "the reply to a repeated login does not hide the watch events that a client has missed")
+        if client.early_pong_at > client.notified_up_to and client.watches.to_set():
+            corrected("0.2.0", "a ping that overtakes a client's watches does not hide the events that it has missed")
 
 
 def _accepted(client: Client, message: ConnectResponse) -> None:
@@ -70,6 +72,7 @@ def _accepted(client: Client, message: ConnectResponse) -> None:
         client.requests.waiting.appendleft(Pending(auth, Asker(), for_connection=True))
         _send_next(client)
     watches = client.watches.to_set()
+    client.is_setting_watches, client.has_pinged_ahead = bool(watches), False
     if watches:
         client.send(SetWatches(client.notified_up_to, watches))
 
@@ -145,6 +148,8 @@ def ping(client: Client) -> None:
         return
     if client.now - client.sent_at >= client.timeout // 3:
         client.sent_at = client.now
+        if client.is_setting_watches and client.channels.is_busy(client.server, client.connection):
+            client.has_pinged_ahead = True
         client.channels.beat(client.server, client.connection, Ping())
     if client.status == "read_only":
         _look_for_quorum(client)

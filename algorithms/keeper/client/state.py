@@ -295,6 +295,12 @@ class Client:
         self.auths: dict[AddAuth, None] = {}
         self.logged_in_at = ZERO
         """The zxid of the last reply to a repeated login. It only tells when an earlier release would act otherwise."""
+        self.is_setting_watches = False
+        """Whether the server may not have received the SetWatches of this connection yet."""
+        self.has_pinged_ahead = False
+        """Whether a ping has left outside of the order in that time, so that it may have overtaken the watches."""
+        self.early_pong_at = ZERO
+        """The zxid of the last pong to such a ping. It only tells when an earlier release would act otherwise."""
         self.watches = ClientWatches()
         self.notifications = 0
         # What it was asked for.
@@ -326,6 +332,14 @@ class Client:
             self.logged_in_at = zxid  # The login went ahead of the watches, so their missed events are still to come.
             return
         self.notified_up_to = max(self.notified_up_to, zxid)
+        self.is_setting_watches = self.has_pinged_ahead = False
+
+    def see_pong(self, zxid: Zxid) -> None:
+        """As `see`. But if the ping may have overtaken the watches, their missed events may still be to come."""
+        if self.has_pinged_ahead:
+            self.last_zxid, self.early_pong_at = max(self.last_zxid, zxid), zxid
+        else:
+            self.see(zxid)
 
     # ------------------------------------------------------------ acting
 

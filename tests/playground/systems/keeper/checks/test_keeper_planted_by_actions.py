@@ -212,13 +212,68 @@ keeper.client.request_timeout = "10s"
 '''
 
 
+LOGIN_BEHIND_A_CHANGE = '''title = "A watch fires while max_in_flight holds back the login of its client"
+steps = """
+wait until leader(keeper) within 2s
+auth digest ann:secret on c1
+create /a --acl "auth::cdrwa,world:anyone:w" on c1
+reconnect n3 on c2
+get /a --watch on c1
+wait 200ms
+disk n1 n2 slow 200ms
+set /a x on c2 then reconnect n3 on c1 after 10ms
+wait 500ms
+exists /b on c1
+wait 100ms
+"""
+[cluster]
+services = ["keeper"]
+nodes = 3
+clients = 2
+keeper.client.server = "n1"
+keeper.max_in_flight = 1
+'''
+
+
+EARLY_PING = '''title = "A ping overtakes a lost SetWatches"
+steps = """
+wait until leader(keeper) within 2s
+create /a on c1
+get /a --watch on c1
+reconnect n3 on c2
+wait 200ms
+cut n1 -> c1
+set /a x on c2
+cut c1 -> n2 of SetWatches
+wait 50ms
+reconnect n2 on c1
+every 1ms for 100ms exists /some/long/path/to/fill/the/window on c1
+wait 600ms
+reconnect n3 on c1
+wait 300ms
+"""
+[cluster]
+services = ["keeper"]
+nodes = 3
+clients = 2
+keeper.client.server = "n1"
+'''
+
+
 @pytest.mark.parametrize(
     ("text", "target", "old", "new", "check"),
     [
-        (LATE_LOGIN, "requests:set_watches", "_held_back_logins(state, connection)", "()", "watch-before-read"),
+        (LATE_LOGIN, "requests:set_watches", "held_back_logins(state, connection)", "()", "watch-before-read"),
+        (LOGIN_BEHIND_A_CHANGE, "delivery:_fire", "held_back_logins(state, connection)", "()", "watch-before-read"),
+        (EARLY_PING, "client.state:Client.see_pong", "if self.has_pinged_ahead", "if False", "watch-before-read"),
         (LATE_LEAVE, "client.state:Tenancy.stay", "self.left_session not in", "0 not in", "groups"),
     ],
-    ids=["a held-back login counts for the watches that overtake it", "a membership ends with its session"],
+    ids=[
+        "a held-back login counts for the watches that overtake it",
+        "a held-back login counts when a watch fires",
+        "a pong says nothing of the watches that its ping has overtaken",
+        "a membership ends with its session",
+    ],
 )
 def test_a_correction_is_needed(text: str, target: str, old: str, new: str, check: str, tmp_path: Path) -> None:
     def failed() -> list[str]:
