@@ -67,17 +67,17 @@ WITHOUT_EXEMPTION = {
     "keeper-missed-change-is-hidden": (
         ("keeper.checks.watches:WatchRules._is_hidden", "if client in self._away and", "if False and"),
         "watch-before-read",
-        "before the event data changed of /a",
+        'before the watch event "data changed" for /a',
     ),
     "keeper-multi-deletes-a-hidden-znode": (
         ("keeper.checks.access:AccessRules.acls_at", "return found or", "return [] or"),
         "watch-before-read",
-        "children changed of /box",
+        '"children changed" for /box',
     ),
     "keeper-multi-creates-and-deletes": (
         ("keeper.checks.access:AccessRules.acls_at", "acl = part.acl", "pass"),
         "watch-before-read",
-        "before the event created of /a",
+        'before the watch event "created" for /a',
     ),
     "keeper-hidden-change-leaves-a-watch": (
         ("keeper.checks.watches:WatchRules.event", " and not is_old", ""),
@@ -96,7 +96,7 @@ WITHOUT_EXEMPTION = {
     "keeper-login-after-a-hidden-change": (
         ("keeper.checks.watches:WatchRules.pong", "self._silence(client, key)", "pass"),
         "watch-before-read",
-        "before the event data changed of /a",
+        'before the watch event "data changed" for /a',
     ),
     "keeper-two-snapshots-in-one-turn": (
         ("keeper.checks.servers:ServerRules._moved", "*saved,", "*(),"),
@@ -116,7 +116,7 @@ WITHOUT_EXEMPTION = {
     "keeper-missed-deletion-has-no-acl": (
         ("keeper.checks.access:AccessRules.event", "if may_be_missed and event", "if False and event"),
         "acls-are-asked",
-        "got the event deleted of /a",
+        'got the watch event "deleted" for /a',
     ),
     "ring-only-table-lost-with-the-power": (
         ("ring.checks.replicas:replicas_placed", "evidence.tables.is_moving", "ring.coming"),

@@ -29,6 +29,11 @@ EVENTS: dict[type, EventType] = {
 }
 
 
+def event_words(event: EventType, path: str) -> str:
+    """A watch event as a finding names it."""
+    return f'the watch event "{event.value}" for {path}'
+
+
 class AccessRules:
     """Checks what the clients of one service learn, given the credentials sent on their present connections."""
 
@@ -97,7 +102,7 @@ class AccessRules:
         if may_be_missed and (present := self._acl(event.path, zxid)):
             acls.append(present)
         if not any(permits(acl, "r", self._sent.get(client, ())) for acl in acls):
-            what = f"{client} got the event {event.event.value} of {event.path} at {event.zxid}"
+            what = f"{client} got {event_words(event.event, event.path)} at {event.zxid}"
             self._findings.add(ACCESS, f"{what}, but the ACL does not let it read the znode", (client,))
 
     def reply(self, client: str, operation: Record, reply: Reply) -> None:

@@ -18,7 +18,7 @@ def of_server(state: State) -> Iterator[str]:
     """What is wrong with one server."""
     reign = state.reign
     if (reign is not None) != state.zab.leads:
-        yield "decides on requests without leading" if reign is not None else "leads without deciding on requests"
+        yield "keeps a leader's state, although it does not lead" if reign else "leads, but cannot process requests"
     elif reign is not None:
         yield from _of_leader(state, reign)
     yield from _of_connections(state)
@@ -31,7 +31,7 @@ def _of_leader(state: State, reign: Reign) -> Iterator[str]:
         yield (
             f"has no deadline for the live session {session:#x}"
             if session in alive
-            else (f"keeps a deadline for the session {session:#x}, which has ended")
+            else f"keeps a deadline for the session {session:#x}, which has ended"
         )
 
 
@@ -43,13 +43,13 @@ def _of_connections(state: State) -> Iterator[str]:
         if not each.session_id:
             continue
         if each.read_only == serves:
-            yield f"keeps {each.peer} {'read-only with a leader' if serves else 'connected without a leader'}"
+            yield f"keeps {each.peer} {'read-only though it has a leader' if serves else 'connected without a leader'}"
         elif serves and each.session_id not in state.tree.sessions:
             yield f"keeps {each.peer} connected, though its session has ended"
         elif state.by_session.get(each.session_id) is not each:
             yield f"keeps an outdated connection of {each.peer}"
     if forwarded != state.in_flight:
-        yield f"counts {state.in_flight} requests under way, but has {forwarded}"
+        yield f"counts {state.in_flight} outstanding requests, but actually has {forwarded}"
     elif state.late and forwarded < state.settings.max_in_flight:
         yield "holds requests back, though it has room for them"
 
@@ -58,7 +58,7 @@ def unanswered(state: State, leader: State) -> Iterator[str]:
     """The clients that wait at a server although its leader, perhaps the server itself, has nothing more to say."""
     waiting = [each.peer for each in state.connections.values() if each.waiting or each.attempt]
     if waiting and state.zab.serves and leader.zab.leads and _is_quiet(state, leader):
-        yield f"lets {waiting[0]} wait for an answer of the leader that is not under way"
+        yield f"lets {waiting[0]} wait for the leader's answer, but no answer is in flight"
 
 
 def _is_quiet(state: State, leader: State) -> bool:

@@ -109,7 +109,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
         if zab.current_epoch != current:
             self._joiners.setdefault(zab.current_epoch, []).append(turn.node)
         if zab.accepted_epoch < accepted or current != zab.current_epoch < zab.accepted_epoch:
-            self.broken(turn.node, f"joins an epoch before {accepted}, which it has accepted", "Zab, phase 1")
+            self.broken(turn.node, f"returns to an older epoch after accepting epoch {accepted}", "Zab, phase 1")
         elif zab.current_epoch != current and zab.leading is not None:
             self._begins(turn.node, zab.leading, current)
             self._needs_majority(state, "begins", self._promisers.get((zab.current_epoch, turn.node), []), "promised")
@@ -149,7 +149,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
     def _logs(self, turn: Turn, state: State, life: Life) -> None:
         log = state.zab.state.log
         if len(log.transactions) < life.logged and not any(type(each) in (Append, Trim) for each in turn.effects):
-            self.broken(turn.node, "shortens its log, but not on its disk", "ZOOKEEPER-1154")
+            self.broken(turn.node, "truncates its log in memory, but not on disk", "ZOOKEEPER-1154")
         if state.reign is not None:
             for each in log.transactions[life.logged :]:
                 if type(each.txn) is Txn and each.zxid > life.end:
@@ -179,8 +179,8 @@ class KeeperInvariants(ProtocolInvariants[State]):
         elif type(request) is ConnectRequest and request.last_zxid_seen > state.tree.last_zxid:
             client = source_of(turn)
             if (client, -segment.connection) in state.connections:
-                what = f"admits {client}, which has seen {request.last_zxid_seen}, at {state.tree.last_zxid}"
-                self.broken(turn.node, what, SESSIONS)
+                what = f"accepts {client}, which has seen {request.last_zxid_seen}"
+                self.broken(turn.node, f"{what}, although its own tree is only at {state.tree.last_zxid}", SESSIONS)
 
     def _from_peer(self, turn: Turn, state: State, message: PeerSegment) -> None:
         segment, leading = message.segment, state.zab.state.leading
@@ -259,7 +259,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
         infos = {name: each.info for name, each in leading.learners.items()}
         self._needs_majority(
             state, "proposes", [state.name, *(name for name in infos if infos[name].accepted_epoch < leading.epoch)],
-            "reported an epoch before",
+            "reported an epoch older than",
         )  # fmt: skip
 
     def _serves(self, state: State, life: Life) -> None:
@@ -293,7 +293,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
         initial = self._initial.get(epoch, ZERO)
         later = dropwhile(lambda each: not (type(each) is Save and each.cell == EPOCHS), turn.effects)
         if last < initial or _logs_up_to(later, initial):
-            self.broken(turn.node, f"saves epoch {epoch} before its history up to {initial}", "Zab, phase 2")
+            self.broken(turn.node, f"saves epoch {epoch} before it has logged up to {initial}", "Zab, phase 2")
 
 
 def _logs_up_to(effects: Iterable[Effect], zxid: Zxid) -> bool:

@@ -32,7 +32,7 @@ class Leases:
         if state.reign is not None:
             yield from self.must_be_renewed(state.reign, (connection.session_id,))
         elif connection.session_id > 0 and not connection.read_only and connection.session_id not in state.touched:
-            yield f"will not tell the leader that it has heard {source}"
+            yield f"will not tell the leader that {source} is still alive"
 
     def told(self, source: str, segment: Segment, message: Touched | Revalidate) -> Iterator[str]:
         """Take a turn in which another server's word of sessions has arrived."""
@@ -63,7 +63,7 @@ class Leases:
         for each in session_ids:
             session, expiry = self._state.tree.sessions.get(each), reign.tracker.expires_at.get(each)
             if session is not None and expiry is not None and expiry != self._state.now + session.timeout:
-                yield f"does not start the timeout of {session.client}'s session again"
+                yield f"does not restart the timeout of {session.client}'s session"
 
     def _is_news(self, channels: Channels, source: str, segment: Segment) -> bool:
         """Whether this is the first copy of the segment, and its payload was delivered at once."""

@@ -128,7 +128,7 @@ class LogRules:
 
     def _gone(self, turn: Turn, gone: HeldEntry, how: str) -> None:
         if gone.zxid in self._sequence.place:
-            what = f"{turn.node} {how} {zxid_of(gone.zxid)}, which is committed, in its log"
+            what = f"{turn.node} {how} the committed transaction {zxid_of(gone.zxid)} in its log"
             self._findings.add(KEPT, what, (turn.node,), _cause(turn), turn.at)
 
 

@@ -259,7 +259,8 @@ class RecipeRules:
                 what = f"{' and '.join(leaving)} cannot leave {path}, though no client is inside"
                 found[BARRIERS, what, leaving] = everybody
             elif len(waiting) >= size:
-                found[BARRIERS, f"{' and '.join(waiting)} wait at {path}, a barrier for {size}", waiting] = everybody
+                what = f"{' and '.join(waiting)} cannot enter {path}, though enough have arrived at this barrier"
+                found[BARRIERS, f"{what} for {size}", waiting] = everybody
         return found
 
     def _at_barrier(self, client: str, path: str) -> Recipe | None:

@@ -153,7 +153,7 @@ class Sequence:
         self._in_order_of_session(zxid, txn)
         misfit = self._misfit(txn)
         if misfit:
-            self._findings.add(PRIMARY_ORDER, f"{zxid_of(zxid)} does not fit the tree", cause=misfit)
+            self._findings.add(PRIMARY_ORDER, f"the transaction {zxid_of(zxid)} does not fit the tree", cause=misfit)
         try:
             changes = self.tree.apply(txn, zxid_of(zxid))
         except KeyError as error:
@@ -200,10 +200,8 @@ class Sequence:
             return  # An error changes nothing: SESSIONMOVED rejects requests that arrive late through another server.
         last = self._last_xid.get(txn.session_id, 0)
         if txn.xid <= last:
-            who = f"session {txn.session_id:#x}"
-            self._findings.add(
-                FIFO, f"{who}: its write {txn.xid} took effect at {zxid_of(zxid)}, after its write {last}"
-            )
+            what = f"request {txn.xid} of session {txn.session_id:#x} took effect at {zxid_of(zxid)}"
+            self._findings.add(FIFO, f"{what}, after request {last} of that session")
         self._last_xid[txn.session_id] = max(last, txn.xid)
 
     # ------------------------------------------------------------ validity
@@ -218,14 +216,14 @@ class Sequence:
                 return self._misfit_of_many(txns, txn)
             case SetAclTxn(path, _, version):
                 znode = tree.get(path)
-                return "" if znode and znode.aversion + 1 == version else f"{path} has another aversion"
+                return "" if znode and znode.aversion + 1 == version else f"{path} has a different ACL version"
             case CreateSessionTxn():
                 return f"session {txn.session_id:#x} exists already" if txn.session_id in tree.sessions else ""
             case CloseSessionTxn(paths):
                 mine = tree.paths_of(txn.session_id)
-                return (
-                    "" if paths == mine else f"it deletes {paths} with session {txn.session_id:#x}, which owns {mine}"
-                )
+                deleted, owned = (" ".join(each) or "nothing" for each in (paths, mine))
+                why = f"it ends session {txn.session_id:#x} and deletes {deleted}, but that session owns {owned}"
+                return "" if paths == mine else why
             case _:
                 return ""
 

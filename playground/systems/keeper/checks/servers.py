@@ -165,7 +165,7 @@ class ServerRules:
         previous = sequence.order[place - 1] if place else sequence.floor
         if previous != before:
             what = f"{node} delivered {each.zxid} right after {zxid_of(before)}"
-            self._findings.add(TOTAL_ORDER, f"{what}, but others after {zxid_of(previous)}", (node,))
+            self._findings.add(TOTAL_ORDER, f"{what}, but others delivered it after {zxid_of(previous)}", (node,))
 
     def _first(self, node: str, before: int, zxid: int, txn: Txn) -> None:
         sequence = self.sequence

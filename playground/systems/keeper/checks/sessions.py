@@ -173,7 +173,7 @@ class SessionRules:
         mine = txn is not None and (txn.session_id, txn.xid) == (known.session_id, request.xid)
         if not mine or (txn is not None and isinstance(txn.body, ErrorTxn)):
             what = f"request {request.xid} of {client} succeeded at {reply.zxid}"
-            there = f"that transaction is {txn.body}" if txn is not None else "there is no such transaction"
+            there = f"that transaction is {value_words(txn.body)}" if txn else "there is no such transaction"
             self._findings.add(ACKNOWLEDGED, f"{what}, but {there}", (client,))
             return
         results = reply.result.results if isinstance(reply.result, MultiResult) else (reply.result,)

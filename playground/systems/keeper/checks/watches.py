@@ -28,7 +28,7 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Record
 from playground.checks.findings import Findings
 from playground.checks.verdict import Lead
-from playground.systems.keeper.checks.access import AccessRules
+from playground.systems.keeper.checks.access import AccessRules, event_words
 from playground.systems.keeper.checks.names import WATCHES
 from playground.systems.keeper.checks.sequence import Changes, Sequence
 
@@ -113,7 +113,7 @@ class WatchRules:
             del silenced[key]
 
     def _unfounded(self, client: str, event: WatchEvent, why: str) -> None:
-        what = f"{client} got the event {event.event.value} of {event.path} at {event.zxid}"
+        what = f"{client} got {event_words(event.event, event.path)} at {event.zxid}"
         self._findings.add(WATCHES, f"{what}, but {why}", (client,))
 
     def pong(self, client: str, zxid: int) -> None:
@@ -193,8 +193,8 @@ class WatchRules:
 
     def _missing(self, client: str, kind: str, zxid: int, changes: Changes, place: int) -> None:
         event, path, at = changes.events[place], changes.paths[place], changes.zxids[place]
-        what = f"{client} got a reply at {zxid_of(zxid)} before the event {event.value} of {path}"
-        sentence = f"{what} at {zxid_of(at)}, which it watched ({kind})"
+        what = f"{client} got a reply at {zxid_of(zxid)} before {event_words(event, path)}"
+        sentence = f"{what}, which its {kind.replace('_', ' ')} watch should have fired at {zxid_of(at)}"
         self._findings.add(WATCHES, sentence, (client,), leads=self._leads(client, at))
 
     def _first(self, key: tuple[str, str], since: int) -> int:

@@ -47,7 +47,7 @@ class WriteRules:
         elif (request := self._requests.pop((txn.session_id, txn.xid), None)) is not None:
             client, operation, credentials = request
             if wrong := self._answers(zxid, txn, operation, credentials):
-                what = f"{client} asked for {value_words(operation)}, and {zxid_of(zxid)} {wrong}"
+                what = f"{client} asked for {value_words(operation)}, but the transaction {zxid_of(zxid)} {wrong}"
                 self._findings.add(WRITES, what, (client,))
         elif type(body) is DeleteTxn and not txn.session_id:
             znode = self._sequence.held(body.path, zxid - 1)
@@ -61,7 +61,8 @@ class WriteRules:
             for path in paths:
                 draft.do(Delete(path))
             if wrong := self._differs(zxid, draft):
-                self._findings.add(WRITES, f"{zxid_of(zxid)} deletes {' '.join(paths) or 'nothing'}, and {wrong}")
+                what = f"the transaction {zxid_of(zxid)} deletes {' '.join(paths) or 'nothing'}"
+                self._findings.add(WRITES, f"{what}, but {wrong}")
 
     def _answers(self, zxid: int, txn: Txn, operation: Write, credentials: Credentials) -> str:
         """What is wrong with the transaction as the answer to this write; empty if nothing is."""

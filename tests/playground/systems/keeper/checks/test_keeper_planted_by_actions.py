@@ -78,7 +78,7 @@ BUGS = [
     ("cut c1 -> n1 then create /a; wait 300ms", "client.commands:_give_up", "if sent else", "if False else",
      "lemmas", "no server has refused it"),
     (SLOW_DISKS, "leader:_sync", "state.last_logged", "state.last_committed", "syncs-catch-up", "a sync of c2"),
-    ("sync /; wait 100ms", "leader:_sync", "zxid <= state.tree.last_zxid", "False", "lemmas", "is not under way"),
+    ("sync /; wait 100ms", "leader:_sync", "zxid <= state.tree.last_zxid", "False", "lemmas", "is in flight"),
     (OLD_TOKEN, "resource:Resources.write", "max(request.token, found.token)", "request.token",
      "lemmas", "forgets that the resource r has seen"),
     (OLD_TOKEN, "resource:Resources.write", ", held), Send", ", held, sync=False), Send", "lemmas", "not synced"),
@@ -117,9 +117,9 @@ BUGS = [
     (TWO_WATCHES, "client.session:_accepted", "client.notified_up_to", "client.last_zxid", "lemmas", "watch events"),
     (LOGIN, "client.session:_accepted", "in client.auths:", "in ():", "acls-are-asked", "was denied /a"),
     (LOST_EVENT, "client.state:Client.see", "self.requests.sent[0].for_connection", "False",
-     "watch-before-read", "before the event data changed of /a"),
+     "watch-before-read", 'before the watch event "data changed" for /a'),
     (MANY_WATCHES, "requests:_missed", "znode.mzxid > seen", "False",
-     "watch-before-read", "before the event data changed of /a"),
+     "watch-before-read", 'before the watch event "data changed" for /a'),
 ]
 # fmt: on
 

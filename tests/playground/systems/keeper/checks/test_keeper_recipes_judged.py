@@ -196,8 +196,8 @@ def test_a_log_that_drops_a_committed_transaction_is_found() -> None:
     last = committed(judged, "n1")
     judged.judge.observe(Turn(judged.world.now, "n1", "keeper", TimerFired("nothing"), (Append("zab log", last, ()),)))
     found = judged.broken()[KEPT]
-    assert "n1: n1 dropped 0x1_" in found
-    assert ", which is committed, in its log; cause: TimerFired" in found
+    assert "n1: n1 dropped the committed transaction 0x1_" in found
+    assert " in its log; cause: TimerFired" in found
 
 
 def test_a_server_that_restarts_without_an_acknowledged_transaction_is_found(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -31,7 +31,7 @@ def watches_ignore_acls(patch: pytest.MonkeyPatch) -> None:
             "keeper-watch-asks-the-acl",
             watches_ignore_acls,
             ACCESS,
-            "c2 got the event created of /patients/4711 at",
+            'c2 got the watch event "created" for /patients/4711 at',
         ),
     ],
 )
