@@ -54,6 +54,21 @@ WITHOUT_EXEMPTION = {
         "processed-once",
         "never processed offset 1",
     ),
+    "broker-follower-starts-over-with-old-metadata": (
+        ("broker.checks.retained:RetainedLogs._may_trim", " and state.name in self._in_sync.get(log, ())", ""),
+        "committed-stays",
+        "n5: the batch with v0",
+    ),
+    "broker-joining-follower-loses-its-log": (
+        ("broker.checks.invariants:BrokerInvariants._has_restarted_since", "0 <= each", "False and each"),
+        "lemmas",
+        "n5 has only 0 of 1 records",
+    ),
+    "broker-deleted-records-come-back": (
+        ("broker.checks.retained:RetainedLogs._note_start", "if replica.leading is not None", "if False"),
+        "unseen",
+        "v0 is at offset 0",
+    ),
     "keeper-two-read-only-sessions": (
         ("keeper.checks.sessions:SessionRules.forget", "self.of(client).session_id = 0", "pass"),
         "session-fifo",

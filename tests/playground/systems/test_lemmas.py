@@ -29,7 +29,7 @@ def lemmas(bug: Mutation, scenario: str) -> str:
         ("alpha-skipped", "paxos-reconfiguration", "count from slot"),
         ("vote-on-the-ring-not-saved", "ring-join", "without syncing"),
         ("new-leader-acknowledged-early", "keeper-leader-crash", "but has synced only epoch"),
-        ("old-generation-commits", "broker-zombie-commit", "which has ended"),
+        ("old-generation-commits", "broker-zombie-commit", "the outdated generation"),
         ("epoch-not-raised", "primary-backup-synchronous-crash", "without leaving epoch"),
         ("backups-not-awaited", "primary-backup-synchronous-crash", "without waiting for"),
     ],
@@ -112,7 +112,7 @@ CHANGES = {
         "(Error.NONE,",
         "(Error.NONE, Error.NOT_LEADER_OR_FOLLOWER,",
         4004,
-        "gives up the marker",
+        "stops trying to write the transaction marker",
     ),
     "broker.transactions.coordinator:elected": (
         "replica.high_watermark >= replica.log.end_offset",

@@ -79,7 +79,7 @@ def _out_of_order(log: PartitionLog) -> str:
         if each.producer_id != batch.producer_id:
             continue
         if each.producer_epoch > batch.producer_epoch:
-            return f"in epoch {batch.producer_epoch}, after one of epoch {each.producer_epoch}"
+            return f"with producer epoch {batch.producer_epoch}, after a batch with epoch {each.producer_epoch}"
         if each.producer_epoch < batch.producer_epoch:
             reached = log.start_offset
             break
@@ -87,4 +87,4 @@ def _out_of_order(log: PartitionLog) -> str:
             reached, expected = 0, each.last_sequence + 1
             break
     is_wrong = not reached and not (log.start_offset and not expected) and batch.base_sequence != expected
-    return f"with sequence {batch.base_sequence}, though {expected} comes next" if is_wrong else ""
+    return f"with sequence number {batch.base_sequence}, though {expected} comes next" if is_wrong else ""

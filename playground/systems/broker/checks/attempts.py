@@ -41,9 +41,9 @@ class Attempts:
             if before is None or before == each.batch:
                 continue
             if before.records != each.batch.records:
-                wrong = f"sends a batch for {each.partition} again with other records"
+                wrong = f"retries a batch for {each.partition} with different records"
             elif batch in self._unanswered or batch in self._turned_away:
-                wrong = f"gives a new sequence to a batch for {each.partition} that may have been written"
+                wrong = f"gives a new sequence number to a batch for {each.partition} that may have been written"
         return wrong
 
     def take_end(self, event: Event) -> None:

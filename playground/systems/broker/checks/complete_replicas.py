@@ -79,8 +79,8 @@ class CompleteReplicas:
                     is_in_vain = asked == last and asked.last_fetched_epoch > told.diverging.epoch
                     self._repeated[key] = asked, times + 1 if is_in_vain else 0
                     if is_in_vain and times + 1 == REPEATS:
-                        what = f"keeps epoch {asked.last_fetched_epoch} of {told.partition}, which its leader lacks"
-                        self._broken(turn.node, what, "KIP-279")
+                        what = f"does not truncate leader epoch {asked.last_fetched_epoch} of {told.partition}"
+                        self._broken(turn.node, f"{what}, which its leader lacks", "KIP-279")
 
     def look(self, state: State) -> None:
         """A log belongs to one topic for good, even if a later topic has the same name."""
@@ -99,8 +99,8 @@ class CompleteReplicas:
         for name in replica.leading.in_sync_replicas:
             theirs = self._copy(state.image, name, replica)
             if theirs is not None and theirs.log.start_offset < request.offset <= theirs.log.end_offset:
-                what = f"confirms that {request.partition} begins at {request.offset}, but {name} has older records"
-                self._broken(turn.node, what, "KIP-107")
+                what = f"confirms that {request.partition} begins at offset {request.offset}"
+                self._broken(turn.node, f"{what}, but the in-sync replica {name} has older records", "KIP-107")
 
     def _must_be_complete(self, image: Image, record: PartitionRecord, names: Iterable[str]) -> None:
         leader, partition = self._state_of(record.leader), record.partition
@@ -113,7 +113,9 @@ class CompleteReplicas:
             theirs = self._copy(image, name, replica) if name != leader.name else None
             if theirs is not None and not _agrees(theirs.log, replica.log, replica.high_watermark):
                 what = f"has committed {partition} up to offset {replica.high_watermark}"
-                self._broken(leader.name, f"{what}, but {name} may be elected and lacks some of that", "KIP-497")
+                self._broken(
+                    leader.name, f"{what}, but {name} may be elected and lacks some of those records", "KIP-497"
+                )
 
     def _copy(self, image: Image, name: str, original: Replica) -> Replica | None:
         """The broker's replica of the same log; None if it has none, or may rightly have lost records."""

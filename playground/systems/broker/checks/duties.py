@@ -23,7 +23,7 @@ def roles(state: State) -> Iterator[Derived]:
         return
     own = {partition: each for partition, each in image.partitions.items() if state.name in each.replicas}
     held = {str(partition): each.topic_id for partition, each in state.replicas.items()}
-    yield Derived("topic ids of its replicas", held, {str(each): image.topic_id(each.topic) for each in own})
+    yield Derived("topic ids of replicas", held, {str(each): image.topic_id(each.topic) for each in own})
     for partition, record in own.items():
         replica = state.replicas.get(partition)
         if replica is None or replica.leader_epoch > record.leader_epoch:
@@ -34,7 +34,9 @@ def roles(state: State) -> Iterator[Derived]:
         yield Derived(f"in-sync replicas of {partition}", in_sync, record.in_sync_replicas if leads else None)
         if not state.is_shut_down:
             sources = [leader for leader, each in state.fetchers.items() if partition in each.partitions]
-            yield Derived(f"sources of {partition}", sources, [record.leader] if record.leader and not leads else [])
+            yield Derived(
+                f"leader to fetch {partition} from", sources, [record.leader] if record.leader and not leads else []
+            )
 
 
 def snapshot(image: Image) -> Iterator[Derived]:
@@ -88,7 +90,7 @@ def producers(replica: Replica) -> Iterator[Derived]:
     yield Derived(f"aborted transactions in {where}", listed, sorted(aborted))
     recent = [each for batches in latest.values() for each in batches[-REMEMBERED:] if each.base_sequence >= 0]
     known = [each.base_offset for each in recent if type(kept.verdict(each)) is int]
-    yield Derived(f"batches that it knows as duplicates in {where}", known, [each.base_offset for each in recent])
+    yield Derived(f"batches remembered for deduplication in {where}", known, [each.base_offset for each in recent])
     if (told := spare_replica(replica).last_stable_offset) > (stable := min([stable, *opened.values()])):
         yield Derived(f"last stable offset of {where}", told, stable)
 

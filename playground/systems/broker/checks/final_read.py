@@ -37,7 +37,7 @@ class LastReader:
         self._world, self._service, self._clients = world, service, clients
         self._collector, self._replication = collector, replication
         self._unavailable: list[str] = []
-        """Partitions whose in-sync replicas are all down. Whether their records are lost remains to be seen."""
+        """Partitions whose possible leaders are all down. Whether their records are lost remains to be seen."""
         self._replicas = self._find_replicas()
         """The leader's replica of each partition, internal topics excluded, by the partition's name in the history."""
 
@@ -54,12 +54,10 @@ class LastReader:
 
     def _successor(self, name: str, record: PartitionRecord) -> Replica | None:
         """For a partition without a leader, as in the middle of a run: a running replica that could be the next one."""
-        running, eligible = (
-            brokers(self._world, self._service),
-            (*record.in_sync_replicas, *record.eligible_leader_replicas),
-        )
+        running = brokers(self._world, self._service)
+        eligible = (*record.in_sync_replicas, *record.eligible_leader_replicas) or (record.last_known_leader,)
         states = [running[each] for each in eligible if each in running]
-        if eligible and not states:
+        if not states:
             self._unavailable.append(name)
         return states[0].replicas.get(record.partition) if states else None
 
@@ -71,7 +69,8 @@ class LastReader:
         """The records in the leaders' logs without aborted ones."""
         sent = {each.value: None for each in history if isinstance(each, Send) and each.outcome == "ok"}
         return {
-            name: _log(replica, self._end(replica), sent) if replica else [] for name, replica in self._replicas.items()
+            name: _log(replica, self._replication.start_of(replica), self._end(replica), sent) if replica else []
+            for name, replica in self._replicas.items()
         }
 
     def known(self, reached: dict[Log, int]) -> LogFacts:
@@ -79,8 +78,9 @@ class LastReader:
         compacted, policies = [], cleanup_policies(self._world, self._service)
         starts = dict.fromkeys(self._collector.logs, FOREVER)  # Unless its topic is still there.
         for name, replica in self._replicas.items():
-            starts[name] = replica.log.start_offset if replica is not None else 0
-            if "compact" in policies[self._collector.logs[name][0].topic]:
+            starts[name] = self._replication.start_of(replica) if replica is not None else 0
+            log = self._collector.logs[name]
+            if "compact" in policies[log[0].topic] or self._replication.was_compacted(log):
                 compacted.append(name)
         starts.update(dict.fromkeys(self._unavailable, FOREVER))
         who = self._replication.producers()
@@ -142,8 +142,8 @@ def _values(replica: Replica, transaction: OpenTransaction) -> list[object]:
     return [record.value for each in batches if each.producer_id == transaction.producer_id for record in each.records]
 
 
-def _log(replica: Replica, end: int, acknowledged: dict[str, None]) -> list[tuple[int, str]]:
-    """Offsets and values below the offset `end`.
+def _log(replica: Replica, start: int, end: int, acknowledged: dict[str, None]) -> list[tuple[int, str]]:
+    """Offsets and values from the offset `start` up to `end`.
 
     Records of a transaction that has no marker yet count if a client saw the transaction succeed.
     """
@@ -153,8 +153,8 @@ def _log(replica: Replica, end: int, acknowledged: dict[str, None]) -> list[tupl
         for each in replica.producers.open_transactions()
         if not any(value in acknowledged for value in _values(replica, each))
     ]
-    aborted = (*replica.producers.aborted_between(replica.log.start_offset, end), *undecided)
+    aborted = (*replica.producers.aborted_between(start, end), *undecided)
     reader = Position(replica.partition)
-    reader.begin_at(replica.log.start_offset)
+    reader.begin_at(start)
     reader.take(tuple(batches), tuple(sorted(aborted, key=lambda each: each.first_offset)), True)
     return [(each.offset, each.value or "") for each in reader.take_records(FOREVER)]

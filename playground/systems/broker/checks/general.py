@@ -72,7 +72,7 @@ def _serves(turn: Turn, state: State, disk: Held, response: FetchResponse) -> st
     for each in response.partitions:
         is_early = each.batches and each.batches[-1].next_offset > each.high_watermark
         if is_early and response.client_id.rpartition(".")[0] not in state.image.brokers:
-            return f"of records in {each.partition} that are not committed"
+            return f"about records in {each.partition} that are not committed"
     return None
 
 
@@ -99,7 +99,7 @@ def _registers(turn: Turn, state: State, disk: Held, request: BrokerRegistration
     if disk.cell("life") != Life(request.incarnation):
         return f"that it is in incarnation {request.incarnation}, but has not saved that number"
     if disk.cell("clean shutdown") is not None:
-        return "that it runs again, but has not removed the mark of its clean shutdown"
+        return "that it has restarted, but has not removed the marker of its clean shutdown"
     return None
 
 

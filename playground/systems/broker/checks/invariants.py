@@ -90,8 +90,8 @@ class BrokerInvariants(ProtocolInvariants[State]):
             if leading is None or leading.partition_epoch != asked.partition_epoch:
                 continue
             if dropped := [each for each in asked.in_sync_replicas if each not in leading.maximal_isr()]:
-                what = f"stops waiting for {dropped[0]}, which the controller may have in the ISR of {asked.partition}"
-                self.broken(turn.node, what, "KIP-497")
+                why = f"the controller may have added it to the ISR of {asked.partition}"
+                self.broken(turn.node, f"stops waiting for {dropped[0]}, though {why}", "KIP-497")
             else:
                 self._proposals.setdefault(turn.node, []).append(asked)
 
@@ -123,22 +123,24 @@ class BrokerInvariants(ProtocolInvariants[State]):
                 continue
             self._complete.led(state, replica, self._decisions.newest)
             if leading.proposed is not None:
-                self._joining(turn.node, replica, leading)
                 for each in sent(turn, AlterPartitionRequest):
                     own = (asked for asked in each.partitions if asked.partition == replica.partition)
                     self._proposals.setdefault(turn.node, []).extend(own)
+                self._joining(turn.node, replica, leading)
             if replica.high_watermark < leading.epoch_start_offset:
                 self._inherits(turn.node, state, replica)
             if request.broker_epoch < known.broker_epoch:
                 following = leading.followers.get(request.replica)
                 if following and (following.last_fetch, following.broker_epoch) == (state.now, request.broker_epoch):
-                    self.broken(turn.node, f"accepts a fetch from before {request.replica} restarted", "KIP-903")
+                    what = f"accepts a fetch that {request.replica} sent before it restarted"
+                    self.broken(turn.node, what, "KIP-903")
 
     def _inherits(self, name: str, state: State, replica: Replica) -> None:
         """A decision of the last coordinator that is not committed yet may still be lost."""
         coordinated = state.transactions.coordinated.get(replica.partition)
         if coordinated is not None and coordinated.epoch == replica.leader_epoch and not coordinated.is_loading:
-            self.broken(name, f"coordinates by records of {replica.partition} that are not committed", "KIP-98")
+            what = f"coordinates transactions on the basis of records in {replica.partition} that are not committed"
+            self.broken(name, what, "KIP-98")
 
     def _marked(self, turn: Turn, state: State, response: WriteTxnMarkersResponse) -> None:
         """A marker that was refused stays due, unless an earlier request has written it."""
@@ -149,7 +151,8 @@ class BrokerInvariants(ProtocolInvariants[State]):
             dropped = [each for each in refused if each in now.partitions and each not in transaction.markers_due]
             for partition in dropped:
                 if partition in state.image.partitions and self._lacks(partition, now.producer_id, now.producer_epoch):
-                    self.broken(turn.node, f"gives up the marker of {now.transactional_id} in {partition}", "KIP-98")
+                    what = f"stops trying to write the transaction marker of {now.transactional_id} to {partition}"
+                    self.broken(turn.node, what, "KIP-98")
 
     def _lacks(self, partition: TopicPartition, producer_id: int, epoch: int) -> bool:
         """Whether the partition has replicas, and none of them has seen this epoch of the producer."""
@@ -164,16 +167,21 @@ class BrokerInvariants(ProtocolInvariants[State]):
             if other not in leading.in_sync_replicas and theirs and theirs.leader_epoch == replica.leader_epoch:
                 # Both, because a late fetch lowers what the leader knows, and a power loss what the follower has.
                 end = max(leading.followers[other].log_end_offset, theirs.log.end_offset)
-                if end < needed:
-                    what = f"proposes {other} for the ISR of {replica.partition} with {end} of {needed} records"
-                    self.broken(name, what, "KIP-497")
+                if end < needed and not self._has_restarted_since(name, replica, other):
+                    what = f"asks to add {other} to the ISR of {replica.partition}"
+                    self.broken(name, f"{what}, though {other} has only {end} of {needed} records", "KIP-497")
+
+    def _has_restarted_since(self, leader: str, replica: Replica, joiner: str) -> bool:
+        """The controller refuses the proposal of an earlier incarnation, whose log may have been longer (KIP-903)."""
+        asked = (each for each in self._proposals.get(leader, ()) if each.partition == replica.partition)
+        return any(0 <= each.joining_epoch < self.states[joiner].broker_epoch for each in asked)
 
     def _commits(self, turn: Turn, state: State, request: OffsetCommitRequest) -> None:
         partition = partition_of(state, GROUP, request.group)
         group = state.groups.coordinated.get(partition, {}).get(request.group) if partition else None
         is_old = group is not None and 0 <= request.generation < group.generation
         if is_old and state.settings.fence_old_generations and any(type(each) is Append for each in turn.effects):
-            what = f"takes offsets from generation {request.generation} of {request.group}, which has ended"
+            what = f"accepts an offset commit from the outdated generation {request.generation} of {request.group}"
             self.broken(turn.node, what, "KAFKA-1740")
 
     def _marks(self, turn: Turn, state: State, request: WriteTxnMarkersRequest) -> None:

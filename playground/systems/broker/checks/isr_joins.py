@@ -61,9 +61,8 @@ class Joiners:
                 continue
             reached = replica.leading.followers[name].log_end_offset
             if reached < end:
-                sentence = (
-                    f"{leader.name} adds {name} to the ISR of {alteration.partition}, though its log ends at {reached}"
-                )
+                what = f"{leader.name} adds {name} to the ISR of {alteration.partition}"
+                sentence = f"{what}, though {name}'s log ends at offset {reached}"
                 cause = f"{name} lags: the leader's log ended at {end} {(self._world.now - at) / SECOND:.1f} s ago"
                 self._findings.add(CAUGHT_UP, sentence, (leader.name, name), cause)
 

@@ -174,7 +174,7 @@ class Decisions:
         for name in record.eligible_leader_replicas:
             known = image.brokers[name]
             if known.broker_epoch == index and self._crashed.get(name) == known.incarnation:
-                return f"keeps {name} eligible, though a crash may have shortened its log"
+                return f"keeps {name} eligible to lead, though a crash may have shortened its log"
         return ""
 
     # ------------------------------------------------------------ requests
@@ -217,10 +217,10 @@ class Decisions:
             if late is None or type(response) not in CLAIMS or response.error is not Error.NONE:
                 continue
             if not late:
-                self._broken(turn.node, f"accepts a request from before {effect.target} restarted", "KIP-631")
+                self._broken(turn.node, f"accepts a request that {effect.target} sent before it restarted", "KIP-631")
             for each in response.partitions if type(response) is AlterPartitionResponse else ():
                 if each.partition in late and each.error is Error.NONE:
-                    what = f"accepts a change of the ISR of {each.partition} that rests on outdated metadata"
+                    what = f"accepts an ISR change for {each.partition} that is based on outdated metadata"
                     self._broken(turn.node, what, "KIP-497")
 
 
@@ -248,7 +248,7 @@ def _wrong_change(before: PartitionRecord, after: PartitionRecord) -> Iterator[s
         yield f"changes the leader of {partition} without a new leader epoch"
     removed = [each for each in before.replicas if each not in after.replicas and each not in before.adding]
     if removed and len(after.in_sync_replicas) < len(after.replicas):
-        yield f"takes {partition} away from {removed[0]} before all of its new replicas are in sync"
+        yield f"removes {removed[0]} from the replicas of {partition} before all the new replicas are in sync"
 
 
 def _wrong_partition(image: Image, record: PartitionRecord) -> str:
@@ -261,5 +261,5 @@ def _wrong_partition(image: Image, record: PartitionRecord) -> str:
             if not leader:
                 return f"has no leader, though {name} could lead it"
         elif name in in_sync and (leader or len(in_sync) > 1):
-            return f"has {name} in sync, though that broker is fenced or shutting down"
+            return f"has {name} in its ISR, though that broker is fenced or shutting down"
     return f"is led by {leader}, which is not in sync" if leader and leader not in in_sync else ""

@@ -99,6 +99,14 @@ class Replication:
         later = (each for each in self._elections.get(log, ()) if each.at >= since and each.epoch > epoch)
         return next((each.without(offset) for each in later if each.end <= offset), "")
 
+    def start_of(self, replica: Replica) -> int:
+        """The offset before which a leader has deleted the log's records. Consumers may have skipped those."""
+        return max(replica.log.start_offset, self._held.hidden_before.get(log_of(replica), 0))
+
+    def was_compacted(self, log: Log) -> bool:
+        """Whether a replica has compacted the log, whatever the cleanup policy is by now."""
+        return log in self._held.compacted
+
     def producers(self) -> dict[str, str]:
         """The producer of each value that was committed below a high watermark as part of a transaction."""
         return {
@@ -160,7 +168,7 @@ class Replication:
             machine = self._world.machine(name, self._service)
             if isinstance(machine, BrokerMachine):
                 for partition, replica in machine.state.replicas.items():
-                    if policies.get(partition.topic) == "delete":
+                    if policies.get(partition.topic) == "delete" and not self.was_compacted(log_of(replica)):
                         self._compare(name, replica)
 
     def forget_deleted(self) -> None:
@@ -176,7 +184,8 @@ class Replication:
         while place < len(batches) and batches[place].next_offset <= replica.high_watermark:
             batch = batches[place]
             if place and batches[place - 1].next_offset != batch.base_offset:
-                sentence = f"{where[0]} goes from {batches[place - 1].next_offset} to {batch.base_offset}"
+                last = batches[place - 1].last_offset
+                sentence = f"the log of {where[0]} jumps from offset {last} to offset {batch.base_offset}"
                 self._findings.add(OFFSETS, sentence, (node,))
             known = reference.get(batch.base_offset)
             if known is None and self._world.nodes[node].waiting[self._service]:

@@ -99,6 +99,10 @@ class RetainedLogs:
         """By log and leader epoch: how far that leader has committed."""
         self._starts: dict[Log, int] = {}
         """The offset up to which some replica of each log has deleted records, by retention or on request."""
+        self.hidden_before: dict[Log, int] = {}
+        """The highest start offset that a leader of each log has had. Its successor may have a lower one."""
+        self.compacted: dict[Log, None] = {}
+        """The logs that some replica has compacted. They keep their gaps when the cleanup policy changes."""
         self._lost_committed: dict[tuple[str, Log], None] = {}
         """Replicas that lost committed batches in a crash."""
         self._excused: dict[Log, int] = {}
@@ -147,6 +151,7 @@ class RetainedLogs:
 
     def elected(self, node: str, replica: Replica) -> None:
         """Take a new leader. If its disk has lost committed batches, its followers lose them, too."""
+        self._note_start(replica)
         log, end = log_of(replica), replica.log.end_offset
         committed = self._committed[log].batches
         if (node, log) in self._lost_committed and committed and committed[-1].base_offset >= end:
@@ -192,6 +197,8 @@ class RetainedLogs:
         place, before = effect.index - journal.first, journal.batches
         journal.batches = [*before[:place], *_batches(effect)]
         if effect.records:
+            if "compact" in str(state.topic_setting(journal.log[0].topic, "cleanup_policy")):
+                self.compacted[journal.log] = None
             self._compacted(turn.node, journal, before)
         else:
             # A leader that has deleted all of a follower's epochs makes it truncate the records before that start, too.
@@ -208,9 +215,14 @@ class RetainedLogs:
 
     # ------------------------------------------------------------ trimming the front
 
+    def _note_start(self, replica: Replica) -> None:
+        if replica.leading is not None and replica.log.start_offset > self.hidden_before.get(log_of(replica), 0):
+            self.hidden_before[log_of(replica)] = replica.log.start_offset
+
     def _asked_to_delete(self, state: State, request: DeleteRecordsRequest) -> None:
         replica = state.leading(request.partition)
         if replica is not None and request.offset <= replica.high_watermark:
+            self._note_start(replica)
             self._starts[log_of(replica)] = max(self._starts.get(log_of(replica), 0), request.offset)
 
     def _trim(self, turn: Turn, state: State, journal: _Journal, first: int) -> None:
@@ -222,6 +234,7 @@ class RetainedLogs:
         replica = state.replicas.get(journal.log[0])
         if dropped and replica is not None and type(turn.event) is TimerFired and turn.event.name == "retention":
             self._retained(turn, state, replica, dropped)
+            self._note_start(replica)
 
     def _retained(self, turn: Turn, state: State, replica: Replica, dropped: list[RecordBatch]) -> None:
         """Retention deletes only committed records, and only while they are too old or the log is too large."""
@@ -230,8 +243,9 @@ class RetainedLogs:
         times = [each.max_timestamp for each in dropped if each.max_timestamp is not None]
         is_due = 0 < size <= log.size or (time and min(times, default=state.clock) < state.clock - time)
         if log.start_offset > replica.high_watermark or not is_due:
-            why = "they are not committed" if is_due else "they are not due"
-            sentence = f"retention deleted the records of {replica.partition} before {log.start_offset}, though {why}"
+            why = "they are not committed" if is_due else "they are within the limits of age and size"
+            what = f"the records of {replica.partition} before offset {log.start_offset}"
+            sentence = f"retention deleted {what}, though {why}"
             self._findings.add(COMMITTED_STAYS, sentence, (turn.node,))
 
     def _may_trim(self, state: State, log: Log, dropped: list[RecordBatch]) -> bool:
@@ -246,7 +260,9 @@ class RetainedLogs:
             self._starts[log] = max(self._starts.get(log, 0), kept[0].base_offset if kept else dropped[-1].next_offset)
             return True
         follows = dropped[-1].next_offset <= self._starts.get(log, 0)
-        return follows or state.name not in record.in_sync_replicas
+        # A follower may start over before the metadata tell it that it is no longer in sync.
+        is_in_sync = state.name in record.in_sync_replicas and state.name in self._in_sync.get(log, ())
+        return follows or not is_in_sync
 
     # ------------------------------------------------------------ missing batches
 
@@ -274,7 +290,7 @@ class RetainedLogs:
         for key, (offset, value) in (*_contents(committed).items(), *_contents(decided).items()):
             if offset not in there:
                 where = f"offset {offset} of {journal.log[0]}"
-                sentence = f"{value} at {where} was committed as the last record of {key}, but the log dropped it"
+                sentence = f"{value} at {where} was committed as the last record of key {key}, but the log dropped it"
                 self._findings.add(
                     COMMITTED_STAYS, sentence, (node,), "compaction must keep the last record of each key"
                 )

@@ -118,7 +118,7 @@ def test_a_retried_batch_must_keep_its_records() -> None:
     bug = "client.accumulator:Accumulator.add", " or last.tries or last.has_sequence", ""
     steps = "wait 1500ms\ncut all -> c2 of ProduceResponse\nproduce orders k a on c2\nwait 1015ms\n"
     steps += "produce orders k b on c2\nwait 200ms\nheal"
-    assert "again with other records" in found("lemmas", *bug, scenario(steps))
+    assert "with different records" in found("lemmas", *bug, scenario(steps))
 
 
 def test_a_batch_that_may_be_written_must_keep_its_sequence() -> None:

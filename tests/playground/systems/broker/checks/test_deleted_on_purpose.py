@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import pytest
+from helpers.broker.drilled import USUAL, Drilled
+from msgspec.structs import replace
 
+from algorithms.broker.topics import TopicPartition
 from playground.runs.run import run
 from playground.runs.scenario import read_scenario
+from playground.systems.broker.overview import leading_replica, record_of
 
 CLUSTER = """
 [cluster]
@@ -68,3 +72,24 @@ def test_records_deleted_on_purpose_are_not_reported(steps: str) -> None:
     text = f"title = 'T'\nsteps = '''\nwait 500ms\n{steps}'''\n{CLUSTER}{WORK}"
     result = run(read_scenario(text, "t", "t.toml"))
     assert [(each.name, each.detail) for each in result.checks if each.verdict != "pass"] == []
+
+
+def test_what_compaction_has_removed_is_not_missed_after_the_policy_has_changed() -> None:
+    cluster = Drilled()
+    cluster.do("topic create table --partitions 1 --cleanup compact --segment-bytes 64", 100)
+    for key, value in zip("abbb", "0123", strict=True):
+        cluster.do(f"produce table {key} {value} on c1", 100)
+    cluster.do(400, "topic alter table --cleanup delete", 300)
+    replica = leading_replica(cluster.world, "broker", TopicPartition("table", 0))
+    assert replica is not None
+    assert ([each.base_offset for each in replica.log.batches], cluster.failed()) == ([0, 2, 3], {})
+
+
+def test_records_are_not_lost_while_the_last_known_leader_is_down() -> None:
+    cluster = Drilled(replace(USUAL, eligible_leader_replicas_enable=True))
+    cluster.do("topic create single --partitions 1 --replicas 1", 100, "produce single k v on c1", 200)
+    cluster.do("cut n3 -> * of BrokerHeartbeatRequest", "restart n3", 900, "kill n3", 600)
+    record = record_of(cluster.world, "broker", TopicPartition("single", 0))
+    assert record is not None
+    assert (record.in_sync_replicas, record.eligible_leader_replicas, record.last_known_leader) == ((), (), "n3")
+    assert cluster.failed() == {}

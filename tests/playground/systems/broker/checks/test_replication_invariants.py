@@ -88,13 +88,13 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
         "controller.partitions:_alter", "record.partition_epoch != asked.partition_epoch", "False",
         ("hold * -> * of AlterPartitionRequest", *BOUNCE, "reassign orders/0 n1 n3 n2", "reassign orders/1 n2 n1 n3",
          300, "release * -> * of AlterPartitionRequest", 100),
-        "lemmas: rests on outdated metadata",
+        "lemmas: is based on outdated metadata",
     ),
     "a heartbeat of an earlier life": (
         "controller.brokers:why_stale", "known.broker_epoch == broker_epoch", "True",
         ("hold * -> * of BrokerHeartbeatRequest", 250, "restart n2", 300, "release * -> * of BrokerHeartbeatRequest",
          50),
-        "lemmas: from before n2 restarted",
+        "lemmas: n2 sent before it restarted",
     ),
     "a restarted broker stays in sync": (
         "controller.brokers:register", "    broker_is_down(draft, broker, may_lack=not request.is_clean)\n", "",
@@ -106,7 +106,7 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
     ),
     "the mark of a clean shutdown stays": (
         "storage:take_clean_mark", "    if found:", "    if False:",
-        ("shut down n3", 400, "restart n1 n2 n3", 700), "lemmas: mark of its clean shutdown",
+        ("shut down n3", 400, "restart n1 n2 n3", 700), "lemmas: marker of its clean shutdown",
     ),
     "a timer is not set again": (
         "storage:checkpoint_is_due", 'state.timer("checkpoint", ', "abs(",
@@ -114,7 +114,7 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
     ),
     "a follower keeps its old leader": (
         "replication.follower:unfollow", "del fetcher.partitions[partition]", "pass",
-        (*elect("n2", "n1", "n3"), 6_000), "lemmas: sources of orders-0",
+        (*elect("n2", "n1", "n3"), 6_000), "lemmas: leader to fetch orders-0 from",
     ),
     "a snapshot lacks a counter": (
         "image:Image.restore", "self.next_topic_id = contents.next_topic_id", "pass",
@@ -122,7 +122,7 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
     ),
     "a producer's batches are forgotten": (
         "log.producers:Producers._count", "if batch.base_sequence >= 0:", "if not known.batches.clear():",
-        (*WRITE, *produce("a", "2"), 6_000), "lemmas: knows as duplicates",
+        (*WRITE, *produce("a", "2"), 6_000), "lemmas: remembered for deduplication",
     ),
     "compaction drops a producer's last batch": (
         "log.cleaner:_landmarks", "*newest.values(), ", "",
@@ -134,12 +134,12 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
         "storage:_compact", "replica.last_stable_offset", "replica.high_watermark",
         (*TABLE, *produce("a", "1", "c1", "table"), 100, "transaction begin on c4", 1_500,
          *produce("a", "2", "c4", "table"), 200, *produce("b", "3", "c1", "table"), 400),
-        "committed-stays: as the last record of a",
+        "committed-stays: as the last record of key a",
     ),
     "retention deletes too much": (
         "log.cleaner:retention_start", "size - segment.size >= retention_bytes", "size >= retention_bytes",
         (*SMALL, *(each for value in "1234" for each in produce("a", value, "c1", "small")), 400),
-        "committed-stays: they are not due",
+        "committed-stays: within the limits of age and size",
     ),
 }  # fmt: skip
 """Target, old and new text, the steps, and the check with a part of its finding."""
