@@ -5,8 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from algorithms.broker.groups.group import STABLE
+from algorithms.broker.replication.follower import BACKOFF
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.broker.transactions.transaction import ONGOING, Transaction
+from algorithms.units import SECOND
 from nodes.world import World
 from playground.session.language.values import SetLoad
 from playground.session.load import load_of
@@ -29,6 +31,25 @@ def _has_deployed_consumers(world: World, service: str) -> bool:
 
 
 def repair_time(world: World, service: str) -> int:
+    """How long throttled replicas and consumers need to catch up (us)."""
+    return _throttled_time(world, service) + _reading_time(world, service)
+
+
+def _throttled_time(world: World, service: str) -> int:
+    """A throttled replica still has to wait for the bytes that it has fetched, even if its move was replaced since."""
+    states, image = overview.brokers(world, service).values(), overview.newest_image(world, service)
+    fetchers = ((state.now, each) for state in states for each in state.fetchers.values())
+    waits = [until - now for now, each in fetchers for until in each.waiting_until.values() if until - now > BACKOFF]
+    copies = [
+        state.replicas[partition].log.size * SECOND // record.throttle
+        for partition, record in (image.partitions.items() if image is not None else ())
+        for state in states
+        if record.throttle and partition in state.replicas
+    ]
+    return max(waits, default=0) + max(copies, default=0)
+
+
+def _reading_time(world: World, service: str) -> int:
     """How long one consumer needs for its group's whole backlog (us).
 
     The time to process records counts only for deployed consumers. A consumer polls at most once in a turn, and while

@@ -64,6 +64,11 @@ WITHOUT_EXEMPTION = {
         "lemmas",
         "n5 has only 0 of 1 records",
     ),
+    "broker-throttled-move-outlasts-the-run": (
+        ("broker.settling:_throttled_time", "return max(", "return 0 and max("),
+        "liveness",
+        "1 of 3 replicas in sync",
+    ),
     "broker-deleted-records-come-back": (
         ("broker.checks.retained:RetainedLogs._note_start", "if replica.leading is not None", "if False"),
         "unseen",
