@@ -37,7 +37,7 @@ WITHOUT_EXEMPTION = {
     "broker-two-epochs-in-one-turn": (
         ("broker.checks.coordinator_logs:committed_when_sent", ", *offsets)", ",)"),
         "lemmas",
-        "to begin epoch 0",
+        "to use producer epoch 0",
     ),
     "broker-commit-for-the-previous-group": (
         ("broker.checks.groups:GroupRules._answered", "self._commits_for[client]", '"b"'),
@@ -47,7 +47,7 @@ WITHOUT_EXEMPTION = {
     "broker-coordinator-paused-in-a-rebalance": (
         ("broker.checks.groups:GroupRules._look_for_orphans", "self._cannot_rebalance(name) or", ""),
         "no-orphaned-partition",
-        "no member of g owns orders-1",
+        "has owned orders-1 for 7 s",
     ),
     "broker-poll-and-stop-in-one-turn": (
         ("broker.checks.processing:Processing.turn", "group = effect.command.group", "pass"),

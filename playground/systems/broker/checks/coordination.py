@@ -84,7 +84,8 @@ class ServiceInvariants:
         request = event.message
 
         def broken(node: str, what: str, source: str) -> None:
-            self._of_brokers.broken(node, f"{what}, if a late copy of a {type(request).__name__} arrives", source)
+            condition = f"if a late copy of an earlier {type(request).__name__} arrives"
+            self._of_brokers.broken(node, f"{what}, {condition}", source)
 
         try:
             receive(spare, event.source, request)

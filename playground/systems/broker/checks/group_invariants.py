@@ -104,7 +104,8 @@ class GroupInvariants:
         request = received(turn)
         if isinstance(request, Commit) and (group := _group(state, request.group)) is not None:
             if wrong := _wrong_commit(state, replica, group, request, batch):
-                self._broken(turn.node, f"stores offsets of {group.name} from {request.client_id}, {wrong}", "KIP-447")
+                what = f"stores offsets of group {group.name} from client {request.client_id}, {wrong}"
+                self._broken(turn.node, what, "KIP-447")
             if batch.is_transactional and batch.next_offset > replica.high_watermark:
                 self._try_a_stable_fetch(state, group, batch)
                 self._try_an_abort(state, replica, group, batch)
@@ -112,8 +113,8 @@ class GroupInvariants:
             if isinstance(now := record.value, GroupStored):
                 last, _ = last_record(replica, record.key or "", batch.base_offset)
                 if isinstance(last, GroupStored) and not _follows(last, now):
-                    what = f"stores another assignment for generation {now.generation} of {now.group}"
-                    self._broken(turn.node, f"{what}, which has reached generation {last.generation}", "KIP-62")
+                    what = f"stores a new assignment for generation {now.generation} of group {now.group}"
+                    self._broken(turn.node, f"{what}, but has one for generation {last.generation} already", "KIP-62")
 
     def _try_a_stable_fetch(self, state: State, group: Group, batch: RecordBatch) -> None:
         """A partition seldom moves in the moment before a marker arrives, so its next owner's request is tried out."""
@@ -123,7 +124,7 @@ class GroupInvariants:
                 fetch_offsets(spare, group, "", OffsetFetchRequest("", 0, group.name, (partition,), True))
                 answers = (each.message for each in spare.effects if type(each) is Send)
                 if any(isinstance(each, Response) and each.error is Error.NONE for each in answers):
-                    what = f"would call the offset of {group.name} in {partition} stable"
+                    what = f"would report the offset of group {group.name} in {partition} as stable"
                     self._broken(state.name, f"{what}, though an open transaction may change it", "KIP-447")
 
     def _try_an_abort(self, state: State, replica: Replica, group: Group, batch: RecordBatch) -> None:
@@ -135,7 +136,8 @@ class GroupInvariants:
         write_markers(spare, "", WriteTxnMarkersRequest("", 0, "", NEVER, *who, False, (replica.partition,)))
         groups = spare.groups.coordinated[replica.partition]
         if groups[group.name].offsets != group.offsets:
-            self._broken(state.name, f"would keep the offsets of {group.name} if their transaction aborted", "KIP-98")
+            what = f"would apply the pending offsets of group {group.name} even if their transaction aborted"
+            self._broken(state.name, what, "KIP-98")
         self._replay(spare, spare.replicas[replica.partition], groups, ", if the open transaction aborts")
 
     # ------------------------------------------------------------ time
@@ -146,14 +148,15 @@ class GroupInvariants:
             for group in groups.values() if partition not in state.groups.read_up_to else ():
                 for each in group.members.values():
                     if not each.is_waiting and each.deadline <= state.now:
-                        self._broken(state.name, f"keeps {each.client} in {group.name} after its session", "KIP-62")
+                        what = f"keeps {each.client} in group {group.name}, although its session has expired"
+                        self._broken(state.name, what, "KIP-62")
 
     def look(self, state: State) -> None:
         """Check that no group can get stuck, and now and then that its log says the same as the memory."""
         for partition, groups in state.groups.coordinated.items():
             replica = state.leading(partition)
             if replica is None:
-                self._broken(state.name, f"still coordinates by {partition}, which it does not lead", "KIP-62")
+                self._broken(state.name, f"coordinates the groups in {partition}, but no longer leads it", "KIP-62")
                 continue
             for group in groups.values():
                 if stuck := self._why_stuck(state, group):
@@ -165,15 +168,17 @@ class GroupInvariants:
 
     def _why_stuck(self, state: State, group: Group) -> str:
         if group.state in (PREPARING, COMPLETING) and group.deadline == NEVER:
-            return f"would wait for the members of {group.name} for ever"
+            return f"has set no deadline for the rebalance of group {group.name}"
         if group.state in (COMPLETING, STABLE) and group.leader not in group.members:
-            return f"goes on with generation {group.generation} of {group.name}, whose leader has left"
+            return (
+                f"does not rebalance group {group.name}, although the leader of generation {group.generation} has left"
+            )
         for each in group.members.values():
             if each.deadline == NEVER:
-                return f"has begun no session for {each.client} in {group.name}"
+                return f"has started no session timeout for {each.client} in group {group.name}"
         is_timed = self._world.timer(state.name, self._service, "group check") is not None
         if group.next_deadline() < (state.groups.timer_at if is_timed else NEVER):
-            return f"has no timer for the next deadline of {group.name}"
+            return f"has no timer for the next deadline of group {group.name}"
         return ""
 
     def _replay(self, state: State, replica: Replica, groups: dict[str, Group], condition: str = "") -> None:
@@ -190,7 +195,7 @@ class GroupInvariants:
             for what, kept in _summary(group).items():
                 if kept != rebuilt[what] and _is_comparable(what, group, is_whole):
                     place, one, other = difference(kept, rebuilt[what])
-                    where = f"the {what} of {name}" + (f" at {place}" if place else "")
+                    where = f"the {what} of group {name}" + (f" at {place}" if place else "")
                     sentence = f"has {one} as {where}, but its log gives {other}{condition}"
                     self._broken(state.name, sentence, "derived values")
 
@@ -239,17 +244,17 @@ def _stranger(group: Group, request: Commit | HeartbeatRequest | SyncGroupReques
     if request.member_id not in group.members:
         return "which is not a member"
     if request.generation != group.generation:
-        return f"which names generation {request.generation} instead of {group.generation}"
+        return f"which is in generation {request.generation} instead of {group.generation}"
     return ""
 
 
 def _wrong_commit(state: State, replica: Replica, group: Group, request: Commit, batch: RecordBatch) -> str:
     if batch.is_transactional and replica.producers.epoch_of(batch.producer_id) > batch.producer_epoch:
-        return f"whose producer epoch {batch.producer_epoch} has ended"
+        return f"whose producer epoch {batch.producer_epoch} is fenced"
     if batch.is_transactional != isinstance(request, TxnOffsetCommitRequest):
         return "but not as part of its transaction"
     if any(_is_overtaken(replica, batch, record) for record in batch.records) and not has_deleted_topics(state):
-        return "after those of a later request of that client"
+        return "and thereby overwrites a later commit of that client"
     if request.generation == NO_GENERATION:
         return "" if batch.is_transactional or group.state == EMPTY else "which is not a member"
     if not state.settings.fence_old_generations:
@@ -280,7 +285,7 @@ def _is_overtaken(replica: Replica, batch: RecordBatch, record: KeyValue) -> boo
 def _is_loading(state: State, group: str) -> str | None:
     replica = replica_for(state, GROUP, group)
     if replica and replica.leading and replica.high_watermark < replica.leading.epoch_start_offset:
-        return f"of {group} from records of {replica.partition} that are not committed"
+        return f"the state of group {group}, which it has loaded from uncommitted records of {replica.partition}"
     return None
 
 
@@ -289,11 +294,11 @@ def _keeps(turn: Turn, state: State, request: HeartbeatRequest, response: Heartb
     if response.error is not Error.NONE or group is None:
         return None if response.error is not Error.UNKNOWN_MEMBER_ID else _is_loading(state, request.group)
     if stranger := _stranger(group, request):
-        return f"that all is well with {request.member_id} in {group.name}, {stranger}"
+        return f"that group {group.name} accepts the heartbeat of {request.member_id}, {stranger}"
     if group.state == PREPARING:
-        return f"that all is well in {group.name}, which waits for its members to join again"
+        return f"that its heartbeat has succeeded, but not that group {group.name} is rebalancing"
     if group.members[request.member_id].deadline < state.now + group.members[request.member_id].session_timeout:
-        return f"that its session in {group.name} is renewed, but has not renewed it"
+        return f"that its session in group {group.name} is renewed, but has not renewed it"
     return _is_loading(state, request.group)
 
 
@@ -306,7 +311,7 @@ def _admits(turn: Turn, state: State, request: JoinGroupRequest, response: JoinG
     stored = (each for each in records if isinstance(each, GroupStored) and each.group == group.name)
     if any(member.member_id == response.member_id for each in stored for member in each.members):
         return _is_loading(state, request.group)
-    return f"that it is {response.member_id} in {group.name}, but has no record of that member"
+    return f"that it has joined group {group.name} as {response.member_id}, but has not written that member to its log"
 
 
 def _assigns(turn: Turn, state: State, request: SyncGroupRequest, response: SyncGroupResponse) -> str | None:
@@ -319,7 +324,8 @@ def _assigns(turn: Turn, state: State, request: SyncGroupRequest, response: Sync
             is_it = each.member_id == request.member_id or "" != each.instance_id == request.instance_id
             if is_it and each.assignment == response.partitions:
                 return None
-    return f"its partitions in generation {request.generation} of {request.group}, but that assignment is not committed"
+    what = f"its partitions in generation {request.generation} of group {request.group}"
+    return f"{what}, but that assignment is not committed"
 
 
 def _confirms_offsets(turn: Turn, state: State, request: Commit, response: Response) -> str | None:
@@ -327,7 +333,7 @@ def _confirms_offsets(turn: Turn, state: State, request: Commit, response: Respo
     replica, is_direct = replica_for(state, GROUP, request.group), received(turn) == request
     if response.error is not Error.NONE:
         if not is_direct and response.error not in IN_DOUBT:
-            return f"that it refuses the offsets of {request.group} ({response.error.name}), but has written them"
+            return f"that it refuses the offsets of group {request.group} ({response.error.name}), but has written them"
         return None
     is_known = any(0 < each.topic_id == state.image.topic_id(each.partition.topic) for each in request.offsets)
     if replica is None or (is_direct and not is_known):
@@ -336,7 +342,7 @@ def _confirms_offsets(turn: Turn, state: State, request: Commit, response: Respo
     values = (record.value for batch in before(replica, replica.high_watermark) for record in batch.records)
     if any(isinstance(each, OffsetStored) and each.written_by == header for each in values):
         return None
-    return f"that the offsets of {request.group} are stored, but their record is not committed"
+    return f"that the offsets of group {request.group} are stored, but their record is not committed"
 
 
 def _tells_offsets(turn: Turn, state: State, request: OffsetFetchRequest, response: OffsetFetchResponse) -> str | None:
@@ -345,5 +351,5 @@ def _tells_offsets(turn: Turn, state: State, request: OffsetFetchRequest, respon
         return None
     for partition in request.partitions:
         if partition in group.offsets and group.offsets[partition] not in response.offsets:
-            return f"the offsets of {group.name} without the one that is committed in {partition}"
+            return f"the offsets of group {group.name}, but leaves out the committed offset of {partition}"
     return _is_loading(state, request.group)

@@ -116,7 +116,7 @@ class GroupRules:
         """The application may not be done with these records, as when its transaction aborts."""
         machine = overview.client_of(self._world, client, self._service)
         if machine is not None and not machine.session.settings.enable_auto_commit:
-            sentence = f"{client} committed offsets of {group}, though nobody asked it to and auto commit is off"
+            sentence = f"{client} committed offsets of group {group}, though nobody asked it to and auto commit is off"
             self._findings.add(COMMITTED_OFFSETS, sentence, (client,))
 
     def _hear(self, event: Received) -> None:
@@ -198,7 +198,7 @@ class GroupRules:
             owner, as_member = self._owners.setdefault(key, (client, member))
             if as_member != member:
                 sentence = f"{owner} and {client} both own {each.partition} in generation {consumer.generation}"
-                self._findings.add(ONE_OWNER, f"{sentence} of {consumer.group}", (owner, client))
+                self._findings.add(ONE_OWNER, f"{sentence} of group {consumer.group}", (owner, client))
 
     def _look_at_real_members(self, group: Group) -> None:
         """A real consumer cannot be asked, so it owns what the coordinator has passed on to it."""
@@ -208,8 +208,8 @@ class GroupRules:
                 other = owners.setdefault(partition, member)
                 if other is not member and (_is_real_consumer(member, group) or _is_real_consumer(other, group)):
                     both = f"{other.member_id} and {member.member_id} both own {partition}"
-                    sentence = f"{both} in generation {group.generation} of {group.name}"
-                    cause = f"{group.leader}, which leads it, has assigned it twice"
+                    sentence = f"{both} in generation {group.generation} of group {group.name}"
+                    cause = f"the group's leader {group.leader} has assigned the partition twice"
                     self._findings.add(ONE_OWNER, sentence, tuple(dict.fromkeys((other.client, member.client))), cause)
 
     def _look_for_orphans(self, groups: dict[str, Group]) -> None:
@@ -227,7 +227,7 @@ class GroupRules:
                 key = name, group.generation, partition
                 since = self._orphans[key] = before.get(key, self._world.now)
                 if 0 <= since < self._world.now - patience:
-                    sentence = f"no member of {name} owns {partition}, which every broker has known for"
+                    sentence = f"no member of the stable group {name} has owned {partition} for"
                     cause = f"{leader.client}, which leads generation {group.generation}, has not assigned it"
                     self._findings.add(NO_ORPHANS, f"{sentence} {patience // SECOND} s", (leader.client,), cause)
                     self._orphans[key] = REPORTED

@@ -134,7 +134,8 @@ class Processing:
             may_have_expired = at - before >= settings.offsets_retention // 2
             if not may_have_expired and (group, record.partition) not in self._sought:
                 where = f"offset {record.offset} of {record.partition}"
-                sentence = f"{first} and then {second} committed a transaction of {group} with the input at {where}"
+                who = f"two transactions of {first}" if first == second else f"transactions of {first} and {second}"
+                sentence = f"group {group} processed {where} twice: {who} consumed it, and both committed"
                 found.add(PROCESSED_ONCE, sentence, tuple(dict.fromkeys((first, second))), at=at)
         in_doubt = ((group, each) for group, records in self.undecided.values() for each in records)
         got = self._delivered | {(group, each.partition, each.topic_id, each.offset) for group, each in in_doubt}
@@ -147,6 +148,7 @@ class Processing:
             # If the log has lost records that were read, others have taken their offsets.
             read = ((epoch, last) for (partition, epoch), last in self._fetched.items() if partition == log[0])
             if not any(why_lost(log, last, 0, epoch) for epoch, last in read):
-                sentence = f"{client} committed offset {end} of {name}, but {group} never processed offset {skipped}"
+                what = f"{client} committed offset {end} of {name}"
+                sentence = f"{what}, but group {group} never processed offset {skipped}"
                 found.add(PROCESSED_ONCE, sentence, (client,), at=at)
         return found.result(PROCESSED_ONCE, PROMISE)

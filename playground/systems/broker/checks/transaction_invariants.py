@@ -103,11 +103,11 @@ class TransactionInvariants:
             last, end = last_record(replica, record.key or "", batch.base_offset)
             if not isinstance(now, TransactionState) or not isinstance(last, TransactionState):
                 continue
-            name = now.transactional_id
+            name = f"transactional id {now.transactional_id}"
             if end > replica.high_watermark:
-                self._broken(turn.node, f"changes {name} before its last change is committed", "KIP-98")
+                self._broken(turn.node, f"changes {name} before its previous change is committed", "KIP-98")
             elif wrong := _wrong_step(last, now, state.settings.transaction_version):
-                self._broken(turn.node, f"takes {name} from {last.state} to {now.state}{wrong}", "KIP-98")
+                self._broken(turn.node, f"moves {name} from {last.state} to {now.state}{wrong}", "KIP-98")
             elif now.state in (COMPLETE_COMMIT, COMPLETE_ABORT):
                 self._completes(state, last)
 
@@ -129,7 +129,8 @@ class TransactionInvariants:
             now = _committed(turn, state, name, request)
             wanted = PREPARE_COMMIT if request.committed else PREPARE_ABORT, request.producer_id, request.producer_epoch
             if now is None or (now.state, now.producer_id, now.producer_epoch) != wanted:
-                self._broken(turn.node, f"requests markers for {name}, but {_on_record(now)}", "KIP-98")
+                what = f"requests {'commit' if request.committed else 'abort'} markers for the transaction of {name}"
+                self._broken(turn.node, f"{what}, but {_on_record(now)}", "KIP-98")
 
     def _markers_confirmed(self, turn: Turn, state: State, response: WriteTxnMarkersResponse) -> None:
         done = [each.partition for each in response.partitions if each.error in MARKED]
@@ -153,24 +154,26 @@ class TransactionInvariants:
         for partition, coordinated in state.transactions.coordinated.items():
             replica = state.leading(partition)
             if replica is None:
-                self._broken(state.name, f"still coordinates by {partition}, which it does not lead", "KIP-98")
+                what = f"coordinates the transactions in {partition}, but no longer leads it"
+                self._broken(state.name, what, "KIP-98")
                 continue
             is_written = replica.high_watermark >= replica.log.end_offset
             for name, each in coordinated.transactions.items():
                 if coordinated.is_loading or each.is_pending:
                     if is_written:
-                        self._broken(state.name, f"waits for a record of {name}, but all are committed", "KIP-98")
+                        what = f"still waits for a record of transactional id {name}, but its whole log is committed"
+                        self._broken(state.name, what, "KIP-98")
                 elif each.is_decided and not self._world.timer(state.name, self._service, "transaction markers"):
                     self._broken(state.name, f"has no timer to request the markers of {name} again", "KIP-98")
                 elif not self._world.timer(state.name, self._service, "transaction check"):
-                    self._broken(state.name, f"has no timer to abort a late transaction of {name}", "KIP-98")
+                    self._broken(state.name, f"has no timer for the transaction timeout of {name}", "KIP-98")
 
 
 def _wrong_step(last: TransactionState, now: TransactionState, version: int) -> str:
     """What is wrong with one record following the other, as the end of a sentence; empty if nothing is."""
     had, has = (last.producer_id, last.producer_epoch), (now.producer_id, now.producer_epoch)
     if now.state not in NEXT_STATES[last.state]:
-        return ", which cannot follow it"
+        return ", which is not a valid transition"
     if now.state == EMPTY:
         is_right = has > had if has[0] == had[0] else last.producer_epoch >= LAST_EPOCH
     elif now.state in (PREPARE_COMMIT, PREPARE_ABORT):
@@ -179,7 +182,7 @@ def _wrong_step(last: TransactionState, now: TransactionState, version: int) -> 
     else:
         is_right = has == last.given
     if not is_right:
-        return f" with producer {has[0]}, epoch {has[1]}, after producer {had[0]}, epoch {had[1]}"
+        return f", but epoch {has[1]} of producer {has[0]} must not follow epoch {had[1]} of producer {had[0]}"
     dropped = [each for each in last.partitions if last.state == ONGOING and each not in now.partitions]
     return f" and forgets its partition {dropped[0]}" if dropped else ""
 
@@ -198,8 +201,8 @@ def _committed(turn: Turn, state: State, transactional_id: str, message: object)
 
 def _on_record(now: TransactionState | None) -> str:
     if now is None:
-        return "it has no committed record of that id"
-    return f"its last committed record says {now.state} for producer {now.producer_id}, epoch {now.producer_epoch}"
+        return "it has no committed record of that transactional id"
+    return f"the last committed state is {now.state}, in epoch {now.producer_epoch} of producer {now.producer_id}"
 
 
 def _gives_an_epoch(
@@ -209,7 +212,7 @@ def _gives_an_epoch(
         return None
     now = _committed(turn, state, request.transactional_id, response)
     is_right = now is not None and now.given == (response.producer_id, response.producer_epoch) and now.state != ONGOING
-    return None if is_right else f"to begin epoch {response.producer_epoch}, but {_on_record(now)}"
+    return None if is_right else f"to use producer epoch {response.producer_epoch}, but {_on_record(now)}"
 
 
 def _adds(
@@ -263,5 +266,7 @@ def _confirms_markers(
             identity = batch.producer_id, batch.producer_epoch, batch.base_sequence
             is_it = batch.control and identity == (request.producer_id, request.producer_epoch, request.sequence)
             if is_it and state.settings.transaction_version == 2:
-                return f"that {each.partition} has the marker of producer {request.producer_id}, which is not committed"
+                return (
+                    f"that {each.partition} has the marker of producer {request.producer_id}, but it is not committed"
+                )
     return None

@@ -55,16 +55,16 @@ def found(check: str, target: str, old: str, new: str, played: Scenario) -> str:
 
 
 BUGS = {
-    "which cannot follow it": ("transactions.markers:_complete", "== PREPARE_COMMIT", "!= PREPARE_COMMIT"),
+    "not a valid transition": ("transactions.markers:_complete", "== PREPARE_COMMIT", "!= PREPARE_COMMIT"),
     "without a marker in": ("transactions.markers:begin_markers", "now.partitions)", "now.partitions[1:])"),
-    "requests markers for": ("transactions.markers:_request_markers", "== PREPARE_COMMIT", "!= ''"),
-    "to abort a late transaction": ("transactions.coordinator:on_timer", "_check_later(state)", "pass"),
-    "which is not committed": (
+    "commit markers for": ("transactions.markers:_request_markers", "== PREPARE_COMMIT", "!= ''"),
+    "for the transaction timeout": ("transactions.coordinator:on_timer", "_check_later(state)", "pass"),
+    "but it is not committed": (
         "transactions.markers:_write",
         "state.clock), then)",
         "state.clock)); markers_written(state, then, Error.NONE)",
     ),
-    "no committed record of that id": (
+    "no committed record of that transactional id": (
         "transactions.changes:change",
         "transaction.is_pending = True",
         "transaction.is_pending = True; answer_change(state, what, Error.NONE)",
@@ -78,8 +78,8 @@ BUGS = {
     "but its log gives": ("groups.coordinator:_replay", "group.commit(committed, batch.base_offset)", "pass"),
     "an open transaction may change it": ("groups.offsets:fetch_offsets", "request.require_stable and", "False and"),
     "no timer for the next deadline": ("groups.coordinator:_set_timer", "first < state.groups.timer_at", "False"),
-    "a later request of that client, if a late copy": ("groups.offsets:commit", "_is_overtaken(group, request)", "0"),
-    "has ended, if a late copy": ("groups.offsets:commit_in_transaction", "> request.producer_epoch", "> 1_000"),
+    "a later commit of that client, if a late copy": ("groups.offsets:commit", "_is_overtaken(group, request)", "0"),
+    "is fenced, if a late copy": ("groups.offsets:commit_in_transaction", "> request.producer_epoch", "> 1_000"),
     "if their transaction aborted": ("groups.offsets:end_transaction", "if committed else ()", ""),
     "if the open transaction aborts": ("groups.coordinator:elected", 'batch.control == "COMMIT"', "True"),
     "its earlier life arrives": ("client.session:Session.answered", "response.client_id != self.client_id", "False"),
@@ -160,7 +160,7 @@ def test_the_input_of_a_crashed_transaction_counts_only_if_it_asked_to_commit(lo
 
 def test_two_transactions_must_not_commit_with_the_same_input() -> None:
     bug = "client.delivery:Delivery.to_commit", "each.to_commit(each.consumed)", "each.to_commit(each.consumed - 1)"
-    assert "with the input at offset" in found("processed-once", *bug, scenario())
+    assert "twice: two transactions of c3" in found("processed-once", *bug, scenario())
 
 
 @pytest.mark.parametrize("workload", ["", "stepwise = 50"])
