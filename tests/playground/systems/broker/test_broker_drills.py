@@ -41,7 +41,7 @@ def test_a_move_to_a_laggard_shows_a_controller_that_waits_only_for_added_replic
     with planted(Mutation("added", "", "", "", rules.REASSIGN, target, old, "for each in record.adding):", ())):
         cluster = Drilled()
         cluster.drill(Drill.move_to_a_laggard)
-    assert "before all of its new replicas are in sync" in cluster.failed()["lemmas"]
+    assert "before all the new replicas are in sync" in cluster.failed()["lemmas"]
 
 
 def draws_drills(without: str = "", fixed: tuple[str, ...] = (), stated: tuple[str, ...] = ()) -> bool:
