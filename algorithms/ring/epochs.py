@@ -192,6 +192,7 @@ def adopt(state: State, ring: Ring) -> None:
     """Enter a new epoch: save the table, and start again what the old epoch left unfinished."""
     before = state.ring
     state.set_ring(ring)
+    range_transfer.keep_unheard(state)
     state.save("ring", ring)
     state.note(_sentence(before, ring), EPOCH)
     state.proposal = None

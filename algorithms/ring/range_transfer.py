@@ -13,6 +13,7 @@ the missing owner alone. The node remembers that owner as *unheard*, does not an
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.machine import counted
 from algorithms.ring import anti_entropy
 from algorithms.ring.exchange import Exchange
@@ -207,6 +208,19 @@ def _unheard_of(state: State, unit: Unit, taken_from: dict[str, Owners]) -> tupl
     """The owners that may have more of a complete unit: the leaving one, or those that it had not heard itself."""
     owners = taken_from.get(unit.loser, (unit.loser,) if unit.loser else ())
     return tuple(Unheard(owner, unit.span, max(2, state.settings.w)) for owner in owners if owner != state.name)
+
+
+def keep_unheard(state: State) -> None:
+    """Save the unheard owners of the ranges that this node owns from now on. Call it before the new table is saved.
+
+    A boot ignores the move of an earlier epoch, so a power loss between the two writes must not leave the table alone.
+    """
+    waited_for = state.moving.unheard if state.moving else ()
+    own = (each for each in waited_for if each.owner in state.everyone and _owns(state, each.span))
+    ranges = tuple(dict.fromkeys((*state.unheard, *own)))
+    if ranges != state.unheard:
+        corrected("0.2.0", "a new owner saves the former owners that it has not heard before it saves the new table")
+        _set_unheard(state, ranges)
 
 
 def _set_unheard(state: State, ranges: tuple[Unheard, ...]) -> None:

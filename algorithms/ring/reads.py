@@ -5,7 +5,7 @@ sloppy quorum weakens that: the write's W copies may include hints on stand-ins 
 
 A read changes nothing except what it repairs. So a read without an answer has simply failed and may be tried again.
 
-The functions up to read repair run on the coordinator, the last one on a replica.
+The functions up to read repair run on the coordinator, the last two on a replica.
 """
 
 from __future__ import annotations
@@ -181,5 +181,13 @@ def fetch(state: State, source: str, message: Fetch) -> None:
         state.note(f"does not answer for {message.key}: a former owner may have a newer write", FORMER_OWNER)
         return
     hinted = state.hints.for_key(message.key, state.last_write_wins)
+    if state.settings.blocking_read_repair and state.name in state.homes(message.key):
+        _store_hinted(state, message.key, hinted)
     held = join(state.storage.get(message.key), hinted, state.last_write_wins)
     state.send(source, Fetched(message.operation, message.key, held))
+
+
+def _store_hinted(state: State, key: str, hinted: Versions) -> None:
+    """A blocking read counts the answer as one of R lasting copies, but a hint is dropped sooner or later."""
+    if state.join(key, hinted):
+        corrected("0.2.0", "with blocking read repair, a replica stores what it answers from a hint")

@@ -144,6 +144,18 @@ OLD_BEHAVIOUR = [
         "lemmas",
         "without passing on its hint for x",
     ),
+    (
+        "ring-power-loss-at-the-end-of-a-move",
+        ("algorithms.ring.epochs:adopt", "range_transfer.keep_unheard(state)", "pass"),
+        "fresh-reads",
+        "the write was stored on n3",
+    ),
+    (
+        "ring-blocking-read-rests-on-a-hint",
+        ("algorithms.ring.reads:fetch", "_store_hinted(state, message.key, hinted)", "pass"),
+        "monotonic-reads",
+        "c2 found x = 1",
+    ),
 ]
 
 
