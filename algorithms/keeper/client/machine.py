@@ -82,6 +82,8 @@ class KeeperClient:
             case Reply():
                 client.see(message.zxid)
                 pending = client.requests.answered(message.xid)
+                if client.has_lost_change and client.status == "connected":
+                    client.has_lost_change = not isinstance(pending.operation, session.CHANGES)
                 client.watches.learn(pending.operation, message)
                 if not pending.over:
                     pending.asker.replied(pending.operation, message)

@@ -100,6 +100,7 @@ def try_another(client: Client, why: str) -> None:
 def _connection_lost(client: Client) -> None:
     """A change without a reply may have been made, and asking again could make it twice. Reads are sent again."""
     requests, again = client.requests, []
+    client.has_lost_change |= any(isinstance(each.operation, CHANGES) for each in requests.sent)
     for pending in requests.sent:
         if pending.over:
             continue
@@ -222,5 +223,6 @@ def close(client: Client) -> None:
 
 def _session_lost(client: Client) -> None:
     client.watches.clear()
+    client.has_lost_change = False
     for recipe in tuple(client.recipes.values()):
         recipe.session_lost()

@@ -292,6 +292,8 @@ class Client:
         self.notified_up_to = ZERO
         """Every watch event up to here has arrived. After a single event, others of the same zxid may still be lost
         with the connection, so this may be older than `last_zxid`."""
+        self.has_lost_change = False
+        """Whether the session's last change has lost its reply, so that it may be newer than `last_zxid`."""
         self.auths: dict[AddAuth, None] = {}
         self.logged_in_at = ZERO
         """The zxid of the last reply to a repeated login. It only tells when an earlier release would act otherwise."""

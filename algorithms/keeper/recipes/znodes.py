@@ -8,8 +8,8 @@ for the outcome and deletes the znode.
 from __future__ import annotations
 
 from algorithms.corrections import corrected
-from algorithms.keeper.client.state import Asker, Client, Recipe, Sendable
-from algorithms.keeper.commands import Create, Delete, GetChildren, GetData, Mode, Sync
+from algorithms.keeper.client.state import Asker, Client, Recipe, Sendable, Tenancy
+from algorithms.keeper.commands import Check, Create, Delete, GetChildren, GetData, Mode, Multi, Sync
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import ChildrenAre, Created, DataIs, Reply, Stat
 from algorithms.keeper.tree.paths import ROOT, child_of, parent_of
@@ -56,23 +56,46 @@ class Deletion(CleanUp):
         self.client.requests.add(operation, self)
 
 
+class Confirmation(CleanUp):
+    """Makes sure that a search which has found nothing was not answered by a deposed leader.
+
+    Such a leader still answers a sync, although it lacks what its successor has committed. But it cannot commit a
+    write. So this sends a write that changes nothing, and searches again if the connection ends before the reply.
+    """
+
+    __slots__ = ("search",)
+
+    def __init__(self, search: Reclaim | Sweep) -> None:
+        corrected("0.2.0", "the clean-up after a timeout does not believe a deposed leader that there is no znode")
+        self.search = search
+        search.client.requests.add(Multi((Check(search.path),)), self)
+
+    def unsure(self, operation: Sendable, why: str) -> None:
+        self.search.search()
+
+
 class Reclaim(CleanUp):
     """Deletes a znode with a known name if a creation that was given up has made it after all."""
 
-    __slots__ = ("client", "recipe")
+    __slots__ = ("client", "may_exist", "path", "recipe")
 
-    def __init__(self, recipe: Recipe, znode: str) -> None:
-        self.client = client = recipe.client
+    def __init__(self, recipe: Tenancy, znode: str) -> None:
+        self.client, self.path, self.may_exist = recipe.client, znode, recipe.may_have_znode
         self.recipe = recipe.name, recipe.path
-        # The leader may have the creation and this server not yet, so wait for everything under way first.
-        client.requests.add(Sync(znode), self)
-        client.requests.add(GetData(znode), self)
+        self.search()
+
+    def search(self) -> None:
+        """Read the znode. The leader may have the creation and this server not yet, so sync first."""
+        self.client.requests.add(Sync(self.path), self)
+        self.client.requests.add(GetData(self.path), self)
 
     def replied(self, operation: Sendable, reply: Reply) -> None:
-        if not (isinstance(reply.result, DataIs) and is_own(self.client, reply.result.stat)):
+        if not isinstance(operation, GetData):
             return
-        assert isinstance(operation, GetData), f"{operation} reads no znode"
-        if self.recipe in self.client.recipes:
+        if not (isinstance(reply.result, DataIs) and is_own(self.client, reply.result.stat)):
+            if self.may_exist and self.client.has_lost_change:
+                Confirmation(self)
+        elif self.recipe in self.client.recipes:
             corrected("0.2.0", "the clean-up after a timeout spares a znode that a later command uses")
         else:
             Deletion(self.client, operation.path)
@@ -93,10 +116,13 @@ class Sweep(CleanUp):
     def replied(self, operation: Sendable, reply: Reply) -> None:
         if isinstance(reply.result, Created):
             Deletion(self.client, reply.result.path)
-        elif isinstance(reply.result, ChildrenAre):
-            for name in reply.result.children:
-                if name.startswith(self.prefix):
-                    Deletion(self.client, child_of(self.path, name))
+        elif isinstance(operation, GetChildren):
+            children = reply.result.children if isinstance(reply.result, ChildrenAre) else ()
+            mine = [name for name in children if name.startswith(self.prefix)]
+            for name in mine:
+                Deletion(self.client, child_of(self.path, name))
+            if not mine and self.client.has_lost_change:
+                Confirmation(self)
 
     def unsure(self, operation: Sendable, why: str) -> None:
         self.search()

@@ -47,6 +47,8 @@ SERVER, LOCK, LEDGER = "n1", "/lock", "ledger"
 EXPIRE, DISCONNECT = "expire", "disconnect"
 """The server's timers for each client: its session ends, or the reply to its next change is lost."""
 SETTINGS = KeeperClientSettings(checks_before_guarded_write=False)
+IGNORED = "client", "channels", "notifications", "done", "failed", "has_lost_change"
+"""The fields that do not tell two states apart. Only the clean-up after a timeout reads the last one."""
 
 
 def session_of(client: str) -> int:
@@ -228,7 +230,7 @@ def lock(title: str, count: int, fencing: bool = True, guid: bool = True, **own:
         ordered=True,
         may_fire=lambda node, timer: node == SERVER,
         may_crash=False,
-        fingerprint=partial(fingerprint, without=("client", "channels", "notifications", "done", "failed")),
+        fingerprint=partial(fingerprint, without=IGNORED),
         spec=partial(Spec, (SERVER,), clients, (keeper,)),
         commands=("wait 1s", f"create {LOCK}", "wait 50ms"),
         directions=Directions(partial(steps, guid), harm),

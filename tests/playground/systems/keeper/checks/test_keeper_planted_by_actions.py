@@ -260,6 +260,38 @@ keeper.client.server = "n1"
 '''
 
 
+DEPOSED = '''title = "A client looks for its abandoned znode at a deposed leader"
+steps = """
+wait until leader(keeper) within 2s
+create /l on c1
+wait 100ms
+cut n3 -- n1 n2
+cut c1 c2 -- n3
+pause n3
+wait 1s
+reconnect n1 on c1
+wait 100ms
+cut n1 -> c1
+{command} /l on c1
+wait 50ms
+heal c1 -- n3
+resume n3
+reconnect n3 on c1
+wait 200ms
+heal
+wait 1s
+"""
+[cluster]
+services = ["keeper"]
+nodes = 3
+clients = 2
+keeper.client.server = "n1"
+keeper.client.session_timeout = "4s"
+keeper.client.lock_wait = "20ms"
+'''
+UNCONFIRMED = "recipes.znodes:Confirmation.unsure", "self.search.search()", "pass"
+
+
 @pytest.mark.parametrize(
     ("text", "target", "old", "new", "check"),
     [
@@ -267,12 +299,16 @@ keeper.client.server = "n1"
         (LOGIN_BEHIND_A_CHANGE, "delivery:_fire", "held_back_logins(state, connection)", "()", "watch-before-read"),
         (EARLY_PING, "client.state:Client.see_pong", "if self.has_pinged_ahead", "if False", "watch-before-read"),
         (LATE_LEAVE, "client.state:Tenancy.stay", "self.left_session not in", "0 not in", "groups"),
+        (DEPOSED.format(command="lock"), *UNCONFIRMED, "locks-move-on"),
+        (DEPOSED.format(command="join"), *UNCONFIRMED, "groups"),
     ],
     ids=[
         "a held-back login counts for the watches that overtake it",
         "a held-back login counts when a watch fires",
         "a pong says nothing of the watches that its ping has overtaken",
         "a membership ends with its session",
+        "a deposed leader does not hide a lock's znode from the clean-up",
+        "a deposed leader does not hide a member's znode from the clean-up",
     ],
 )
 def test_a_correction_is_needed(text: str, target: str, old: str, new: str, check: str, tmp_path: Path) -> None:
