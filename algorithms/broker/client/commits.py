@@ -28,11 +28,20 @@ class Commits:
         self._out: dict[int, CommitOffsets] = {}
         """Unanswered commits, by operation."""
         self._rebalance_is_announced = False
+        self._in_doubt: dict[TopicPartition, OffsetCommitRequest] = {}
+        """By partition: its last commit, if the outcome of that is unknown."""
 
     @property
     def is_under_way(self) -> bool:
         """Whether a commit is unanswered."""
         return bool(self._out)
+
+    def in_doubt(self, partition: TopicPartition) -> CommittedOffset | None:
+        """The offset of a commit that the coordinator may still accept, because its generation has not ended."""
+        request, membership = self._in_doubt.get(partition), self._membership
+        if request is None or (request.group, request.generation) != (membership.group, membership.generation):
+            return None
+        return next(each for each in request.offsets if each.partition == partition)
 
     def begin(self) -> None:
         """Start committing at an interval, if `enable_auto_commit` is set."""
@@ -131,7 +140,13 @@ class Commits:
 
     def _end(self, pending: Pending, outcome: Record) -> None:
         operation = int(pending.purpose.partition(" ")[2])
-        command = self._out.pop(operation, None)
+        command, request = self._out.pop(operation, None), pending.request
+        assert isinstance(request, OffsetCommitRequest), f"{request} is no commit"
+        for each in request.offsets:
+            if isinstance(outcome, Unknown):
+                self._in_doubt[each.partition] = request
+            elif isinstance(outcome, OffsetsCommitted):
+                self._in_doubt.pop(each.partition, None)
         if command is not None:
             assert not isinstance(outcome, Ok), "a commit ends with what it has committed"
             self._outcomes.answer(operation, command, outcome)

@@ -294,11 +294,17 @@ class Consumer:
             position = self._fetcher.positions.get(partition)
             if position is None or position.position != UNKNOWN:
                 continue
-            found = committed.get(partition)
+            found, own = committed.get(partition), self._commits.in_doubt(partition)
             if found is not None and found.topic_id == position.topic_id:
                 position.committed = found.offset
                 position.begin_at(found.offset, found.leader_epoch)
-            elif self._session.settings.auto_offset_reset == "none":
+            if own is not None and own.topic_id == position.topic_id and position.position < own.offset:
+                # Only a static member begins twice in one generation. Its next commit must not undo a late one.
+                corrected("0.2.0", "a static member that joins again continues after its own unanswered commit")
+                position.begin_at(own.offset, own.leader_epoch)
+            if position.position != UNKNOWN:
+                continue
+            if self._session.settings.auto_offset_reset == "none":
                 self._fetcher.lost.append(partition)
             else:
                 position.is_resetting = True

@@ -1,4 +1,4 @@
-"""Races in the rebalances of a cooperative group, played with all checks."""
+"""Races between the members of a cooperative group and their coordinator, played with all checks."""
 
 from __future__ import annotations
 
@@ -20,7 +20,6 @@ offsets_topic_num_partitions = 1
 group_initial_rebalance_delay = "0ms"
 [cluster.broker.client]
 partition_assignment_strategy = "cooperative_sticky"
-static_membership = {static}
 """
 FIRST_MEMBER = """
 wait 1s
@@ -29,8 +28,8 @@ wait until generation(g) == 1 and group-state(g) == Stable within 3s
 """
 
 
-def started(steps: str, partitions: int, static: str = "false") -> Run:
-    cluster = CLUSTER.format(partitions=partitions, static=static)
+def started(steps: str, partitions: int, client_settings: str = "") -> Run:
+    cluster = CLUSTER.format(partitions=partitions) + client_settings
     return Run(read_scenario(f'title = "t"\nsteps = """{FIRST_MEMBER}{steps}"""\n{cluster}', "t", "t"), 1)
 
 
@@ -69,7 +68,7 @@ def test_a_partition_gets_its_new_owner_although_the_old_one_restarts_as_a_stati
     group g add c2 orders
     wait until owned(g, c3) == 1 within 2s
     """
-    running = started(steps, partitions=4, static="true")
+    running = started(steps, 4, "static_membership = true")
     running.play()
     assert failures(running) == []
 
@@ -87,4 +86,28 @@ def test_a_member_that_a_late_join_has_taken_through_a_generation_does_not_set_i
     assert (group.generation, [each.offset for each in group.offsets.values()][-1]) == (4, 2)
     do(running, "heal c3 -> * of OffsetCommitRequest", 1_000)
     assert group.generation > 4
+    assert failures(running) == []
+
+
+def test_a_static_member_that_joins_again_does_not_undo_its_own_late_commit() -> None:
+    steps = """
+    wait 10ms
+    hold c1 -> * of OffsetCommitRequest
+    produce orders k first on c2
+    wait 100ms
+    produce orders k second on c2
+    wait until consumed(c1) == 2 within 1s
+    cut * -> c1 of FetchResponse
+    group g add c1 orders
+    wait 1500ms
+    heal c1 -> * of OffsetCommitRequest
+    wait until committed(g, orders/0) == 2 within 1s
+    # The consumer may get one more response, which has room for one batch.
+    when c1 receives FetchResponse cut * -> c1 of FetchResponse
+    heal * -> c1 of FetchResponse
+    wait 2s
+    expect committed(g, orders/0) == 2
+    """
+    running = started(steps, 1, "static_membership = true\nfetch_max_bytes = 1")
+    running.play()
     assert failures(running) == []
