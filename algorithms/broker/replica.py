@@ -63,6 +63,10 @@ class Delayed(Record, frozen=True):
     then: Completion
 
 
+Attempt = tuple[str, int, TopicPartition, int | None]
+"""One sending of a batch: the client id, the correlation id, the partition and the batch's timestamp."""
+
+
 class WaitingProduce:
     """A produce request with partitions that are not answered yet."""
 

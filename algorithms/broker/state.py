@@ -15,7 +15,7 @@ from algorithms.broker.groups.group import Groups
 from algorithms.broker.image import Image
 from algorithms.broker.messages import ControllerRequest, FetchRequest, Response
 from algorithms.broker.quorum import metadata_quorum
-from algorithms.broker.replica import Completion, Fetcher, Replica, WaitingMarkers, WaitingProduce
+from algorithms.broker.replica import Attempt, Completion, Fetcher, Replica, WaitingMarkers, WaitingProduce
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.transactions.transaction import Transactions
@@ -98,8 +98,8 @@ class State:
         self.is_expiring = False
         """Whether the timer `expire` is set."""
         self.produces: dict[int, WaitingProduce] = {}
-        self.refused: dict[tuple[str, int, TopicPartition], Error] = {}
-        """By client id, correlation id and partition: the latest batches whose producer heard that they failed."""
+        self.refused: dict[Attempt, Error] = {}
+        """The latest batches whose producer heard that they failed."""
         self.markers: dict[int, WaitingMarkers] = {}
         self._numbers = 0
         # Coordinators.

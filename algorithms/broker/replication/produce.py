@@ -14,7 +14,7 @@ from algorithms.broker.errors import Error
 from algorithms.broker.messages import ProduceRequest, ProduceResponse
 from algorithms.broker.messages.data import PartitionBatch, PartitionProduceResponse
 from algorithms.broker.records import ExternalBatch, RecordBatch, size_of
-from algorithms.broker.replica import ProduceWritten, Replica, WaitingProduce
+from algorithms.broker.replica import Attempt, ProduceWritten, Replica, WaitingProduce
 from algorithms.broker.replication.leader import append_as_leader, delay
 from algorithms.broker.state import State
 from algorithms.broker.topics import INTERNAL, TopicPartition
@@ -41,17 +41,22 @@ def produce(state: State, source: str, request: ProduceRequest) -> None:
         if answer is not None:
             waiting.answered[each.partition] = answer
             if answer.error in NOT_WRITTEN and request.acks != 0:
-                _remember_refusal(state, request, answer)
+                _remember_refusal(state, _attempt(request, each), answer.error)
     _answer_if_complete(state, number)
 
 
-def _remember_refusal(state: State, request: ProduceRequest, answer: PartitionProduceResponse) -> None:
+def _attempt(request: ProduceRequest, each: PartitionBatch) -> Attempt:
+    """A real client keeps its id when its gateway restarts and numbers its requests anew. The time tells them apart."""
+    return request.client_id, request.correlation_id, each.partition, each.batch.max_timestamp
+
+
+def _remember_refusal(state: State, attempt: Attempt, error: Error) -> None:
     """A copy that the network made of the request must not be appended after its producer has heard this answer.
 
     The producer may report the records as failed, or send them again under another sequence. It could instead doubt
     every refusal, but then it would have to give up each batch that follows a lost one. A retry is another request.
     """
-    state.refused[request.client_id, request.correlation_id, answer.partition] = answer.error
+    state.refused[attempt] = error
     if len(state.refused) > REMEMBERED:
         del state.refused[next(iter(state.refused))]
 
@@ -77,7 +82,7 @@ def _append(
     deadline = state.now + request.timeout
     if verdict is not None:
         return _append_no_duplicate(state, number, request, replica, batch, verdict, deadline)
-    if state.refused and (earlier := state.refused.get((request.client_id, request.correlation_id, partition))):
+    if state.refused and (earlier := state.refused.get(_attempt(request, each))):
         corrected("0.2.0", "a leader that has refused a batch does not append it from a copy of the same request")
         return _refusal(state, partition, earlier)
     base = replica.log.end_offset

@@ -19,6 +19,7 @@ from algorithms.broker.messages import (
 )
 from algorithms.broker.messages.administration import PartitionAlteration, PartitionAltered
 from algorithms.broker.messages.data import LATEST, FetchPartition, OffsetAsked, OffsetListed, PartitionBatch
+from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicConfig, TopicPartition
 from algorithms.corrections import listening
@@ -458,4 +459,14 @@ def test_a_copy_of_a_request_that_found_too_few_replicas_is_refused_after_they_a
     talk.partition(partition_epoch=2)
     assert (produced(talk.produce("a")), talk.replica.log.end_offset) == ([refusal], 0)
     talk.produce("a", number=2)
+    assert talk.replica.log.end_offset == 1
+
+
+def test_a_later_batch_is_not_taken_for_a_copy_because_its_request_has_the_same_ids() -> None:
+    talk = leader(TopicConfig(min_insync_replicas=2))
+    talk.partition(isr=("n1",), partition_epoch=1)
+    talk.produce("a")
+    talk.partition(partition_epoch=2)
+    later = PartitionBatch(ORDERS, RecordBatch((KeyValue("k", "a", timestamp=SECOND),)))
+    talk.hear("c1", ProduceRequest("c1.1", 1, -1, SECOND, "", (later,)))
     assert talk.replica.log.end_offset == 1
