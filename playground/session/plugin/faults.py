@@ -79,7 +79,8 @@ class FaultModel:
     """Settings of the workload that inject faults of their own, each with the kinds that it uses. A variation with one
     of them is drawn only if the scenario permits all these kinds, and limits neither `victims` nor `longest`."""
     unfair_with: tuple[tuple[str, str], ...] = ()
-    """Pairs of a kind of fault and a setting of `variations` under which the system does not claim to survive it."""
+    """Pairs of a kind of fault, or a profile, and a setting of `variations` under which the system does not claim to
+    survive it."""
     extra_requests: tuple[str, ...] = ()
     """Steps with requests that no workload makes, for a swarm to add. `{service}` stands for the service's name."""
     rare_requests: tuple[str, ...] = ()

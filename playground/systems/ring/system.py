@@ -157,6 +157,8 @@ class RingFaultModel(FaultModel):
     )
     small_variations = (("", "virtual_nodes=2", "virtual_nodes=4"), ("", "transfer_chunk=1"))
     needs_its_workload = ("tombstone_grace",)
+    # An outage outlasts the longest timeout, and a replica that is away for that long may bring a deleted key back.
+    unfair_with = (("outages", "tombstone_grace=5s"),)
 
     def workload_variations(self, service: str, workload: RingWorkload, clients: tuple[str, ...]) -> Iterator[str]:
         table = f"workload.{service}"

@@ -186,6 +186,12 @@ def test_without_a_profile_a_swarm_draws_only_what_the_file_leaves_open() -> Non
     assert len({each.climate.gap for each in drawn}) > 1
 
 
+@pytest.mark.parametrize(("profile", "is_drawn"), [("recovery", True), ("outages", False)])
+def test_outages_do_not_outlast_the_tombstones_of_a_ring(profile: str, is_drawn: bool) -> None:
+    scenario = load("ring-random-chaos").with_profile(profile)
+    assert any("ring.tombstone_grace=5s" in scenario.under(seed).climate.settings for seed in range(20)) == is_drawn
+
+
 def test_raft_keeps_its_defence_against_removed_servers_while_its_members_change() -> None:
     scenario = stormy()
     drawn = [scenario.under(seed).climate for seed in range(60)]
