@@ -126,13 +126,15 @@ def groups(world: World, service: str) -> dict[str, Group]:
 
 
 def transactions(world: World, service: str) -> dict[str, tuple[Transaction, str]]:
-    """The transaction and the coordinator of every transactional id."""
-    return {
-        name: (transaction, broker)
-        for broker, state in brokers(world, service).items()
-        for coordinated in state.transactions.coordinated.values()
-        for name, transaction in coordinated.transactions.items()
-    }
+    """The transaction and the coordinator of every transactional id; of several the one with the newest epoch."""
+    found: dict[str, tuple[Transaction, str]] = {}
+    epochs: dict[str, int] = {}
+    for broker, state in brokers(world, service).items():
+        for coordinated in state.transactions.coordinated.values():
+            for name, transaction in coordinated.transactions.items():
+                if coordinated.epoch >= epochs.get(name, 0):
+                    found[name], epochs[name] = (transaction, broker), coordinated.epoch
+    return found
 
 
 class Hanging(NamedTuple):
