@@ -162,7 +162,9 @@ class GroupRules:
 
     def _answered(self, client: str, answer: Answer) -> None:
         result = answer.result
-        if isinstance(result, OffsetsCommitted) and overview.client_of(self._world, client, self._service):
+        # A checker that was attached late may not have seen the request.
+        is_known = client in self._commits_for and overview.client_of(self._world, client, self._service)
+        if isinstance(result, OffsetsCommitted) and is_known:
             for where in result.offsets:
                 key = self._commits_for[client], (where.partition, where.topic_id)
                 self._confirmed[key] = max(self._confirmed.get(key, (0, 0)), (where.offset, self._world.now))
