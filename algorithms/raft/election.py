@@ -133,7 +133,7 @@ def request_vote(state: State, source: str, message: RequestVote) -> None:
             state.note(text, rules.STICKINESS)
             return
         see_newer_term(state, message.term, source)
-    refusal = _why_not(state, message)
+    refusal = _why_not(state, message) or _why_not_during_a_lease(state, message)
     if refusal is None:
         _grant(state, message.candidate_id)
     else:
@@ -185,6 +185,18 @@ def _why_not_after_a_wipe(state: State, message: RequestVote) -> tuple[str, Rule
         return None
     corrected("0.2.0", "a wiped server does not vote for a candidate with an outdated configuration")
     return f"its log ends at index {message.last_log_index}, before the members changed", rules.WIPED
+
+
+def _why_not_during_a_lease(state: State, message: RequestVote) -> tuple[str, Rule] | None:
+    """A late answer can bring this server into the candidate's term before the request does. The leader of the term
+    before may still hold a lease that rests on this server (dissertation 6.4.1)."""
+    settings = state.settings
+    if settings.reads != "lease" or not settings.leader_stickiness or message.leadership_transfer:
+        return None
+    if state.leader is not None or state.voted_for is not None or not state.heard_lately():
+        return None
+    corrected("0.2.0", "a follower gives no vote while the leader of an earlier term may hold a lease")
+    return "a leader may still hold a lease", rules.STICKINESS
 
 
 def _answer_pre_vote(state: State, source: str, message: RequestVote) -> None:
