@@ -30,7 +30,13 @@ from algorithms.paxos.state import State, become_follower, promise_ballot
 
 
 def pre_prepare(state: State, source: str, message: PrePrepare) -> None:
-    """Report whether this server misses a leader too. Nothing is promised."""
+    """Report whether this server misses a leader too. Nothing is promised.
+
+    Only acceptors are asked this. So an outsider that has stopped asking may have missed a configuration.
+    """
+    if state.relieved and not state.may_count():
+        corrected("0.2.0", "an outsider that is taken for an acceptor asks what it has missed")
+        ask(state, source)
     granted = True
     if _hears_leader(state):
         granted = False

@@ -6,6 +6,7 @@ other, so a server makes one only if a quorum misses the leader too. A server th
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.paxos import rules
 from algorithms.paxos.learner import ask
 from algorithms.paxos.messages import PrePrepare, PrePromise, TakeOver
@@ -87,9 +88,16 @@ def pre_promise(state: State, source: str, message: PrePromise) -> None:
 
 
 def _hear_commit_index(state: State, source: str, commit_index: int) -> None:
-    """An acceptor reports to an outsider up to where it knows what is chosen."""
+    """An acceptor reports to an outsider up to where it knows what is chosen.
+
+    An acceptor that has not learned its own configuration will make no ballot. If the outsiders left it alone, no
+    server might ever lead again.
+    """
     if commit_index > state.commit_index:
         ask(state, source)
+        return
+    if commit_index < state.configurations.newest.slot - state.settings.alpha:
+        corrected("0.2.0", "a former acceptor keeps asking until the new acceptors know that they count")
         return
     state.granted[source] = None
     state.relieved = _has_quorums(state)

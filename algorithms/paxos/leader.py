@@ -6,6 +6,7 @@ quorum has accepted its value.
 
 from __future__ import annotations
 
+from algorithms.corrections import corrected
 from algorithms.machine import CancelTimer, SetTimer
 from algorithms.paxos import rules
 from algorithms.paxos.learner import advance, ask, heard_answer, learn
@@ -268,6 +269,9 @@ def install_snapshot(state: State, source: str, message: InstallSnapshot) -> Non
 
 def _has_learned(state: State) -> None:
     """Put off the next election, as this server makes progress. What it has learned may complete phase 1."""
+    if state.relieved:
+        corrected("0.2.0", "an outsider that has learned more asks the acceptors again")
+        state.relieved = False
     state.effects.append(state.election_timer)
     if state.preparation is not None:
         try_to_lead(state)

@@ -9,6 +9,7 @@ old acceptors are needed until a quorum of the new ones has on disk that all slo
 from __future__ import annotations
 
 from algorithms.ballots import why_broken
+from algorithms.corrections import corrected
 from algorithms.machine import CancelTimer, SetTimer
 from algorithms.paxos import rules
 from algorithms.paxos.log import describe, span
@@ -117,8 +118,15 @@ def advance_change(state: State, leading: Leading) -> None:
     for name in missing:
         if _is_up_to_date(state, leading.progress[name]):
             ask_one(state, preparation, name, preparation.asked.get(name) or leading.next_slot)
-    if not missing and has_promised(state, preparation, Configuration(change.acceptors)):
+    if missing:
+        return
+    if has_promised(state, preparation, Configuration(change.acceptors)):
         _probe_acceptors(state, leading, change)
+        return
+    for name in change.acceptors:  # The quorum that elected this leader may have been one without them.
+        if name not in preparation.promised and name != state.name:
+            corrected("0.2.0", "a leader asks again for the lost promises that a change of members needs")
+            ask_one(state, preparation, name, preparation.asked.get(name) or leading.next_slot)
 
 
 def _is_up_to_date(state: State, progress: Progress) -> bool:

@@ -70,7 +70,8 @@ class State(Server):
         self.granted: dict[str, None] = {}
         """The servers that miss a leader too; for an outsider, those that know no more than it does."""
         self.relieved = False
-        """For an outsider: a quorum of the acceptors knows no more than it does, and no leader was heard since."""
+        """For an outsider: a quorum of the acceptors knows no more than it does. A leader or a newly learned slot
+        ends that."""
         self.preparation: Preparation | None = None
 
     @property

@@ -433,6 +433,24 @@ def test_an_outsider_that_is_told_of_more_learns_that_it_counts() -> None:
     assert machine.view().role == "follower"
 
 
+def test_a_former_acceptor_keeps_asking_until_the_new_one_knows_that_it_counts() -> None:
+    machine = server(Proposal(1, ballot(1), Configuration(("n9",))), promised=ballot(1), commit=1, alpha=1)
+    fire(machine, "election")
+    hear(machine, "n9", PrePromise(1, True, ballot(1), 0))
+    assert sends(fire(machine, "election"), PrePrepare)
+    hear(machine, "n9", PrePromise(2, True, ballot(1), 1))
+    assert not sends(fire(machine, "election"))
+
+
+def test_an_outsider_that_has_stopped_asking_begins_again_when_it_learns_more() -> None:
+    machine = server(name="n9", acceptors=("n1",))
+    fire(machine, "election")
+    hear(machine, "n1", PrePromise(1, True, ballot(1), 0))
+    assert told(hear(machine, "n2", PrePrepare(1)), "n2", CatchUp) == CatchUp(1)
+    hear(machine, "n2", Chosen((proposal(1, ballot(1), "a"),), 2))
+    assert sends(fire(machine, "election"), PrePrepare)
+
+
 def test_who_has_just_promised_gives_that_proposer_the_time_for_it() -> None:
     machine = server()
     hear(machine, "n3", Prepare(ballot(1, "n3"), 1), now=0)

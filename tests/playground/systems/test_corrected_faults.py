@@ -120,6 +120,18 @@ OLD_BEHAVIOUR = [
         "one-value-a-slot",
         "in slot 1",
     ),
+    (
+        "paxos-new-acceptor-never-hears-that-it-counts",
+        ("algorithms.paxos.acceptor:pre_prepare", "if state.relieved and", "if False and"),
+        "liveness",
+        "there is no leader",
+    ),
+    (
+        "raft-follower-votes-during-a-lease",
+        ("algorithms.raft.election:request_vote", " or _why_not_during_a_lease(state, message)", ""),
+        "leases-exclusive",
+        "n1 serves a read of x",
+    ),
     ("raft-late-change-undoes-a-later-one", LATE_TRY, "lemmas", "begins to make n1 n2 n3 n4 the members, though"),
     ("paxos-late-change-undoes-a-later-one", LATE_TRY, "lemmas", "begins to make n1 n2 n3 n4 the members, though"),
     (

@@ -46,7 +46,7 @@ def paxos_words(message: Record) -> str:
 def _phase_words(message: Record) -> str:
     match message:
         case log.Prepare(ballot=ballot, first_slot=first):
-            return f"prepare {ballot} from {first}"
+            return f"prepare {ballot} from {first}" if first else f"still preparing {ballot}"
         case log.Promise(ballot=ballot, accepted=accepted):
             return f"promise {ballot}" + (f", has {counted(len(accepted), 'value')}" if accepted else "")
         case log.Refused(ballot=ballot, promised=promised):
