@@ -74,6 +74,9 @@ def lead(state: State, preparation: Preparation) -> None:
     update_peers(state, leading)
     begin_round(state, leading)
     send_open(state, leading)
+    if not leading.values and state.commit_index + 1 < state.configurations.newest.slot:
+        corrected("0.2.0", "a new leader brings a chosen configuration into force without waiting for a command")
+        after_choice(state, leading, state.commit_index)
 
 
 def finish_predecessors(state: State, leading: Leading, preparation: Preparation) -> None:
