@@ -273,8 +273,8 @@ class PaxosRules:
             if known is None:
                 self._first_chosen(name, state, slot, value)
             elif known.value is not value and known.value != value:
-                other = f"{describe(known.value)} was, by {known.ballot}, as {known.known_by} knew"
-                sentence = f"in slot {slot} {name} holds {describe(value)} for chosen, where {other}"
+                other = f"{known.known_by} had learned that {known.ballot} chose {describe(known.value)}"
+                sentence = f"in slot {slot} {name} considers {describe(value)} chosen, but {other}"
                 self.findings.add(AGREEMENT, sentence, (name, known.known_by))
         if state.commit_index > self._frontier:
             self._frontier = state.commit_index

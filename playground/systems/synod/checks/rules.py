@@ -196,7 +196,7 @@ class SynodRules:
 
     def _told(self, value: str, words: str, node: str) -> None:
         if all(each.value != value for each in self.evidence.choices):
-            self.findings.add(LEARNED, f"{words}, and no quorum had accepted it", (node,))
+            self.findings.add(LEARNED, f"{words}, but no quorum had accepted it", (node,))
         self._hear(value, words, (node,))
 
 
@@ -206,4 +206,4 @@ def _words(choice: Choice) -> str:
 
 
 def _told(ballot: Ballot) -> str:
-    return f"a promise of {ballot} alone" if ballot > NO_BALLOT else "no promise at all"
+    return f"the lower promise {ballot}" if ballot > NO_BALLOT else "no promise at all"
