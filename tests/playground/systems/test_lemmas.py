@@ -124,7 +124,7 @@ CHANGES = {
         "state.effects.append(Append(LOG, state.log.truncate(zxid), ()))",
         "state.log.truncate(zxid)",
         4002,
-        "not on its disk",
+        "but not on disk",
     ),
     "keeper.leader:begin": (
         "reign.tracker.begin(session.session_id, session.timeout, state.now)",
@@ -137,13 +137,13 @@ CHANGES = {
         " and (not self.next_owners or self._are_enough(self.next_owners))",
         "",
         4002,
-        "without its next owners",
+        "without a quorum of its future owners",
     ),
     "ring.machine:_is_of_this_epoch": (
         "return False",
         "return isinstance(message, Store | Fetch)",
         4002,
-        "of the past epoch",
+        "the outdated epoch",
     ),
 }
 """By function: a piece of it, what replaces that, a seed of the swarm, and what a lemma then says."""
