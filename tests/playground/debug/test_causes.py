@@ -209,7 +209,13 @@ def test_only_commands_that_the_violation_needs_are_causes() -> None:
     ],
 )
 def test_blame_finds_the_fault_that_brings_a_planted_bug_out(bug: str, scenario: str, root: str) -> None:
-    check = "leader-completeness" if bug == "old-term-committed" else ""  # Its lemma fails before the fault.
+    # With these bugs, a lemma fails even without the fault.
+    later = {
+        "old-term-committed": "leader-completeness",
+        "read-without-asking": "linearizable",
+        "backups-not-awaited": "lost-write",
+    }
+    check = later.get(bug, "")
     odds, _, causes = "\n".join(blamed(load(scenario), check, bug, 400, 1)).partition("The same run without")
     assert re.search(rf"\d  {root}", odds)
     assert re.search(rf"\d  {root}", causes)
