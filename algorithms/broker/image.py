@@ -1,7 +1,7 @@
 """The metadata image: what the records of the metadata log add up to (KIP-631).
 
 The law: an image depends on the records and their order alone, so it is the same on every node that has applied them.
-`changed` and `deleted` list what the node has not acted on yet.
+`changed` and `deleted` list what the node has not acted on yet. Only `may_have_left` knows less after a snapshot.
 """
 
 from __future__ import annotations
@@ -65,6 +65,7 @@ class Image:
         self.deleted: dict[str, None] = {}
         """Names of deleted topics, which new topics may already have."""
         self._of_topic: dict[str, list[TopicPartition]] = {}
+        self._left: dict[TopicPartition, tuple[str, ...]] = {}
 
     def copy(self) -> Image:
         """An independent copy."""
@@ -73,6 +74,7 @@ class Image:
         other.next_topic_id = self.next_topic_id
         other.brokers, other.topics, other.partitions = dict(self.brokers), dict(self.topics), dict(self.partitions)
         other._of_topic = {topic: list(partitions) for topic, partitions in self._of_topic.items()}
+        other._left = dict(self._left)
         return other
 
     # ------------------------------------------------------------ looking
@@ -104,6 +106,10 @@ class Image:
         """The brokers that are neither fenced nor shutting down, sorted."""
         return tuple(sorted(name for name, broker in self.brokers.items() if broker.is_active))
 
+    def may_have_left(self, partition: TopicPartition, broker: str) -> bool:
+        """Whether the broker may have lost its replica of the partition in the present leader epoch."""
+        return broker in self._left.get(partition, ())
+
     # ------------------------------------------------------------ changing
 
     def apply(self, record: MetadataRecord, offset: int) -> None:
@@ -132,8 +138,13 @@ class Image:
 
     def _put(self, record: PartitionRecord) -> None:
         partition = record.partition
-        if partition not in self.partitions:
+        before = self.partitions.get(partition)
+        if before is None:
             self._of_topic.setdefault(partition.topic, []).append(partition)
+        if before is None or before.leader_epoch != record.leader_epoch:
+            self._left.pop(partition, None)
+        elif left := [each for each in before.replicas if each not in record.replicas]:
+            self._left[partition] = (*self._left.get(partition, ()), *left)
         self.partitions[partition] = record
 
     def _remove(self, topic: str) -> None:
@@ -141,6 +152,7 @@ class Image:
         self.deleted[topic] = None
         for partition in self._of_topic.pop(topic, ()):
             self.partitions.pop(partition, None)
+            self._left.pop(partition, None)
             self.changed[partition] = None
 
     def take_changed(self) -> tuple[TopicPartition, ...]:
@@ -171,7 +183,9 @@ class Image:
         self.brokers = {each.name: each for each in contents.brokers}
         self.topics = {each.topic: each for each in contents.topics}
         self.deleted.update(dict.fromkeys(topic for topic, known in before.items() if self.topic_id(topic) != known))
-        self.partitions, self._of_topic = {}, {}
+        self.partitions, self._of_topic, self._left = {}, {}, {}
         for each in contents.partitions:
             self._put(each)
             self.changed[each.partition] = None
+            if each.partition_epoch > each.leader_epoch:  # Some change has kept the leader, and may have been a move.
+                self._left[each.partition] = tuple(self.brokers)

@@ -11,6 +11,7 @@ from algorithms.broker import rules
 from algorithms.broker.image import Image
 from algorithms.broker.metadata import MetadataRecord, PartitionRecord
 from algorithms.broker.settings import BrokerSettings
+from algorithms.corrections import corrected
 from algorithms.machine import Rule
 
 
@@ -33,15 +34,23 @@ class Draft:
         self.image.apply(record, self.offset)
 
     def change(self, before: PartitionRecord, after: PartitionRecord) -> None:
-        """Change a partition. The partition epoch goes up, and with a new leader the leader epoch."""
+        """Change a partition. The partition epoch goes up, and with a new leader the leader epoch.
+
+        The leader epoch also goes up if a broker gets back a replica that it has lost in this epoch. Otherwise a fetch
+        for its old, deleted log could bring it into the ISR. Kafka raises the epoch whenever it removes a replica.
+        """
         if after == before:
             return
         moved = after.leader != before.leader
+        added = (each for each in after.replicas if each not in before.replicas)
+        returns = not moved and any(self.image.may_have_left(after.partition, each) for each in added)
+        if returns:
+            corrected("0.2.0", "a replica that is removed and added again begins in a new leader epoch")
         self.put(
             msgspec.structs.replace(
                 after,
                 partition_epoch=before.partition_epoch + 1,
-                leader_epoch=before.leader_epoch + (1 if moved else 0),
+                leader_epoch=before.leader_epoch + (1 if moved or returns else 0),
             )
         )
         if moved:

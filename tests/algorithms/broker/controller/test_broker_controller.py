@@ -294,6 +294,20 @@ def test_the_old_replicas_are_removed_when_all_new_ones_are_in_sync() -> None:
     assert record.leader == "n4"
 
 
+@pytest.mark.parametrize(
+    ("added", "from_a_snapshot", "leader_epoch"), [("n3", False, 6), ("n4", False, 5), ("n3", True, 6)]
+)
+def test_a_replica_that_returns_gets_a_new_leader_epoch(added: str, from_a_snapshot: bool, leader_epoch: int) -> None:
+    """A fetch for its deleted log would otherwise bring it into the ISR."""
+    plan = draft(cluster(orders()))
+    reassign(plan, "n1", "n2")
+    assert state_of(plan)[:3] == ("n1", ("n1", "n2"), 5)
+    if from_a_snapshot:
+        plan.image.restore(plan.image.contents())
+    reassign(plan, "n1", "n2", added)
+    assert state_of(plan)[:3] == ("n1", ("n1", "n2"), leader_epoch)
+
+
 def test_cancelling_a_reassignment_restores_the_old_replicas() -> None:
     plan = draft(cluster(orders()))
     reassign(plan, "n4", "n5", "n1")
