@@ -90,6 +90,7 @@ class FailureRules:
                 self._findings.add(FAILURES, what, (client,), outcome.reason)
         elif isinstance(outcome, Ok) and isinstance(command, Entering) and not place.open:
             place.znode, place.since = self._znode(client, command, outcome), self._sequence.last
+            place.failure = ""  # A command that was refused while this one waited had no znode to leave alone.
         else:
             place.znode = ""
 
