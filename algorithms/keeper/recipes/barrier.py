@@ -27,7 +27,14 @@ from algorithms.keeper.commands import (
 )
 from algorithms.keeper.errors import Error
 from algorithms.keeper.messages import ChildrenAre, DataIs, MultiResult, Reply
-from algorithms.keeper.recipes.znodes import Deletion, Directory, Reclaim, is_of_former_session, is_own
+from algorithms.keeper.recipes.znodes import (
+    Deletion,
+    Directory,
+    Reclaim,
+    is_being_deleted,
+    is_of_former_session,
+    is_own,
+)
 from algorithms.keeper.tree.paths import child_of, name_of
 from algorithms.machine import Failed, Ok, Record
 
@@ -50,6 +57,8 @@ class BarrierRecipe(Tenancy):
         """The directory's version when our znode was created. A later version means that a round has begun with us."""
         self._is_late = False
         """Whether a round was open already when we came."""
+        self._may_be_late = True
+        """Whether every look so far has found an open round with our znode, which an earlier command has left."""
         self._round = 0
         """The directory's version in our round."""
         self._children: tuple[str, ...] = ()
@@ -137,6 +146,9 @@ class BarrierRecipe(Tenancy):
             corrected("0.2.0", "a client does not enter a barrier with a znode that only a read-only server has seen")
             self.may_have_znode = True  # An earlier command has left it, and may have deleted it since.
             self._look()
+        elif is_own(self.client, found.stat) and is_being_deleted(self.client, self._mine):
+            corrected("0.2.0", "a client does not enter a barrier with a znode that it is about to delete")
+            self._look()
         elif is_own(self.client, found.stat):
             self.znode, self.may_have_znode = self._mine, True
         elif is_of_former_session(self.client, found):
@@ -150,6 +162,7 @@ class BarrierRecipe(Tenancy):
     def _decide(self) -> None:
         there = [each for each in self._children if self._takes_part.get(each)]
         is_open = READY in self._children
+        self._may_be_late &= is_open and name_of(self._mine) in self._children
         if self.state == "leaving":
             self._wait_for_all(there, is_open)
         elif self.state == "waiting" and self.znode:
@@ -172,7 +185,9 @@ class BarrierRecipe(Tenancy):
 
     def _wait_for_round(self, there: list[str], is_open: bool) -> None:
         """Our znode is there: enter an open round, or open one when enough clients have come."""
-        if is_open and self._is_late and len(there) < self.size:
+        if is_open and (self._is_late or self._may_be_late) and len(there) < self.size:
+            if not self._is_late:
+                corrected("0.2.0", "a znode of an earlier command does not let a client into an incomplete round")
             # Another client has died while we were joining, so the round is no longer complete.
             self.znode = ""
             Deletion(self.client, self._mine)
@@ -183,7 +198,19 @@ class BarrierRecipe(Tenancy):
         elif is_open:
             self._change(Delete(self._ready))  # It belongs to no round.
         elif len(there) >= self.size:
-            self._change(SetData(self.path, f"round {self._version + 1}"), Create(self._ready))
+            self._change(SetData(self.path, f"round {self._version + 1}"), Create(self._ready), *self._still(there))
+
+    def _still(self, there: list[str]) -> list[Check]:
+        """Checks that enough of the listed clients are still there when the round opens.
+
+        Otherwise a client that comes after they have gone would enter without ever having met enough others. A barrier
+        for two needs no check, because such a client meets this one.
+        """
+        if self.size <= 2:
+            return []
+        corrected("0.2.0", "a barrier for three or more opens only if the clients that were counted are still there")
+        others = [each for each in there if each != name_of(self._mine)]
+        return [Check(child_of(self.path, each)) for each in others[: self.size - 1]]
 
     def _wait_for_all(self, there: list[str], is_open: bool) -> None:
         """Leave when the round is over. The last client deletes `ready`."""

@@ -56,6 +56,15 @@ class Deletion(CleanUp):
         self.client.requests.add(operation, self)
 
 
+def is_being_deleted(client: Client, znode: str) -> bool:
+    """Whether a `Deletion` of the znode has no reply yet.
+
+    A read may find the znode meanwhile: it was sent earlier, or it was sent again first after a lost connection.
+    """
+    under_way = (*client.requests.sent, *client.requests.waiting)
+    return any(isinstance(each.asker, Deletion) and each.operation == Delete(znode) for each in under_way)
+
+
 class Confirmation(CleanUp):
     """Makes sure that a search which has found nothing was not answered by a deposed leader.
 

@@ -3,20 +3,27 @@
 from __future__ import annotations
 
 from helpers.keeper.party import SECOND, Party, enter
+from helpers.keeper.talk import Talk
 
+from algorithms.keeper.client import session
 from algorithms.keeper.client.machine import KeeperClient
+from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.commands import (
     Acl,
     CloseSession,
     Create,
     EnterBarrier,
     GetChildren,
+    GetData,
     LeaveBarrier,
+    Mode,
     Multi,
     SetAcl,
+    SetData,
 )
 from algorithms.keeper.machine import KeeperMachine
-from algorithms.machine import Failed, Ok
+from algorithms.keeper.messages import ConnectResponse, Reply
+from algorithms.machine import Asked, Failed, Ok, Saved, Started, TimerFired
 from nodes.faults import Kill, Restart, Slow
 
 
@@ -154,3 +161,85 @@ def test_a_client_that_may_not_delete_its_znode_stays_inside_and_gets_the_error(
     leaving = [party.begin(name, LeaveBarrier("/b")) for name in ("c1", "c2")]
     party.wait(SECOND)
     assert [party.outcome(each) for each in leaving] == [Ok(None), Ok(None)]
+
+
+def test_a_barrier_does_not_open_for_clients_that_have_gone_since_they_were_counted() -> None:
+    party = Party(4, session_timeout=4 * SECOND)
+    enter(party, "c1", "c2", size=3)
+    for name in ("c1", "c2"):
+        party.world.inject(Slow(party.view(name).server, name, 500_000))  # They will not see c3 in time.
+    client = party.world.machine("c3", "keeper")
+    assert isinstance(client, KeeperClient)
+    opener = party.begin("c3", EnterBarrier("/b", 3))
+    while not any(each.operation == GetData("/b/c3") for each in client.state.requests.sent):
+        party.world.step()
+    party.world.inject(Slow(party.view("c3").server, "c3", 300_000))
+    for name in ("c1", "c2"):
+        party.begin(name, CloseSession())
+    party.wait(100_000)
+    newcomer = enter(party, "c4", size=3)
+    party.wait(3 * SECOND)
+    assert party.ended(opener, *newcomer) == [False, False]
+    last = enter(party, "c1", size=3)
+    party.wait(5 * SECOND)
+    assert party.ended(opener, *newcomer, *last) == [True, True, True]
+
+
+class Stepped:
+    """The client c1, whose requests reach a real server only when the test says so."""
+
+    def __init__(self, talk: Talk) -> None:
+        self.wire = talk.connected("c1")
+        self.machine = KeeperClient("c1", ("n1",), KeeperClientSettings())
+        self.machine.handle(Started(Saved()), 0)
+        self.reconnect()
+
+    def reconnect(self) -> None:
+        """Lose the requests under way, and continue the session."""
+        session.leave(self.machine.state, "the connection is broken")
+        session.connect(self.machine.state)
+        self.machine.from_server(self.wire.all_of(ConnectResponse)[0])
+        session.flush(self.machine.state)
+
+    def serve(self, most: int = 100) -> None:
+        """Have the oldest requests answered."""
+        sent = self.machine.state.requests.sent
+        for _ in range(most):
+            if sent:
+                reply = self.wire.done(sent[0].operation)
+                self.machine.from_server(Reply(sent[0].xid, reply.zxid, reply.error, reply.result, reply.is_missing))
+                session.flush(self.machine.state)
+
+
+def test_a_client_does_not_enter_with_a_znode_that_it_is_about_to_delete() -> None:
+    talk = Talk()
+    client, other = Stepped(talk), talk.connected("c2")
+    client.machine.handle(Asked(1, EnterBarrier("/b", 2)), 0)
+    client.serve()
+    client.machine.handle(TimerFired("wait 1"), 0)
+    client.serve(2)  # The clean-up finds the znode, and sends its deletion.
+    other.done(Multi((Create("/b/c2", "c2", Mode.EPHEMERAL), SetData("/b", "round 1"), Create("/b/ready"))))
+    client.machine.handle(Asked(2, EnterBarrier("/b", 2)), 0)
+    client.reconnect()
+    client.serve(1)  # The listing has overtaken the deletion.
+    client.reconnect()
+    client.serve()  # So has the read of the znode.
+    assert [each.state for each in client.machine.view().recipes] == ["inside"]
+    assert talk.state.tree.get("/b/c1") is not None
+
+
+def test_a_znode_of_an_earlier_command_does_not_let_a_client_in_alone() -> None:
+    talk = Talk()
+    client, others = Stepped(talk), [talk.connected(name) for name in ("c2", "c3")]
+    others[0].done(Multi((Create("/b"), SetData("/b", "round 1"), Create("/b/ready"))))
+    for each in others:
+        each.done(Create(f"/b/{each.name}", each.name, Mode.EPHEMERAL))
+    client.machine.handle(Asked(1, EnterBarrier("/b", 2)), 0)
+    client.serve(3)  # It has counted the others, and asks to join their round.
+    for each in others:
+        each.ask(CloseSession())
+    client.machine.handle(TimerFired("wait 1"), 0)
+    client.machine.handle(Asked(2, EnterBarrier("/b", 2)), 0)
+    client.serve()
+    assert [each.state for each in client.machine.view().recipes] == ["waiting"]
+    assert talk.state.tree.get("/b/ready") is None
