@@ -101,7 +101,7 @@ BUGS: dict[str, tuple[str, str, str, Steps, str]] = {
         BOUNCE, "lemmas: that broker is fenced",
     ),
     "a new leader in the old epoch": (
-        "controller.draft:Draft.change", "(1 if moved else 0)", "0",
+        "controller.draft:Draft.change", "(1 if moved or returns else 0)", "0",
         elect("n2", "n1", "n3"), "lemmas: without a new leader epoch",
     ),
     "the mark of a clean shutdown stays": (
