@@ -1,41 +1,26 @@
 """Stages the races on which replication protocols most often fail, for the profile `rounds`.
 
 Each race needs four or five faults at the right steps, which random rounds rarely line up. None needs knowledge of a
-protocol: a server *speaks up* when a timer makes it send to other servers, and it *promises* when it writes and sends
-in one turn. Most races end with reads, so that the damage is visible to clients.
+protocol. Most end with reads, so that the damage is visible to clients.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import NamedTuple, TypeVar
+from functools import partial
+from importlib import import_module
+from typing import TypeVar
 
-from algorithms.machine import Append, Received, Save, TimerFired
-from algorithms.units import MS, SECOND
-from nodes.observation import Turn
-from playground.runs.chaos.injector import NETWORK, Injector, Lines
+from algorithms.machine import Received, TimerFired
+from algorithms.units import MS
+from playground.runs.chaos.injector import NETWORK, Lines
 from playground.runs.chaos.read_back import read_with_two_clients
-from playground.runs.chaos.steps import Awaited, Steps
-from playground.runs.chaos.swarm import Names, Swarm, minority_of
+from playground.runs.chaos.stage import GLANCE, MOMENT, PATIENCE, ROUND_TRIP, Race, Stage
+from playground.runs.chaos.swarm import Names, Swarm
+from playground.session.plugin.registry import system_of
+from playground.session.spec import Spec
 
 T = TypeVar("T")
-
-PATIENCE = SECOND
-"""How long a race waits for a step that it hopes for. Then it goes on without that step."""
-MOMENT = MS // 10
-"""Shorter than the way of any packet. Faults can come between two steps only if these have different times."""
-GLANCE = 10 * MS
-"""The time between two looks at the clients."""
-ROUND_TRIP = 45 * MS
-"""Longer than a request, a sync and the answer usually take."""
-
-
-class Sides(NamedTuple):
-    """Two minorities, each of which is a majority together with the `middle`."""
-
-    one: Names
-    middle: Names
-    other: Names
 
 
 class AimedDraws:
@@ -62,279 +47,226 @@ class AimedDraws:
         return self._swarm.sometimes(probability)
 
 
-class Races:
-    """Each race begins in a cluster without faults that has just served a client. The caller ends its faults."""
+def own_races(stage: Stage, spec: Spec) -> list[Race]:
+    """The races that the systems of these services have written for their own protocols."""
+    modules = ((system_of(each.kind).fault_model.races, each) for each in spec.services)
+    return [race for module, service in modules if module for race in import_module(module).races(stage, service)]
 
-    def __init__(self, injector: Injector, steps: Steps) -> None:
-        self._injector, self._swarm, self._steps = injector, injector.swarm, steps
 
-    def possible(self) -> list[Callable[[], Lines]]:
-        """The races that the scenario permits. One that is listed twice is worth twice the time."""
-        injector, races = self._injector, list[Callable[[], Lines]]()
-        if len(self._swarm.servers) < 3 or not injector.permits("partition"):
-            return races
-        races += [self._wake_the_old_leader, *[self._interrupt_catching_up] * 2]
-        if injector.permits("kill", "power-loss"):
-            races += [self._keep_one_copy] * 2
-        if injector.permits("power-loss") and injector.permits("disk slow"):
-            races += [self._recover_on_slow_disks] * 2
-        if self._swarm.own_kinds():
-            races += [self._split_during_a_change] * 4
-        if injector.permits("cut") and injector.permits("hold"):
-            races += [self._let_two_compete, self._delay_the_answers, self._bring_the_old_leader_back]
-            races += [self._leave_a_gap] * (len(self._swarm.cut_clients) > 1)
-            if "client-crash" in self._swarm.drawn.kinds and self._swarm.cut_clients:
-                races += [self._answer_an_earlier_life]
-        return races
+def general_races(stage: Stage) -> list[Race]:
+    """The races for any system that the scenario permits. One that is listed twice is worth twice the time."""
+    injector, races = stage.injector, list[Callable[[Stage], Lines]]()
+    if len(stage.swarm.servers) < 3 or not injector.permits("partition"):
+        return []
+    races += [_wake_the_old_leader, *[_interrupt_catching_up] * 2]
+    if injector.permits("kill", "power-loss"):
+        races += [_keep_one_copy] * 2
+    if injector.permits("power-loss") and injector.permits("disk slow"):
+        races += [_recover_on_slow_disks] * 2
+    if stage.swarm.own_kinds():
+        races += [_split_during_a_change] * 4
+    if injector.permits("cut") and injector.permits("hold"):
+        races += [_let_two_compete, _delay_the_answers, _bring_the_old_leader_back]
+        races += [_leave_a_gap] * (len(stage.swarm.cut_clients) > 1)
+        if "client-crash" in stage.swarm.drawn.kinds and stage.swarm.cut_clients:
+            races += [_answer_an_earlier_life]
+    return [partial(each, stage) for each in races]
 
-    # ------------------------------------------------------------ the races
 
-    def _wake_the_old_leader(self) -> Lines:
-        """The leader sleeps through its successor's first write. Then it meets those who knew, after their restart."""
-        injector, swarm, (old, middle, other) = self._injector, self._swarm, self._sides()
-        yield from injector.begin("pause", old)
-        yield from self._split(old, (*middle, *other))
-        yield from self._wait_for_writes(1)
-        if swarm.sometimes(0.75):
-            yield from injector.restart(middle)
-            yield from self._split((*old, *middle), other)
+def _wake_the_old_leader(stage: Stage) -> Lines:
+    """The leader sleeps through its successor's first write. Then it meets those who knew, after their restart."""
+    injector, swarm, (old, middle, other) = stage.injector, stage.swarm, stage.sides()
+    yield from injector.begin("pause", old)
+    yield from stage.split(old, (*middle, *other))
+    yield from stage.wait_for_writes(1)
+    if swarm.sometimes(0.75):
+        yield from injector.restart(middle)
+        yield from stage.split((*old, *middle), other)
+    yield from read_with_two_clients(injector)
+    yield from injector.wait(GLANCE)
+    yield from injector.end(old)
+    yield from stage.let_clients_see()
+
+
+def _keep_one_copy(stage: Stage) -> Lines:
+    """A bare majority acknowledges a write. Only one of those servers is part of the next majority."""
+    injector, swarm, (one, middle, stale) = stage.injector, stage.swarm, stage.sides()
+    survivor, loses_power = swarm.any((one[0], middle[0])), swarm.sometimes(0.65)
+    yield from injector.partition((*one, *middle), stale)
+    if loses_power:
+        yield from injector.begin("disk slow", (survivor,), swarm.scaled(60 * MS, 240 * MS))
+    yield from stage.wait_for_writes(1 if loses_power else 3)
+    yield from injector.crash(each for each in (*one, *middle) if each != survivor)
+    if loses_power:
+        yield from injector.end((survivor,))
+        yield from injector.restart((survivor,))
+    else:  # Late copies of messages can take the write away, too.
+        yield from injector.wait(2 * ROUND_TRIP)
+    yield from injector.end((NETWORK,))
+    yield from stage.let_clients_see()
+
+
+def _recover_on_slow_disks(stage: Stage) -> Lines:
+    """The middle misses some writes, and the leader alone takes another. Then the middle catches up on a slow disk.
+
+    Either it does so with the leader, loses power halfway, and forms a majority with the others. Or it does so with
+    the others, and the leader returns before they have finished.
+    """
+    injector, swarm, steps, (one, middle, other) = stage.injector, stage.swarm, stage.steps, stage.sides()
+    sync, is_with_leader = swarm.between(60 * MS, 150 * MS), swarm.sometimes(0.7)
+    yield from injector.partition((*one, *other), middle)
+    yield from stage.wait_for_writes(2)
+    yield from injector.crash((*middle, *other))
+    yield from steps.wait_for(injector, lambda it: it.node == one[0] and stage.promises(it), 4 * ROUND_TRIP)
+    yield from injector.wait(GLANCE)
+    yield from injector.crash(one)
+    yield from injector.end_all_but(other if is_with_leader else one)
+    yield from injector.begin("disk slow", middle, sync)
+    # Its first promise is usually a vote, and its second is about the writes that it has missed.
+    for _ in range(swarm.any((2, 2, 2, 2, 1, 3)) if is_with_leader else 1):
+        yield from steps.wait_for(injector, lambda it: it.node == middle[0] and stage.promises(it), PATIENCE)
+    if is_with_leader:
         yield from read_with_two_clients(injector)
-        yield from injector.wait(GLANCE)
-        yield from injector.end(old)
-        yield from self._let_clients_see()
-
-    def _keep_one_copy(self) -> Lines:
-        """A bare majority acknowledges a write. Only one of those servers is part of the next majority."""
-        injector, swarm, (one, middle, stale) = self._injector, self._swarm, self._sides()
-        survivor, loses_power = swarm.any((one[0], middle[0])), swarm.sometimes(0.65)
-        yield from injector.partition((*one, *middle), stale)
-        if loses_power:
-            yield from injector.begin("disk slow", (survivor,), swarm.scaled(60 * MS, 240 * MS))
-        yield from self._wait_for_writes(1 if loses_power else 3)
-        yield from injector.crash(each for each in (*one, *middle) if each != survivor)
-        if loses_power:
-            yield from injector.end((survivor,))
-            yield from injector.restart((survivor,))
-        else:  # Late copies of messages can take the write away, too.
-            yield from injector.wait(2 * ROUND_TRIP)
-        yield from injector.end((NETWORK,))
-        yield from self._let_clients_see()
-
-    def _recover_on_slow_disks(self) -> Lines:
-        """The middle misses some writes, and the leader alone takes another. Then the middle catches up on a slow disk.
-
-        Either it does so with the leader, loses power halfway, and forms a majority with the others. Or it does so with
-        the others, and the leader returns before they have finished.
-        """
-        injector, swarm, steps, (one, middle, other) = self._injector, self._swarm, self._steps, self._sides()
-        sync, is_with_leader = swarm.between(60 * MS, 150 * MS), swarm.sometimes(0.7)
-        yield from injector.partition((*one, *other), middle)
-        yield from self._wait_for_writes(2)
-        yield from injector.crash((*middle, *other))
-        yield from steps.wait_for(injector, lambda it: it.node == one[0] and self._promises(it), 4 * ROUND_TRIP)
-        yield from injector.wait(GLANCE)
+        yield from injector.wait(swarm.between(sync // 2, sync) - MS)
         yield from injector.crash(one)
-        yield from injector.end_all_but(other if is_with_leader else one)
-        yield from injector.begin("disk slow", middle, sync)
-        # Its first promise is usually a vote, and its second is about the writes that it has missed.
-        for _ in range(swarm.any((2, 2, 2, 2, 1, 3)) if is_with_leader else 1):
-            yield from steps.wait_for(injector, lambda it: it.node == middle[0] and self._promises(it), PATIENCE)
-        if is_with_leader:
-            yield from read_with_two_clients(injector)
-            yield from injector.wait(swarm.between(sync // 2, sync) - MS)
-            yield from injector.crash(one)
-            yield from injector.begin("power-loss", middle)
-            yield from injector.end(middle)
-        yield from injector.end(other if is_with_leader else one)
-        yield from self._let_clients_see()
+        yield from injector.begin("power-loss", middle)
+        yield from injector.end(middle)
+    yield from injector.end(other if is_with_leader else one)
+    yield from stage.let_clients_see()
 
-    def _let_two_compete(self) -> Lines:
-        """Two servers speak up at once, and cannot hear each other. Between their requests the middle may restart."""
-        injector, swarm, (one, middle, other) = self._injector, self._swarm, self._sides()
-        one, middle = (middle[0], *one[1:]), (one[0], *middle[1:])  # The leader goes into the middle.
-        rivals = one[0], other[0]
-        yield from self._split((*one, *middle), (*other, *middle))
-        yield from injector.wait(GLANCE)
-        yield from injector.crash(middle)
-        yield from self._let_speak_first(rivals)
-        yield from injector.end(each for each in swarm.present() if each != rivals[1])
-        yield from injector.wait(MOMENT)
+
+def _let_two_compete(stage: Stage) -> Lines:
+    """Two servers speak up at once, and cannot hear each other. Between their requests the middle may restart."""
+    injector, swarm, (one, middle, other) = stage.injector, stage.swarm, stage.sides()
+    one, middle = (middle[0], *one[1:]), (one[0], *middle[1:])  # The leader goes into the middle.
+    rivals = one[0], other[0]
+    yield from stage.split((*one, *middle), (*other, *middle))
+    yield from injector.wait(GLANCE)
+    yield from injector.crash(middle)
+    yield from stage.let_speak_first(rivals)
+    yield from injector.end(each for each in swarm.present() if each != rivals[1])
+    yield from injector.wait(MOMENT)
+    yield from injector.end(rivals)
+    step = yield from stage.steps.wait_for(injector, lambda it: it.node in middle and stage.promises(it), PATIENCE)
+    if step is not None and type(step.event) is Received:
+        for each in rivals:
+            yield from injector.hold(each, (each,), middle)
+        yield from injector.wait(ROUND_TRIP // 3)
+        if swarm.sometimes(0.6):
+            yield from injector.restart(middle)
+        yield from injector.end(each for each in rivals if each != step.event.source)
+        yield from injector.wait(ROUND_TRIP // 2)
         yield from injector.end(rivals)
-        step = yield from self._steps.wait_for(injector, lambda it: it.node in middle and self._promises(it), PATIENCE)
-        if step is not None and type(step.event) is Received:
-            for each in rivals:
-                yield from injector.hold(each, (each,), middle)
-            yield from injector.wait(ROUND_TRIP // 3)
-            if swarm.sometimes(0.6):
-                yield from injector.restart(middle)
-            yield from injector.end(each for each in rivals if each != step.event.source)
-            yield from injector.wait(ROUND_TRIP // 2)
-            yield from injector.end(rivals)
-        yield from self._let_clients_see(times=3)
+    yield from stage.let_clients_see(times=3)
 
-    def _delay_the_answers(self) -> Lines:
-        """A server asks the others for something, such as votes, and gets their answers only during its next try."""
-        injector, swarm, steps, leader = self._injector, self._swarm, self._steps, self._swarm.leading()
-        asking = None
-        if leader and swarm.sometimes(0.7):
-            asking = yield from self._favour(swarm.any([each for each in swarm.present() if each != leader]), leader)
-        if asking is None or not self._asks_all(asking):
-            asking = yield from steps.wait_for(injector, self._asks_all, PATIENCE)
-        late = asking.node if asking else ""
-        answer = yield from steps.wait_for(injector, lambda it: self._answers(it, late), ROUND_TRIP)
-        if asking is None or answer is None:
-            return
-        others, shape = tuple(each for each in swarm.present() if each != late), steps.shape(asking)
-        yield from injector.end()
-        if type(asking.event) is TimerFired or swarm.sometimes(0.3):  # It also misses what the others decide meanwhile.
-            yield from injector.hold("answers", others, (late,))
-            yield from injector.wait(GLANCE)
-            yield from injector.cut(late, (late,), others)
-            yield from self._wait_for_writes(1)
-            yield from steps.wait_for(injector, lambda it: it.node == late and self._speaks_up(it), PATIENCE // 2)
-        else:
-            yield from injector.hold("answers", others, (late,), steps.sent(answer, late)[0])
-            yield from injector.wait(ROUND_TRIP)
-            yield from injector.restart((late,))
-            yield from injector.begin("pause", others)
-            yield from steps.wait_for(injector, lambda it: it.node == late and self._speaks_up(it), PATIENCE)
-            yield from injector.restart(others)  # Their timers begin anew, so they do not compete.
-            yield from steps.wait_for(injector, lambda it: it.node == late and steps.shape(it) == shape, PATIENCE)
-        yield from injector.end()
-        yield from self._let_clients_see()
 
-    def _bring_the_old_leader_back(self) -> Lines:
-        """The leader takes writes that the others replace. It catches up, and leads again without a restart."""
-        injector, swarm, (old, middle, other) = self._injector, self._swarm, self._sides()
-        yield from self._split(old, (*middle, *other))
-        yield from self._wait_for_writes(swarm.between(1, 2))
-        # A retry would put the client's write into the others' log as well.
-        yield from injector.end()
-        for client in swarm.cut_clients[:1]:
-            yield from injector.cut(client, (client,), swarm.present())
-        yield from injector.wait(3 * ROUND_TRIP)
-        yield from self._favour(old[0], swarm.leading())
-        yield from self._let_clients_see()
+def _delay_the_answers(stage: Stage) -> Lines:
+    """A server asks the others for something, such as votes, and gets their answers only during its next try."""
+    injector, swarm, steps, leader = stage.injector, stage.swarm, stage.steps, stage.swarm.leading()
+    asking = None
+    if leader and swarm.sometimes(0.7):
+        asking = yield from stage.favour(swarm.any([each for each in swarm.present() if each != leader]), leader)
+    if asking is None or not stage.asks_all(asking):
+        asking = yield from steps.wait_for(injector, stage.asks_all, PATIENCE)
+    late = asking.node if asking else ""
+    answer = yield from steps.wait_for(injector, lambda it: stage.answers(it, late), ROUND_TRIP)
+    if asking is None or answer is None:
+        return
+    others, shape = tuple(each for each in swarm.present() if each != late), steps.shape(asking)
+    yield from injector.end()
+    if type(asking.event) is TimerFired or swarm.sometimes(0.3):  # It also misses what the others decide meanwhile.
+        yield from injector.hold("answers", others, (late,))
+        yield from injector.wait(GLANCE)
+        yield from injector.cut(late, (late,), others)
+        yield from stage.wait_for_writes(1)
+        yield from steps.wait_for(injector, lambda it: it.node == late and stage.speaks_up(it), PATIENCE // 2)
+    else:
+        yield from injector.hold("answers", others, (late,), steps.sent(answer, late)[0])
+        yield from injector.wait(ROUND_TRIP)
+        yield from injector.restart((late,))
+        yield from injector.begin("pause", others)
+        yield from steps.wait_for(injector, lambda it: it.node == late and stage.speaks_up(it), PATIENCE)
+        yield from injector.restart(others)  # Their timers begin anew, so they do not compete.
+        yield from steps.wait_for(injector, lambda it: it.node == late and steps.shape(it) == shape, PATIENCE)
+    yield from injector.end()
+    yield from stage.let_clients_see()
 
-    def _split_during_a_change(self) -> Lines:
-        """One of the system's own faults favours the leader's minority, which is cut off after a few steps."""
-        injector, swarm, (one, middle, other) = self._injector, self._swarm, self._sides()
-        steps, is_early = self._steps, swarm.sometimes(0.25)
-        if is_early:
-            yield from self._split(one, (*middle, *other))
-        yield from injector.fault_of_a_service(AimedDraws(swarm, (*one, *middle)), injector.longest // 2)
-        if not is_early:
-            for _ in range(swarm.any((1, 1, 2, 3))):
-                yield from steps.wait_for(injector, lambda it: it.node == one[0] and self._promises(it), 2 * ROUND_TRIP)
-            yield from self._split(one, (*middle, *other))
-        yield from self._let_clients_see(times=4)
 
-    def _interrupt_catching_up(self) -> Lines:
-        """A server misses some writes. A few steps after its return it restarts, or is cut off again."""
-        injector, swarm, steps = self._injector, self._swarm, self._steps
-        behind = swarm.any((swarm.leading(), "")) or swarm.any(swarm.present())
-        others = tuple(each for each in swarm.present() if each != behind)
-        yield from self._split((behind,), others)
-        yield from self._wait_for_writes(swarm.any((2, 5, 8)))
-        yield from injector.end()
-        for _ in range(swarm.between(1, 3)):
-            steps.begin_round()
-            for _ in range(swarm.between(1, 3)):
-                yield from steps.wait_for(injector, lambda it: it.node == behind and steps.is_new(it), 2 * ROUND_TRIP)
-            if swarm.sometimes(0.25):
-                yield from injector.pause(MS, GLANCE)
-            if swarm.sometimes(0.45):
-                yield from injector.restart((behind,))
-                continue
-            yield from injector.cut(behind, others, (behind,), both=swarm.sometimes(0.5))
-            yield from injector.wait(swarm.any((swarm.scaled(2 * MS, ROUND_TRIP), swarm.between(0, 2 * PATIENCE))))
-            yield from injector.end((behind,))
-
-    def _leave_a_gap(self) -> Lines:
-        """Of two requests in a row, the leader passes on only the second. Then it is cut off, before any repair."""
-        injector, swarm, servers = self._injector, self._swarm, self._swarm.leader_first()
-        leader, others, clients = servers[:1], servers[1:], swarm.shuffled(swarm.cut_clients)
-        for client in clients:
-            yield from injector.hold(client, (client,), leader)
-        yield from injector.pause(3 * ROUND_TRIP, 6 * ROUND_TRIP)
-        yield from injector.cut(servers[0], leader, others)
-        yield from injector.end(clients[:1])
-        yield from injector.wait(MOMENT)
-        yield from injector.end()
-        yield from self._steps.wait_for(injector, lambda it: it.node in others and self._promises(it), ROUND_TRIP)
-        yield from injector.pause(MS, GLANCE)
-        yield from injector.partition(leader, others)
-        yield from self._let_clients_see()
-
-    def _answer_an_earlier_life(self) -> Lines:
-        """A client restarts twice, and gets the first answers of one life when it waits for those of the next."""
-        injector, swarm, client = self._injector, self._swarm, self._swarm.any(self._swarm.cut_clients)
-        yield from injector.begin("restart", (client,))
-        yield from injector.hold("answers", swarm.present(), (client,))
-        yield from injector.pause(8 * ROUND_TRIP, 16 * ROUND_TRIP)
-        yield from injector.begin("restart", (client,))
+def _bring_the_old_leader_back(stage: Stage) -> Lines:
+    """The leader takes writes that the others replace. It catches up, and leads again without a restart."""
+    injector, swarm, (old, middle, other) = stage.injector, stage.swarm, stage.sides()
+    yield from stage.split(old, (*middle, *other))
+    yield from stage.wait_for_writes(swarm.between(1, 2))
+    # A retry would put the client's write into the others' log as well.
+    yield from injector.end()
+    for client in swarm.cut_clients[:1]:
         yield from injector.cut(client, (client,), swarm.present())
-        yield from injector.wait_for(lambda: injector.activity.sent[client], PATIENCE)
-        yield from injector.end()
-        yield from self._let_clients_see()
+    yield from injector.wait(3 * ROUND_TRIP)
+    yield from stage.favour(old[0], swarm.leading())
+    yield from stage.let_clients_see()
 
-    # ------------------------------------------------------------ their parts
 
-    def _sides(self) -> Sides:
-        """The leader is the first of `one`."""
-        servers = self._swarm.leader_first()
-        size = minority_of(servers)
-        return Sides(servers[:size], servers[size:-size] or servers[:1], servers[-size:])
+def _split_during_a_change(stage: Stage) -> Lines:
+    """One of the system's own faults favours the leader's minority, which is cut off after a few steps."""
+    injector, swarm, (one, middle, other) = stage.injector, stage.swarm, stage.sides()
+    steps, is_early = stage.steps, swarm.sometimes(0.25)
+    if is_early:
+        yield from stage.split(one, (*middle, *other))
+    yield from injector.fault_of_a_service(AimedDraws(swarm, (*one, *middle)), injector.longest // 2)
+    if not is_early:
+        for _ in range(swarm.any((1, 1, 2, 3))):
+            yield from steps.wait_for(injector, lambda it: it.node == one[0] and stage.promises(it), 2 * ROUND_TRIP)
+        yield from stage.split(one, (*middle, *other))
+    yield from stage.let_clients_see(times=4)
 
-    def _split(self, one: Names, other: Names) -> Lines:
-        """The first client stays with `one`. It is also the client that sends the requests of a system's own faults."""
-        clients = self._swarm.cut_clients
-        return self._injector.partition((*one, *clients[:1]), (*other, *clients[1:]))
 
-    def _let_speak_first(self, chosen: Names) -> Awaited:
-        """Silence all servers until the chosen ones have spoken up. Their words arrive when the faults end."""
-        injector, servers, silent = self._injector, self._swarm.present(), {*chosen}
-        for each in servers:
-            others = tuple(other for other in servers if other != each)
-            yield from (injector.hold if each in chosen else injector.cut)(each, (each,), others)
+def _interrupt_catching_up(stage: Stage) -> Lines:
+    """A server misses some writes. A few steps after its return it restarts, or is cut off again."""
+    injector, swarm, steps = stage.injector, stage.swarm, stage.steps
+    behind = swarm.any((swarm.leading(), "")) or swarm.any(swarm.present())
+    others = tuple(each for each in swarm.present() if each != behind)
+    yield from stage.split((behind,), others)
+    yield from stage.wait_for_writes(swarm.any((2, 5, 8)))
+    yield from injector.end()
+    for _ in range(swarm.between(1, 3)):
+        steps.begin_round()
+        for _ in range(swarm.between(1, 3)):
+            yield from steps.wait_for(injector, lambda it: it.node == behind and steps.is_new(it), 2 * ROUND_TRIP)
+        if swarm.sometimes(0.25):
+            yield from injector.pause(MS, GLANCE)
+        if swarm.sometimes(0.45):
+            yield from injector.restart((behind,))
+            continue
+        yield from injector.cut(behind, others, (behind,), both=swarm.sometimes(0.5))
+        yield from injector.wait(swarm.any((swarm.scaled(2 * MS, ROUND_TRIP), swarm.between(0, 2 * PATIENCE))))
+        yield from injector.end((behind,))
 
-        def is_the_last(turn: Turn) -> bool:
-            if turn.node in silent and self._speaks_up(turn):
-                silent.remove(turn.node)
-            return not silent
 
-        return (yield from self._steps.wait_for(injector, is_the_last, PATIENCE))
+def _leave_a_gap(stage: Stage) -> Lines:
+    """Of two requests in a row, the leader passes on only the second. Then it is cut off, before any repair."""
+    injector, swarm, servers = stage.injector, stage.swarm, stage.swarm.leader_first()
+    leader, others, clients = servers[:1], servers[1:], swarm.shuffled(swarm.cut_clients)
+    for client in clients:
+        yield from injector.hold(client, (client,), leader)
+    yield from injector.pause(3 * ROUND_TRIP, 6 * ROUND_TRIP)
+    yield from injector.cut(servers[0], leader, others)
+    yield from injector.end(clients[:1])
+    yield from injector.wait(MOMENT)
+    yield from injector.end()
+    yield from stage.steps.wait_for(injector, lambda it: it.node in others and stage.promises(it), ROUND_TRIP)
+    yield from injector.pause(MS, GLANCE)
+    yield from injector.partition(leader, others)
+    yield from stage.let_clients_see()
 
-    def _favour(self, server: str, leader: str) -> Awaited:
-        """Give this server a head start in an election. The leader stays silent."""
-        turn = yield from self._let_speak_first((server,))
-        yield from self._injector.end(each for each in self._swarm.present() if each != leader or each == server)
-        return turn
 
-    def _wait_for_writes(self, count: int) -> Lines:
-        injector = self._injector
-        yield from injector.wait(2 * GLANCE)  # Answers that are under way do not count.
-        for _ in range(count):
-            before = injector.activity.acknowledged
-            yield from injector.wait_for_a_write(PATIENCE, GLANCE // 2)
-            if injector.activity.acknowledged == before:
-                return
-
-    def _let_clients_see(self, times: int = 1) -> Lines:
-        for _ in range(times):
-            yield from read_with_two_clients(self._injector)
-            yield from self._wait_for_writes(1)
-        yield from read_with_two_clients(self._injector)
-        yield from self._injector.wait(ROUND_TRIP)
-
-    def _speaks_up(self, turn: Turn) -> bool:
-        return type(turn.event) is TimerFired and bool(self._steps.sent(turn))
-
-    def _promises(self, turn: Turn) -> bool:
-        return any(type(each) is Save or type(each) is Append for each in turn.effects) and bool(self._steps.sent(turn))
-
-    def _asks_all(self, turn: Turn) -> bool:
-        return self._promises(turn) and len(self._steps.sent(turn)) > 1
-
-    def _answers(self, turn: Turn, asker: str) -> bool:
-        return type(turn.event) is Received and turn.event.source == asker and bool(self._steps.sent(turn, asker))
+def _answer_an_earlier_life(stage: Stage) -> Lines:
+    """A client restarts twice, and gets the first answers of one life when it waits for those of the next."""
+    injector, swarm, client = stage.injector, stage.swarm, stage.swarm.any(stage.swarm.cut_clients)
+    yield from injector.begin("restart", (client,))
+    yield from injector.hold("answers", swarm.present(), (client,))
+    yield from injector.pause(8 * ROUND_TRIP, 16 * ROUND_TRIP)
+    yield from injector.begin("restart", (client,))
+    yield from injector.cut(client, (client,), swarm.present())
+    yield from injector.wait_for(lambda: injector.activity.sent[client], PATIENCE)
+    yield from injector.end()
+    yield from stage.let_clients_see()

@@ -12,8 +12,9 @@ from itertools import permutations
 
 from algorithms.units import MS, SECOND
 from playground.runs.chaos.injector import ECHO, NETWORK, Injector, Lines
-from playground.runs.chaos.races import Races
+from playground.runs.chaos.races import general_races, own_races
 from playground.runs.chaos.read_back import read_own_write
+from playground.runs.chaos.stage import Stage
 from playground.runs.chaos.steps import Steps
 from playground.runs.chaos.swarm import Names, minority_of
 from playground.session.load import busy_clients
@@ -55,7 +56,8 @@ class Rounds:
         self._lost_answers = odds((0, 0.1, 0.4))
         self._impatience = odds((0.2, 0.5))
         """The probability that an acknowledged write ends the round."""
-        self._races = [] if spares_majority else Races(injector, self.steps).possible()
+        stage = Stage(injector, self.steps)
+        self._races = [] if spares_majority else [*general_races(stage), *own_races(stage, spec)]
         self._staging = bool(self._races) * odds((0, 0.1, 0.4, 0.8))
         """The probability that a race takes the place of a round."""
         self._resting = odds((0, 0.05, 0.25))

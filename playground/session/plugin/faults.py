@@ -85,6 +85,9 @@ class FaultModel:
     """Steps with requests that no workload makes, for a swarm to add. `{service}` stands for the service's name."""
     rare_requests: tuple[str, ...] = ()
     """More of them, which join `extra_requests` in the profiles that draw `rare_variations`."""
+    races: str = ""
+    """A module with races that need knowledge of the protocol, for the profile `rounds`. Its function
+    `races(stage, service)` lists those that the scenario permits."""
     spared: tuple[str, ...] = ()
     """Client nodes that stand for reliable infrastructure. The profiles that a sweep mixes in spare them."""
     fixed: tuple[str, ...] = ()

@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from algorithms.machine import Rule
-from playground.runs.chaos.races import Races
+from playground.runs.chaos import races
 from playground.runs.chaos.rounds import Rounds
+from playground.runs.chaos.stage import Stage
 from playground.runs.chaos.swarm import Swarm
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
@@ -44,7 +45,7 @@ def stage(monkeypatch, race, *, choosing=0):
 
     def play(rounds):
         yield from rounds._rest()
-        yield from getattr(Races(rounds._injector, rounds.steps), race)()
+        yield from getattr(races, race)(Stage(rounds._injector, rounds.steps))
         yield from rounds._injector.end()
         rounds._injector.until = 0
 
@@ -113,7 +114,7 @@ def test_a_server_is_restarted_while_it_catches_up(monkeypatch):
 
 
 def test_no_race_is_staged_where_faults_must_spare_a_majority(monkeypatch):
-    monkeypatch.setattr(Races, "possible", lambda _: pytest.fail("a race was considered"))
+    monkeypatch.setattr("playground.runs.chaos.rounds.general_races", lambda _: pytest.fail("a race was considered"))
     assert failed(scenario(fixed=["victims"])) == set()
 
 
