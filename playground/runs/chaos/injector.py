@@ -182,6 +182,18 @@ class Injector:
         """Wait until a client has been told that a write is done."""
         return self.wait_for(lambda: self.activity.acknowledged, within, look)
 
+    def wait_until_recovered(self, within: int) -> Generator[Line, None, bool]:
+        """Wait until no server of any service is catching up. Returns whether that is so."""
+        limit = min(self.now + within, self.until)
+        while not self._has_recovered() and self.now < limit:
+            yield from self.wait(20 * MS)
+        return self._has_recovered()
+
+    def _has_recovered(self) -> bool:
+        session = self.swarm.session
+        names = (each.name for each in session.spec.services)
+        return all(session.system(name).fault_model.has_recovered(session.world, name) for name in names)
+
     def wait_with_a_core(self, outside: Names, verbs: Names, limit: int) -> Generator[Line, None, bool]:
         """End all faults and break these servers, until a request succeeds. Returns whether one did within `limit`.
 

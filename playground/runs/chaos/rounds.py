@@ -18,7 +18,6 @@ from playground.runs.chaos.stage import Stage
 from playground.runs.chaos.steps import Steps
 from playground.runs.chaos.swarm import Names, minority_of
 from playground.session.load import busy_clients
-from playground.session.plugin.registry import system_of
 from playground.session.spec import Spec
 
 LATE = "late messages"
@@ -61,7 +60,6 @@ class Rounds:
         self._staging = bool(self._races) * odds((0, 0.1, 0.4, 0.8))
         """The probability that a race takes the place of a round."""
         self._resting = odds((0, 0.05, 0.25))
-        self._models = [(each.name, system_of(each.kind).fault_model) for each in spec.services]
         self._has_workload = bool(busy_clients(spec))
         self.is_stuck = False
         """Whether the cluster did not recover during a rest. Another fault might hide that, so the run ends."""
@@ -94,16 +92,11 @@ class Rounds:
         yield from injector.end_all_but([ECHO])
         if self._has_workload or self._idle_rounds > WITHOUT_SERVICE:
             yield from injector.wait_for(lambda: injector.activity.succeeded, LONGEST_REST, 20 * MS)
-        while not self._has_recovered() and injector.now < min(limit, injector.until):
-            yield from injector.wait(20 * MS)
-        self.is_stuck = not self._has_recovered()
-
-    def _has_recovered(self) -> bool:
-        """A cluster cannot be expected to recover while the scenario's own steps keep a server out."""
-        world = self._swarm.session.world
-        return all(model.has_recovered(world, name) for name, model in self._models) or self._is_a_server_out()
+        has_recovered = self._is_a_server_out() or (yield from injector.wait_until_recovered(limit - injector.now))
+        self.is_stuck = not has_recovered and not self._is_a_server_out()
 
     def _is_a_server_out(self) -> bool:
+        """In a rest, that is due to the scenario's steps or to the server's own crash. Waiting would not help."""
         world, servers = self._swarm.session.world, self._swarm.present()
         is_cut = any(world.network.blocked(*pair) for pair in permutations(servers, 2))
         return is_cut or any(world.nodes[each].paused or not world.nodes[each].up for each in servers)

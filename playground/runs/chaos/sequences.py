@@ -14,6 +14,7 @@ from heapq import merge
 from algorithms.units import MS, SECOND
 from nodes.observation import Watch
 from playground.runs.chaos.clients import ClientActivity
+from playground.runs.chaos.crash_loops import fail_over_and_back
 from playground.runs.chaos.injector import PATIENT_LOOK, Injector, Lines
 from playground.runs.chaos.profiles import OUTAGES, RECOVERY, RETRIES, ROUNDS, SEQUENCES, SwarmDraw, longest_outage
 from playground.runs.chaos.read_back import read_back
@@ -98,6 +99,10 @@ class FaultSequences(Watchful):
 
     def _recover(self, injector: Injector) -> Lines:
         swarm = self._swarm
+        has_only_restarts = injector.permits("restart", "kill", "power-loss", "pause", "isolate") == ("restart",)
+        if has_only_restarts and swarm.sometimes(0.5):
+            yield from fail_over_and_back(injector)
+            return
         if swarm.sometimes(0.6):
             yield from injector.burst(swarm.scaled(200 * MS, 2 * SECOND))
         if swarm.sometimes(0.25) and (messages := swarm.moments.occasional()):

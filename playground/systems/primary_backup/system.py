@@ -14,6 +14,7 @@ from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
 from playground.checks.invariants import INVARIANTS
+from playground.session.plugin.faults import FaultModel
 from playground.session.plugin.system import (
     Checker,
     Checking,
@@ -104,6 +105,13 @@ class PrimaryBackupInspection(Inspection):
         return next((pair.value for pair in newest.store.pairs if pair.key == key), None) if newest else None
 
 
+class PrimaryBackupFaultModel(FaultModel):
+    def has_recovered(self, world: World, service: str) -> bool:
+        """There is one primary, and it waits for all of its backups."""
+        primaries = [view for view in views(world, service).values() if view.role == "primary"]
+        return len(primaries) == 1 and not any(each.given_up for each in primaries[0].backups)
+
+
 class PrimaryBackupChecking(Checking):
     names = (*PROMISES, INVARIANTS)
     models = "playground.systems.primary_backup.models"
@@ -126,5 +134,6 @@ SYSTEM = System(
     messaging=PrimaryBackupMessaging(),
     inspection=PrimaryBackupInspection(),
     checking=PrimaryBackupChecking(),
+    fault_model=PrimaryBackupFaultModel(),
     adapter="playground.systems.replicated.adapter",
 )

@@ -1,0 +1,61 @@
+"""Forces a failover in a scenario whose servers may restart, but may not stay down.
+
+A leader that restarts at once usually becomes the leader again, so its followers' data is never put to the test.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+
+from algorithms.units import MS, SECOND
+from playground.runs.chaos.injector import PATIENT_LOOK, Injector, Lines
+from playground.runs.chaos.read_back import read_back
+from playground.runs.script import Line
+
+MOST_RESTARTS = 8
+"""Of one leader. If nobody has replaced it by then, it may return."""
+LATEST_COPY = 600 * MS
+
+
+def fail_over_and_back(injector: Injector) -> Lines:
+    """The leader restarts again and again until another server has accepted a write. Then that one does the same.
+
+    A system may prefer its first leader, and tolerate longer delays under it. So no other fault comes in between.
+    """
+    if (yield from _replace_the_leader(injector)):
+        yield from _replace_the_leader(injector)
+    yield from read_back(injector, injector.swarm.leader_first())
+
+
+def _replace_the_leader(injector: Injector) -> Generator[Line, None, bool]:
+    """Returns whether another server leads now."""
+    swarm, activity = injector.swarm, injector.activity
+    yield from injector.end()
+    if not (yield from injector.wait_until_recovered(2 * SECOND)) or not (leader := swarm.leading()):
+        return False
+    yield from _disturb_the_last_writes(injector, leader)
+    for _ in range(MOST_RESTARTS):
+        yield from injector.begin("restart", (leader,))
+        yield from injector.wait(PATIENT_LOOK)  # Answers that are under way do not count.
+        before = activity.acknowledged
+        yield from injector.wait_for_a_write(_before_its_next_timer(injector, leader), PATIENT_LOOK)
+        if activity.acknowledged > before:
+            break
+    return swarm.leading() not in ("", leader)
+
+
+def _disturb_the_last_writes(injector: Injector, leader: str) -> Lines:
+    """The followers get late copies of the leader's messages, or get its last messages only after its crash."""
+    swarm = injector.swarm
+    if swarm.sometimes(0.5):
+        yield from injector.echo(swarm.present(), min(LATEST_COPY, injector.longest // 4))
+    else:
+        yield from injector.hold("last writes", (leader,), swarm.present())
+    for _ in range(3):
+        yield from injector.wait_for_a_write(100 * MS)
+
+
+def _before_its_next_timer(injector: Injector, server: str) -> int:
+    """Most of the time that is left until the server acts of its own accord (us)."""
+    timers = injector.swarm.session.world.nodes[server].timers.values()
+    return max(0, min((each.due - injector.now for each in timers), default=SECOND) * 3 // 4)
