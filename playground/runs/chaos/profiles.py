@@ -164,7 +164,7 @@ def draw(chaos: Chaos, spec: Spec, steps: str, seed: int | str) -> tuple[SwarmDr
     unlimited = () if {"victims", "longest"} & {*chaos.fixed, *chaos.stated} else chaos.kinds
     variations += further_variations(spec, is_light, is_free, unlimited) if has_sequences else ()
     rows = (row for choice, row in variations if choice not in chaos.fixed)
-    unfair = [] if chaos.unfair else _unfair_settings(spec, (*kinds, chaos.profile))
+    unfair = [] if chaos.unfair else _unfair_settings(spec, kinds, chaos.profile)
     chosen = (row[_dice(chaos, seed, *row).below(len(row))].split() for row in rows)
     spec, settings = _applied(spec, [[each for each in group if each not in unfair] for group in chosen])
     # A round ends only its own faults. One of a step could leave the core without a majority.
@@ -228,9 +228,9 @@ def _dice(chaos: Chaos, seed: int | str, *choice: str) -> Dice:
     return Dice(next(varied, lineage[0]), "swarm", *choice)
 
 
-def _unfair_settings(spec: Spec, kinds: tuple[str, ...]) -> list[str]:
+def _unfair_settings(spec: Spec, kinds: tuple[str, ...], profile: str) -> list[str]:
     pairs = ((each.name, *pair) for each in spec.services for pair in system_of(each.kind).fault_model.unfair_with)
-    return [f"{service}.{setting}" for service, kind, setting in pairs if kind in kinds]
+    return [f"{service}.{setting}" for service, cause, setting in pairs if cause in kinds or cause == profile]
 
 
 def _applied(spec: Spec, drawn: list[list[str]]) -> tuple[Spec, tuple[str, ...]]:
