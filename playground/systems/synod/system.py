@@ -105,6 +105,7 @@ class SynodChecking(Checking):
 
 
 class SynodFaultModel(FaultModel):
+    races = "playground.systems.synod.races"
     rare_variations = (("learn_interval=50ms",), ("retry_timeout=30ms",), ("client.try_timeout=100ms",))
 
     def read_through(self, server: str, f: str, key: Key) -> tuple[Record, ...]:

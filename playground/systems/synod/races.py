@@ -1,0 +1,113 @@
+"""The races of single-decree Paxos, for the profile `rounds`.
+
+A service decides only once, so a race needs one in which nothing was proposed yet. It makes the first proposals itself.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from algorithms.ballots import NO_BALLOT
+from algorithms.synod.commands import Learn, Propose
+from algorithms.synod.settings import SynodSettings
+from algorithms.synod.view import SynodView
+from nodes.observation import Turn
+from playground.runs.chaos.injector import Lines
+from playground.runs.chaos.stage import GLANCE, PATIENCE, ROUND_TRIP, Race, Stage
+from playground.runs.chaos.swarm import Names, minority_of
+from playground.session.language.values import Ask
+from playground.session.spec import ServiceSpec
+from playground.systems.synod.overview import views
+
+
+def races(stage: Stage, service: ServiceSpec) -> list[Race]:
+    injector = stage.injector
+    if not (isinstance(service.settings, SynodSettings) and service.settings.backoff):
+        return []  # One more proposer could begin a duel that never ends.
+    if not (stage.swarm.ordinary_clients and injector.permits("cut") and injector.permits("hold")):
+        return []
+    chosen = [_delay_the_promises, *[_restart_the_proposer] * 2 * bool(injector.permits("power-loss"))]
+    return [partial(each, Decree(stage, service.name)) for each in chosen]
+
+
+class Decree:
+    """The one decision of a service."""
+
+    def __init__(self, stage: Stage, service: str) -> None:
+        self.stage, self._service = stage, service
+
+    def untouched_acceptors(self) -> Names:
+        """Those that run, in a random order. There are none if a ballot has begun."""
+        found = views(self.stage.swarm.session.world, self._service)
+        if any(max(each.promised, each.ballot) > NO_BALLOT for each in found.values()):
+            return ()
+        return self.stage.swarm.shuffled(tuple(name for name, each in found.items() if name in each.acceptors))
+
+    def ask(self, *wishes: Propose | Learn) -> Lines:
+        """Servers that the scenario's steps have stopped meanwhile are left out."""
+        swarm = self.stage.swarm
+        for each in wishes:
+            if each.server in views(swarm.session.world, self._service):
+                yield from self.stage.injector.do(Ask(each, swarm.any(swarm.ordinary_clients), self._service))
+
+    def wait_until(self, server: str, holds: Callable[[SynodView], bool]) -> Lines:
+        def is_so() -> bool:
+            view = self.stage.swarm.session.world.view(server, self._service)
+            return isinstance(view, SynodView) and holds(view)
+
+        if not is_so():
+            yield from self.stage.injector.wait_for(is_so, PATIENCE // 2, GLANCE)
+
+    def wait_for_message(self, server: str, kind: str) -> Lines:
+        """Until the instant at which the server sends it."""
+        steps = self.stage.steps
+
+        def sends_it(turn: Turn) -> bool:
+            return turn.node == server and turn.service == self._service and kind in steps.sent(turn)
+
+        yield from steps.wait_for(self.stage.injector, sends_it, PATIENCE // 2)
+
+
+def _restart_the_proposer(decree: Decree) -> Lines:
+    """A proposer loses power as phase 2 begins, and then proposes another value. A minority gets both, late."""
+    injector, swarm, servers = decree.stage.injector, decree.stage.swarm, decree.untouched_acceptors()
+    if len(servers) < 3:
+        return
+    size = swarm.any((minority_of(servers), minority_of(servers), 1))
+    proposer, quorum, late = servers[0], servers[1:-size], servers[-size:]
+    yield from injector.hold("late", (proposer,), late)
+    yield from injector.cut("apart", quorum, late)
+    yield from injector.cut("lost", (proposer,), quorum, message="Accept")
+    yield from decree.ask(Propose("early", proposer))
+    yield from decree.wait_for_message(proposer, "Accept")
+    yield from injector.begin("power-loss", (proposer,))  # Its own acceptance may not be on disk yet.
+    yield from injector.end((proposer, "lost"))
+    yield from decree.ask(Propose("late", proposer))
+    yield from decree.wait_until(proposer, lambda it: it.chosen is not None)
+    yield from injector.end(("late",))
+    yield from decree.ask(*map(Learn, late))
+    yield from injector.wait(2 * ROUND_TRIP)
+
+
+def _delay_the_promises(decree: Decree) -> Lines:
+    """A proposer gets the promises for its first ballot only in a later one. Meanwhile a rival's value is chosen."""
+    injector, swarm, servers = decree.stage.injector, decree.stage.swarm, decree.untouched_acceptors()
+    if len(servers) < 3:
+        return
+    slow, rival, others = servers[0], servers[1], servers[1:]
+    yield from injector.hold("promises", others, (slow,), "Promise")
+    for kind in ("Accept", "Accepted"):
+        yield from injector.cut("news", others, (slow,), message=kind)
+    yield from decree.ask(Propose("early", slow))
+    for each in others:
+        yield from decree.wait_until(each, lambda it: it.promised > NO_BALLOT)
+    yield from injector.cut("rival", (slow,), others)
+    yield from decree.ask(Propose("late", rival))
+    yield from decree.wait_until(rival, lambda it: it.chosen is not None)
+    if swarm.sometimes(0.25):
+        yield from injector.restart((slow,))
+        yield from decree.ask(Propose("early", slow))
+    yield from decree.wait_until(slow, lambda it: it.phase == "prepare")
+    yield from injector.end()
+    yield from decree.wait_until(slow, lambda it: it.chosen is not None)
