@@ -139,6 +139,7 @@ class PaxosChecking(LogChecking):
 
 
 class PaxosFaultModel(LogFaultModel):
+    races = "playground.systems.paxos.races"
     variations = (
         ("", "reads=log", "reads=lease lease_drift_bound=50ms", "pre_prepare=false leader_stickiness=false"),
         ("max_batch=2",),

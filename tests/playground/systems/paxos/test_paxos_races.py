@@ -1,0 +1,81 @@
+"""Each race of Multi-Paxos makes a bug visible to clients, and a correct cluster survives it."""
+
+from __future__ import annotations
+
+import pytest
+
+from nodes.disk import Disk
+from playground.runs.chaos.rounds import Rounds
+from playground.runs.chaos.stage import Stage
+from playground.runs.chaos.swarm import Swarm
+from playground.runs.run import Run
+from playground.runs.scenario import read_scenario
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.systems.paxos import races
+from playground.systems.replicated.views import log_views
+
+KINDS = ["kill", "power-loss", "pause", "halves", "cut", "reorder", "slow-disk", "members"]
+FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
+BUGS = {
+    "_cut_the_power_after_a_choice": "leader-counted-early",
+    "_report_two_values": "first-report-adopted",
+    "_prepare_the_same_round": "proposers-name-not-compared",
+    "_overtake_a_change": "alpha-skipped",
+}
+LOSE_POWER = Disk.lose_power
+
+
+def play(monkeypatch, race, nodes=3, clients=2, kinds=KINDS, steps=""):
+    """A run with only this race, if it is listed. Its choices are pinned, and a power loss spares no write."""
+
+    def one_race(rounds):
+        injector = rounds._injector
+        yield from rounds._rest()
+        listed = races.races(Stage(injector, rounds.steps), injector.swarm.session.spec.services[0])
+        for each in [each for each in listed if each.func is getattr(races, race)][:1]:
+            yield from each()
+        yield from injector.end()
+        injector.until = 0
+
+    monkeypatch.setattr(Rounds, "play", one_race)
+    monkeypatch.setattr(Swarm, "any", lambda _, among: among[0])
+    monkeypatch.setattr(Swarm, "sometimes", lambda _, probability: False)
+    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
+    monkeypatch.setattr(Disk, "lose_power", lambda disk, dice, _: LOSE_POWER(disk, dice, lambda *_: (0, None)))
+    text = f"""title = "t"
+        steps = "{steps}"
+        [cluster]
+        services = ["paxos"]
+        nodes = {nodes}
+        clients = {clients}
+        quiet = true
+        [chaos]
+        start = "500ms"
+        duration = "3s"
+        only = {kinds}
+        fixed = {FIXED}"""
+    return Run(read_scenario(text, "t", "t").with_profile("rounds"), 1).play()
+
+
+def failed(run):
+    return {each.name for each in run.result().checks if each.verdict != "pass"}
+
+
+@pytest.mark.parametrize("nodes", [3, 5])
+@pytest.mark.parametrize(("race", "bug"), BUGS.items())
+def test_a_race_lets_clients_see_a_bug_of_paxos(monkeypatch, race, bug, nodes):
+    assert failed(play(monkeypatch, race, nodes)) == set()
+    with with_bug(bug):
+        assert "linearizable" in failed(play(monkeypatch, race, nodes))
+
+
+def test_the_acceptors_are_restored_after_an_overtaken_change(monkeypatch):
+    world = play(monkeypatch, "_overtake_a_change").session.world
+    assert {each.voters for each in log_views(world, "paxos").values()} == {("n1", "n2", "n3")}
+
+
+@pytest.mark.parametrize("race", BUGS)
+@pytest.mark.parametrize("unfit", [{"nodes": 2}, {"clients": 1}, {"kinds": ["kill"]}, {"steps": "kill n3"}], ids=str)
+def test_a_race_gives_up_where_it_does_not_fit(monkeypatch, race, unfit):
+    run = play(monkeypatch, race, **unfit)
+    assert [each.text for each in run.result().faults if each.text != "kill n3"] == []
