@@ -157,6 +157,7 @@ class RingFaultModel(FaultModel):
     )
     small_variations = (("", "virtual_nodes=2", "virtual_nodes=4"), ("", "transfer_chunk=1"))
     needs_its_workload = ("tombstone_grace",)
+    races = "playground.systems.ring.races"
     # An outage outlasts the longest timeout, and a replica that is away for that long may bring a deleted key back.
     unfair_with = (("outages", "tombstone_grace=5s"),)
 
