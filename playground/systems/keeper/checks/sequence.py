@@ -221,9 +221,10 @@ class Sequence:
                 return f"session {txn.session_id:#x} exists already" if txn.session_id in tree.sessions else ""
             case CloseSessionTxn(paths):
                 mine = tree.paths_of(txn.session_id)
+                if paths == mine:
+                    return ""
                 deleted, owned = (" ".join(each) or "nothing" for each in (paths, mine))
-                why = f"it ends session {txn.session_id:#x} and deletes {deleted}, but that session owns {owned}"
-                return "" if paths == mine else why
+                return f"it ends session {txn.session_id:#x} and deletes {deleted}, but that session owns {owned}"
             case _:
                 return ""
 
