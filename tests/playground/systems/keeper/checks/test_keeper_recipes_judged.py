@@ -7,6 +7,7 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 
+from algorithms.keeper.client.state import Asker
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.commands import Delete
 from algorithms.keeper.messages import DataIs, Reply
@@ -19,8 +20,8 @@ from nodes.observation import Turn
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
 from playground.systems.keeper.checks import KeeperChecker
-from playground.systems.keeper.checks.names import BARRIERS, ELECTIONS, KEPT, MOVES_ON, QUEUES
-from playground.systems.keeper.overview import servers
+from playground.systems.keeper.checks.names import BARRIERS, ELECTIONS, FAILURES, KEPT, MOVES_ON, QUEUES
+from playground.systems.keeper.overview import client_of, servers
 
 SECOND = 1_000_000
 
@@ -54,6 +55,27 @@ class Judged:
         """The failed checks with their details, a second and a half later."""
         self.wait(3 * SECOND // 2)
         return {each.name: each.detail for each in self.judge.results(self.world) if each.verdict == "fail"}
+
+
+# ---------------------------------------------------------------- refused commands
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_blamed"),
+    [
+        (("lock /l on c2", "lock /l --shared on c1", "lock /l on c1", "unlock /l on c2"), False),
+        (("lock /l on c2", "lock /l --shared on c1", "unlock /l on c2", "lock /l on c1"), True),
+    ],
+    ids=["refused while the client waits", "refused while the client holds the lock"],
+)
+def test_a_refused_command_is_blamed_only_for_a_znode_that_the_client_had_then(
+    lines: tuple[str, ...], is_blamed: bool
+) -> None:
+    judged = Judged()
+    judged.do(*lines)
+    client = client_of(judged.world, "c1", "keeper").state
+    client.requests.add(Delete(client.recipes["lock", "/l"].znode), Asker())  # As a faulty recipe would.
+    assert (FAILURES in judged.broken()) == is_blamed
 
 
 # ---------------------------------------------------------------- bugs in recipes
