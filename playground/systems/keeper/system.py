@@ -196,6 +196,7 @@ class KeeperFaultModel(FaultModel):
         " then ".join(f"{{service}}: {each}" for each in (*INTERRUPTED, PAUSE, *one, PAUSE, *other))
         for one, other in combinations((UNDONE, MOVED, ENDING), 2)
     )
+    races = "playground.systems.keeper.races"
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> KeeperFaults | None:
         return KeeperFaults(service.name) if clients else None

@@ -1,0 +1,112 @@
+"""Each race of the keeper makes a bug visible to clients, and the correct keeper survives it."""
+
+from __future__ import annotations
+
+import pytest
+
+from nodes.disk import Disk
+from playground.runs.chaos.rounds import Rounds
+from playground.runs.chaos.stage import Stage
+from playground.runs.chaos.swarm import Swarm
+from playground.runs.run import Run
+from playground.runs.scenario import read_scenario
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.systems.keeper import overview
+from playground.systems.keeper.races import KeeperRaces
+
+FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
+KINDS = ["kill", "power-loss", "pause", "cut", "reorder", "slow-disk"]
+WORKLOAD = '[workload]\nkind = "closed"\nthink = "300ms"\nkeys = 1\nuntil = "4s"'
+
+
+def scenario(nodes=3, clients=2, settings="", steps="", workload=WORKLOAD, kinds=KINDS):
+    text = f"""title = "t"
+        steps = '''{steps}'''
+        [cluster]
+        services = ["keeper"]
+        nodes = {nodes}
+        clients = {clients}
+        {settings}
+        {workload}
+        [chaos]
+        start = "500ms"
+        duration = "3s"
+        only = {kinds}
+        fixed = {FIXED}"""
+    return read_scenario(text, "t", "t").with_profile("rounds")
+
+
+def stage(monkeypatch, race, kept):
+    """Let a run have this one race. Every choice is the first, and a power loss keeps this many unsynced writes."""
+
+    def play(rounds):
+        yield from rounds._rest()
+        yield from getattr(KeeperRaces(Stage(rounds._injector, rounds.steps), "keeper"), race)()
+        yield from rounds._injector.end()
+        rounds._injector.until = 0
+
+    def lose_power(disk, dice_of, _=None, original=Disk.lose_power):
+        original(disk, dice_of, lambda *_: (kept, None))
+
+    monkeypatch.setattr(Rounds, "play", play)
+    monkeypatch.setattr(Disk, "lose_power", lose_power)
+    monkeypatch.setattr(Swarm, "any", lambda _, among: among[0])
+    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
+
+
+def failed(run):
+    return {each.name for each in run.play().result().checks if each.verdict != "pass"}
+
+
+@pytest.mark.parametrize("nodes", [3, 5])
+@pytest.mark.parametrize(
+    ("race", "kept", "bug", "check"),
+    [
+        ("return_to_a_deposed_leader", 0, "clients-zxid-not-compared", "monotone-reads"),
+        ("lose_power_during_the_diff", 1, "epoch-saved-before-the-history", "reads-of-the-tree"),
+        ("lose_power_after_newleader", 0, "new-leader-acknowledged-early", "reads-of-the-tree"),
+        ("elect_a_server_that_forgets", 0, "newer-history-ignored", "reads-of-the-tree"),
+    ],
+)
+def test_a_race_lets_clients_see_a_bug_of_the_keeper(monkeypatch, race, kept, bug, check, nodes):
+    stage(monkeypatch, race, kept)
+    source = scenario(nodes, clients=3)
+    assert failed(Run(source, 1)) == set()
+    with with_bug(bug):
+        assert check in failed(Run(source, 1))
+
+
+@pytest.fixture
+def only_own_races(monkeypatch):
+    def play(rounds):
+        rounds._staging = 1
+        yield from rounds._stage_races()
+
+    monkeypatch.setattr("playground.runs.chaos.rounds.general_races", lambda _: [])
+    monkeypatch.setattr(Rounds, "play", play)
+
+
+@pytest.mark.usefixtures("only_own_races")
+@pytest.mark.parametrize(
+    "cluster",
+    [
+        {"nodes": 4},
+        {"settings": 'keeper.observers = ["n2", "n3"]'},
+        {"steps": "kill n1"},
+        {"steps": "kill c1 c2\nwait 3s\nrestart c1 c2"},
+        {"steps": "wait 700ms\nevery 300ms for 2s restart n2"},
+        {"kinds": ["bounce", "cut"]},
+    ],
+    ids=["an even ensemble", "one voter", "a server is down", "no client is up", "scripted restarts", "few kinds"],
+)
+def test_the_races_do_no_harm_where_they_do_not_fit(cluster):
+    assert failed(Run(scenario(**cluster), 1)) == set()
+
+
+@pytest.mark.usefixtures("only_own_races")
+def test_the_races_create_no_znode_unless_the_workload_does():
+    run = Run(scenario(workload=""), 1)
+    assert failed(run) == set()
+    state = overview.furthest(run.session.world, "keeper")
+    assert state.zab.state.current_epoch > 1
+    assert not [each.path for each in state.tree.walk() if each.path.startswith("/race-")]
