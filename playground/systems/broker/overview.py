@@ -5,7 +5,8 @@ Everything here is read-only. Brokers may have different metadata; the newest im
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from collections.abc import Callable, Mapping
+from typing import NamedTuple, TypeVar
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.groups.group import Group
@@ -20,6 +21,8 @@ from algorithms.broker.transactions.transaction import Transaction
 from algorithms.broker.view import BrokerClientView
 from nodes.world import World
 from playground.checks import calls
+
+T = TypeVar("T")
 
 
 def brokers(world: World, service: str) -> dict[str, State]:
@@ -105,36 +108,47 @@ def controllers(world: World, service: str) -> tuple[str, ...]:
     return tuple(sorted(active, key=lambda name: -active[name]))
 
 
-def group_and_coordinator(world: World, service: str, name: str) -> tuple[Group, str] | None:
-    """The group's state at its coordinator, and the coordinator; of several the one with the newest leader epoch."""
-    found: list[tuple[int, Group, str]] = []
+def _at_newest_coordinators(
+    world: World, service: str, coordinated: Callable[[State], Mapping[TopicPartition, Mapping[str, T]]]
+) -> dict[str, tuple[T, str]]:
+    """By name: a group or a transaction, and its coordinator.
+
+    A deposed coordinator may not know that it is, so of several the one with the newest leader epoch counts.
+    """
+    found: dict[str, tuple[T, str]] = {}
+    epochs: dict[str, int] = {}
     for broker, state in brokers(world, service).items():
-        for partition, groups in state.groups.coordinated.items():
-            replica = state.leading(partition)
-            if name in groups and replica is not None:
-                found.append((replica.leader_epoch, groups[name], broker))
-    newest = max(found, key=lambda each: each[0], default=None)
-    return (newest[1], newest[2]) if newest is not None else None
+        for partition, by_name in coordinated(state).items():
+            if (replica := state.leading(partition)) is None:
+                continue
+            for name, each in by_name.items():
+                if replica.leader_epoch > epochs.get(name, -1):
+                    found[name], epochs[name] = (each, broker), replica.leader_epoch
+    return found
+
+
+def _coordinated_groups(world: World, service: str) -> dict[str, tuple[Group, str]]:
+    return _at_newest_coordinators(world, service, lambda state: state.groups.coordinated)
+
+
+def group_and_coordinator(world: World, service: str, name: str) -> tuple[Group, str] | None:
+    """The group's state at its newest coordinator, and that coordinator."""
+    return _coordinated_groups(world, service).get(name)
 
 
 def groups(world: World, service: str) -> dict[str, Group]:
-    """Every group by name, in the state that its coordinator has."""
-    states = brokers(world, service).values()
-    names = dict.fromkeys(name for state in states for each in state.groups.coordinated.values() for name in each)
-    found = ((name, group_and_coordinator(world, service, name)) for name in sorted(names))
-    return {name: each[0] for name, each in found if each is not None}
+    """Every group by name, in the state that its newest coordinator has."""
+    found = _coordinated_groups(world, service)
+    return {name: found[name][0] for name in sorted(found)}
 
 
 def transactions(world: World, service: str) -> dict[str, tuple[Transaction, str]]:
-    """The transaction and the coordinator of every transactional id; of several the one with the newest epoch."""
-    found: dict[str, tuple[Transaction, str]] = {}
-    epochs: dict[str, int] = {}
-    for broker, state in brokers(world, service).items():
-        for coordinated in state.transactions.coordinated.values():
-            for name, transaction in coordinated.transactions.items():
-                if coordinated.epoch >= epochs.get(name, 0):
-                    found[name], epochs[name] = (transaction, broker), coordinated.epoch
-    return found
+    """For every transactional id: the transaction at its newest coordinator, and that coordinator."""
+
+    def coordinated(state: State) -> dict[TopicPartition, dict[str, Transaction]]:
+        return {partition: each.transactions for partition, each in state.transactions.coordinated.items()}
+
+    return _at_newest_coordinators(world, service, coordinated)
 
 
 class Hanging(NamedTuple):
