@@ -71,6 +71,11 @@ class Consumer:
         return self._membership.group
 
     @property
+    def topics(self) -> tuple[str, ...]:
+        """The topics of the last Consume request."""
+        return self._topics
+
+    @property
     def member_id(self) -> str:
         """The member id in the group."""
         return self._membership.member_id

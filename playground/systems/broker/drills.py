@@ -1,8 +1,8 @@
 """Drills: short sequences of faults and requests that lead replication into its rare states.
 
-Independent faults hardly ever move a leadership twice before a follower has fetched, or create a topic again while a
-broker is away. A workload with `drills` lets these sequences accompany the brokers' own faults. Their records
-have unique values, so the usual checks judge them. They delete only in a topic of their own.
+Independent faults hardly ever replace a move that is under way, or create a topic again while a broker is away. A
+workload with `drills` lets these sequences accompany the brokers' own faults. Their records have unique values, so the
+usual checks judge them. They delete only in a topic of their own. What must wait for the right moment is in `races`.
 """
 
 from __future__ import annotations
@@ -25,14 +25,15 @@ from playground.systems.broker.verbs import Reassign
 from playground.systems.broker.workload import BrokerWorkload
 
 if TYPE_CHECKING:
+    from nodes.world import World
     from playground.session.plugin.faults import FaultDraws
     from playground.session.session import Session
     from playground.systems.broker.faults import BrokerFaults
 
 Names = tuple[str, ...]
 
-DRILL_KINDS = "kill", "bounce", "cut", "reorder", "reassign", "elect"
-"""The kinds of faults that drills use. To hold messages back is a form of `reorder`."""
+DRILL_KINDS = "kill", "bounce", "cut", "reorder", "reassign", "elect", "leave-group"
+"""The kinds of faults that drills and races use. To hold messages back is a form of `reorder`."""
 
 RECREATED, TRIMMED, COMPACTED = (TopicPartition(f"drill-{each}", 0) for each in ("recreated", "trimmed", "compacted"))
 MOVED = TopicPartition("drill-moved", 0)
@@ -51,56 +52,6 @@ class Drill:
         self._name = f"drill{self._world.now}.{draws.between(0, 999_999)}"
         self._delay = 0
         self.actions: list[StepAction] = []
-
-    def move_leadership(self) -> None:
-        """The leadership moves several times while no follower can fetch, so each log gets a tail of its own."""
-        draws, record = self._draws, self._record
-        for client in self._clients:  # A client's first record has to wait for metadata and a producer id.
-            self._produce(record.partition, 1, client)
-        self._wait(10, 40)
-        held = ("FetchResponse", *["AlterPartitionRequest"] * draws.sometimes(0.7))
-        for message in held:
-            self._links("hold", draws.servers, draws.servers, message)
-        leader = record.leader
-        for hop in range(draws.between(2, 4)):
-            self._produce(record.partition, draws.between(1, 3) if hop else 3)
-            self._wait(80, 160)
-            others = [each for each in record.in_sync_replicas if each != leader] or [leader]
-            leader = draws.any(others + [record.leader] * (leader != record.leader))
-            self._elect(record.partition, leader, record.replicas)
-        self._wait(20, 100)
-        for message in held:
-            self._links("release", draws.servers, draws.servers, message)
-
-    def outlive_a_restart(self) -> None:
-        """Messages from or to a broker's last life arrive after it has registered again."""
-        draws, record = self._draws, self._record
-        broker = (self._any_follower(),)
-        message = draws.any(("FetchRequest",) * 3 + ("FetchResponse", "BrokerHeartbeatRequest"))
-        sources, targets = (draws.servers, broker) if message == "FetchResponse" else (broker, draws.servers)
-        self._links("hold", sources, targets, message)
-        self._produce(record.partition, 2)
-        self._wait(40, 200)
-        self._do(OnNodes("restart", (Named(broker[0]),)))
-        self._wait(200, 600)
-        self._links("release", sources, targets, message)
-
-    def elect_a_joiner(self) -> None:
-        """A follower stops fetching while its return to the ISR is under way, and is elected as soon as it is in."""
-        draws, record = self._draws, self._record
-        joiner = self._any_follower()
-        self._links("hold", (record.leader,), draws.servers, "AlterPartitionRequest")
-        self._do(OnNodes("restart", (Named(joiner),)))
-        self._produce(record.partition, 1, self._clients[0])
-        self._wait(600, 900)
-        self._links("hold", draws.servers, (joiner,), "FetchResponse")
-        self._produce(record.partition, 2, self._clients[0])
-        self._wait(40, 80)
-        self._links("release", (record.leader,), draws.servers, "AlterPartitionRequest")
-        self._wait(30, 60)
-        self._elect(record.partition, joiner, record.replicas)
-        self._wait(50, 100)
-        self._links("release", draws.servers, (joiner,), "FetchResponse")
 
     def lose_a_batch(self) -> None:
         """A producer's batch is lost, and its next ones arrive. Often it is the producer's first in the partition."""
@@ -166,12 +117,6 @@ class Drill:
 
     # ------------------------------------------------------------ parts
 
-    def _any_follower(self) -> str:
-        """The controller is spared if possible, because a drill cannot wait for the next one."""
-        record, controllers = self._record, overview.controllers(self._world, self._service)
-        followers = [each for each in record.replicas if each != record.leader]
-        return self._draws.any([each for each in followers if each not in controllers] or followers or record.replicas)
-
     def _leave(self, partition: TopicPartition, config: TopicConfig) -> str:
         """Fill a topic that is on every broker, and kill one of its followers. Returns that one."""
         servers, known = self._draws.servers, overview.record_of(self._world, self._service, partition)
@@ -221,9 +166,7 @@ class Drill:
 
 
 DRILLS = (
-    *[Drill.move_leadership] * 4,
-    *[Drill.outlive_a_restart, Drill.elect_a_joiner, Drill.lose_a_batch, Drill.create_again] * 2,
-    *[Drill.change_a_move, Drill.move_to_a_laggard] * 2,
+    *[Drill.lose_a_batch, Drill.create_again, Drill.change_a_move, Drill.move_to_a_laggard] * 2,
     Drill.delete_records,
     Drill.delete_a_key,
 )
@@ -266,7 +209,7 @@ class DrilledFaults:
         if session.world.now < self._busy_until or not overview.controllers(session.world, service):
             return ()
         partition = TopicPartition(self.faults.topic, draws.between(0, self.faults.partitions - 1))
-        record, clients = overview.record_of(session.world, service, partition), _producers(session, service)
+        record, clients = overview.record_of(session.world, service, partition), plain_producers(session.world, service)
         if record is None or not record.leader or not clients:
             return ()
         drill = Drill(session, service, draws, record, draws.shuffled(clients))
@@ -286,9 +229,9 @@ def together(one: StepActions, other: StepActions) -> StepActions:
     return tuple(replace(each, delay=at - last) for (at, each), last in zip(ordered, earlier, strict=False))
 
 
-def _producers(session: Session, service: str) -> Names:
+def plain_producers(world: World, service: str) -> Names:
     """The running clients whose records are stored once, and belong to no transaction."""
-    running = overview.clients(session.world, service).items()
+    running = overview.clients(world, service).items()
     return tuple(name for name, each in running if _is_plain(each.session.settings))
 
 

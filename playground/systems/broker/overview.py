@@ -94,6 +94,18 @@ def leading_replicas(world: World, service: str, topic: str) -> dict[TopicPartit
     return found
 
 
+def has_diverging_follower(world: World, service: str) -> bool:
+    """Whether a running follower knows its leader's epoch, and still has to truncate its log."""
+    states = brokers(world, service)
+    for replica in (each for state in states.values() if not state.is_shut_down for each in state.replicas.values()):
+        leader = states[replica.leader].leading(replica.partition) if replica.leader in states else None
+        if leader is None or (leader.topic_id, leader.leader_epoch) != (replica.topic_id, replica.leader_epoch):
+            continue
+        if leader.log.diverging(replica.log.epochs.latest, replica.log.end_offset) is not None:
+            return True
+    return False
+
+
 def cleanup_policies(world: World, service: str) -> dict[str, str]:
     """By topic, according to the broker with the newest metadata; may be empty just after all brokers restart."""
     state = max(brokers(world, service).values(), key=lambda each: each.image.offset, default=None)

@@ -37,7 +37,7 @@ from playground.systems.broker.drills import DRILL_KINDS, DrilledFaults
 from playground.systems.broker.faults import faults_for
 from playground.systems.broker.ledger import BrokerLedger
 from playground.systems.broker.log import BrokerLog, carried
-from playground.systems.broker.overview import brokers, controllers, groups, newest_image
+from playground.systems.broker.overview import brokers, controllers, groups, has_diverging_follower, newest_image
 from playground.systems.broker.reading import BrokerReading, answer
 from playground.systems.broker.section import section_of
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, check
@@ -193,9 +193,15 @@ class BrokerFaultModel(FaultModel):
         *group_variations.SMALL,
     )
     workload_faults = (("drills", DRILL_KINDS),)
+    races = "playground.systems.broker.races"
 
     def faults(self, service: ServiceSpec, asked: Sequence[Ask], clients: tuple[str, ...]) -> DrilledFaults:
         return DrilledFaults(faults_for(service, asked, clients))
+
+    def has_recovered(self, world: World, service: str) -> bool:
+        """A follower that cannot truncate is stuck until an election or a move frees it. To wait for full ISRs and
+        stable groups as well would take longer than most rounds."""
+        return not has_diverging_follower(world, service)
 
     def workload_variations(self, service: str, workload: BrokerWorkload, clients: tuple[str, ...]) -> Iterator[str]:
         table = f"workload.{service}"
@@ -208,7 +214,7 @@ class BrokerFaultModel(FaultModel):
         yield from group_variations.of_workload(service, workload, clients)
         # Several batches of one producer are under way to one partition, and a transaction spans several.
         yield f"{table}.records=6 {table}.batch=4 {service}.client.batch_size=64"
-        yield from (f"{table}.drills={each}" for each in (40, 70, 90, 100))
+        yield from (f"{table}.drills={each}" for each in (40, 55, 70, 80, 90, 100))
 
 
 SYSTEM = System(
