@@ -27,7 +27,9 @@ def races(stage: Stage, service: ServiceSpec) -> list[Race]:
         return []  # One more proposer could begin a duel that never ends.
     if not (stage.swarm.ordinary_clients and injector.permits("cut") and injector.permits("hold")):
         return []
-    chosen = [_delay_the_promises, *[_restart_the_proposer] * 2 * bool(injector.permits("power-loss"))]
+    chosen = [_delay_the_promises, _report_two_values]
+    if injector.permits("power-loss"):
+        chosen += [_restart_the_proposer] * 2
     return [partial(each, Decree(stage, service.name)) for each in chosen]
 
 
@@ -111,3 +113,23 @@ def _delay_the_promises(decree: Decree) -> Lines:
     yield from decree.wait_until(slow, lambda it: it.phase == "prepare")
     yield from injector.end()
     yield from decree.wait_until(slow, lambda it: it.chosen is not None)
+
+
+def _report_two_values(decree: Decree) -> Lines:
+    """Only its proposer accepts the first value. It misses the choice of another, and then both are reported to it."""
+    injector, servers = decree.stage.injector, decree.untouched_acceptors()
+    if len(servers) < 3:
+        return
+    first, rival, others = servers[0], servers[1], servers[1:]
+    yield from injector.cut("lost", (first,), others, message="Accept")
+    yield from decree.ask(Propose("early", first))
+    yield from decree.wait_until(first, lambda it: it.accepted > NO_BALLOT)
+    yield from injector.cut("apart", (first,), others, both=True)
+    yield from decree.ask(Propose("late", rival))
+    yield from decree.wait_until(rival, lambda it: it.chosen is not None)
+    yield from injector.end(("lost", "apart"))
+    yield from injector.cut("news", others, (first,), message="Accepted")
+    yield from decree.wait_until(first, lambda it: it.phase == "prepare")
+    yield from decree.wait_until(first, lambda it: it.phase == "accept")
+    yield from injector.end(("news",))
+    yield from decree.wait_until(first, lambda it: it.chosen is not None)

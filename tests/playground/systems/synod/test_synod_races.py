@@ -14,7 +14,11 @@ from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.synod import races
 
 FIXED = ["nodes", "clients", "network", "disk", "settings", "kinds", "core", "duration"]
-BUGS = {"_restart_the_proposer": "round-not-saved", "_delay_the_promises": "old-promise-counted"}
+BUGS = {
+    "_restart_the_proposer": "round-not-saved",
+    "_delay_the_promises": "old-promise-counted",
+    "_report_two_values": "first-report-taken",
+}
 LOSE_POWER = Disk.lose_power
 
 
