@@ -153,6 +153,7 @@ class RaftChecking(LogChecking):
 
 
 class RaftFaultModel(LogFaultModel):
+    races = "playground.systems.raft.races"
     variations = (
         ("", "reads=log", "reads=lease lease_drift_bound=50ms", "pre_vote=false leader_stickiness=false"),
         ("max_batch=1", "max_batch=2 max_in_flight=2"),

@@ -1,0 +1,121 @@
+"""Each of Raft's own races makes a bug visible to clients, and a correct Raft survives it."""
+
+from __future__ import annotations
+
+import pytest
+
+from playground.runs.chaos.rounds import Rounds
+from playground.runs.chaos.stage import Stage
+from playground.runs.chaos.swarm import Swarm
+from playground.runs.run import Run
+from playground.runs.scenario import read_scenario
+from playground.session.planted_bugs.catalogue import with_bug
+from playground.systems.raft.races import races
+
+FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
+KINDS = ["kill", "pause", "halves", "cut", "reorder", "members", "transfer"]
+SMALL = "max_batch = 1\nsnapshot_after = 12\nkeep_entries = 4"
+
+
+def scenario(nodes=3, clients=2, kinds=KINDS, settings=SMALL, steps=""):
+    """There is no workload, so the races' own requests must show the damage."""
+    text = f"""title = "t"
+        steps = "{steps}"
+        [cluster]
+        services = ["raft"]
+        nodes = {nodes}
+        clients = {clients}
+        quiet = true
+        [cluster.raft]
+        {settings}
+        [chaos]
+        start = "1s"
+        duration = "10s"
+        only = {kinds}
+        fixed = {FIXED}
+        [expect]
+        settle = "2s"
+        """
+    return read_scenario(text, "t", "t").with_profile("rounds")
+
+
+def stage(monkeypatch, *names):
+    """Let a run have only these races, or each race once. Returns the names of those that the run permits."""
+    permitted = []
+
+    def play(rounds):
+        injector = rounds._injector
+        own = races(Stage(injector, rounds.steps), injector.swarm.session.spec.services[0])
+        by_name = {each.args[1].__name__: each for each in own}
+        permitted[:] = by_name
+        for name in names or by_name:
+            yield from rounds._rest()
+            yield from by_name[name]()
+        yield from injector.end()
+        injector.until = 0
+
+    monkeypatch.setattr(Rounds, "play", play)
+    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
+    return permitted
+
+
+def failed(source):
+    return {each.name for each in Run(source, 1).play().result().checks if each.verdict != "pass"}
+
+
+@pytest.mark.parametrize("nodes", [3, 5])
+@pytest.mark.parametrize(
+    ("race", "bug", "check"),
+    [
+        ("_figure_8", "old-term-committed", "linearizable"),
+        ("_return_with_a_long_log", "last-term-not-compared", "linearizable"),
+        ("_return_with_a_long_log", "unverified-entries-committed", "linearizable"),
+        ("_campaign_in_a_decided_term", "vote-dropped-on-stepping-down", "linearizable"),
+        ("_campaign_in_a_decided_term", "vote-not-saved", "linearizable"),
+        ("_deliver_old_votes", "old-vote-counted", "linearizable"),
+        ("_deliver_old_heartbeats", "old-round-confirmed", "linearizable"),
+        ("_cut_off_the_joint_entry", "joint-phase-left-early", "linearizable"),
+        ("_rejoin_by_snapshot", "snapshots-voters-ignored", "linearizable"),
+        ("_let_two_voters_drift_apart", "pre-vote-in-the-old-term", "liveness"),
+        ("_let_two_voters_drift_apart", "old-pre-vote-unanswered", "liveness"),
+    ],
+)
+def test_a_race_lets_clients_see_a_bug(monkeypatch, race, bug, check, nodes):
+    stage(monkeypatch, race)
+    source = scenario(nodes)
+    assert failed(source) == set()
+    with with_bug(bug):
+        assert check in failed(source)
+
+
+def test_a_chosen_candidate_waits_for_the_promise_that_protects_a_lease(monkeypatch):
+    stage(monkeypatch, "_return_with_a_long_log")
+    source = scenario(settings='reads = "lease"')
+    assert failed(source) == set()
+    with with_bug("last-term-not-compared"):
+        assert "linearizable" in failed(source)
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [{"clients": 1}, {"kinds": KINDS[1:]}, {"settings": 'reads = "local"'}, {"settings": "client.sessions = false"}],
+    ids=str,
+)
+def test_no_race_is_staged_beyond_what_the_scenario_permits_or_raft_promises(monkeypatch, changes):
+    permitted = stage(monkeypatch)
+    assert (failed(scenario(**changes)), permitted) == (set(), [])
+
+
+def test_the_voters_change_only_where_the_scenario_permits_it(monkeypatch):
+    stage(monkeypatch)
+    faults = [each.text for each in Run(scenario(kinds=KINDS[:-2]), 1).play().result().faults]
+    assert faults
+    assert not [each for each in faults if "members" in each or "transfer" in each]
+
+
+@pytest.mark.parametrize(
+    "changes", [{"nodes": 1}, {"nodes": 2}, {"nodes": 4}, {"steps": "kill n3"}, {"steps": "at 1500ms kill c2"}], ids=str
+)
+def test_the_races_cope_with_any_cluster(monkeypatch, changes):
+    stage(monkeypatch)
+    assert failed(scenario(**changes)) == set()
