@@ -180,7 +180,7 @@ class BrokerRaces:
         late = swarm.between(4 * RETRY, 6 * RETRY)
         yield from injector.do(OnLinks("slow", brokers, brokers, False, (late,), message))
         yield from self._sends(lambda it: isinstance(it, WriteTxnMarkersRequest), 3 * ROUND_TRIP)
-        yield from self._until(lambda: False, DEPARTURE)
+        yield from injector.wait(self._patience(DEPARTURE))
         yield from injector.do(OnLinks("heal", brokers, brokers, False, (), message))
         if turn.node in swarm.cut_clients:
             yield from injector.hold("end", (turn.node,), servers, "EndTxnRequest")
@@ -205,8 +205,12 @@ class BrokerRaces:
             for each in successors():
                 yield from self._ask(CommitOffsets(group), each)
             yield from self._until(lambda: self._committed(group, partition) > offset, 3 * ROUND_TRIP)
+        for each in self._members():  # Their next commit would cover the damage.
+            yield from injector.hold("next commit", (each,), swarm.present(), "OffsetCommitRequest")
+        yield from injector.wait(self._patience(DEPARTURE))
         yield from injector.end(("commit",))
         yield from self._ask(Consume(topics, group), member)
+        yield from injector.wait(ROUND_TRIP)
 
     # ------------------------------------------------------------ requests
 
@@ -327,13 +331,12 @@ class BrokerRaces:
         }
 
     def _uncommitted(self, group: str = "") -> list[tuple[str, TopicPartition, int]]:
-        """Member, partition and position wherever a member of this group, or of any, has read beyond its commit."""
+        """Member, partition and offset of each commit that is due in this group, or in any."""
         return [
-            (name, each.partition, each.position)
+            (name, each.partition, each.offset)
             for name, machine in self._members().items()
-            for each in machine.consumer.consumed_view()
+            for each in machine.consumer.positions_to_commit()
             if each.partition.topic == self._work.topic and group in ("", machine.consumer.group)
-            if each.position > max(0, each.committed)
         ]
 
     def _committed(self, group: str, partition: TopicPartition) -> int:
