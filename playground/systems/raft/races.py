@@ -42,7 +42,8 @@ def races(stage: Stage, service: ServiceSpec) -> list[Race]:
     owns = (service.client_settings(each) for each in clients[:2])
     if settings.reads == "local" or not all(isinstance(each, LogClientSettings) and each.sessions for each in owns):
         return []  # The races' own requests would not be linearizable.
-    changes = "members" in stage.swarm.own_kinds()
+    # A retried request can change the leader after the last write. Without a no-op, the new one never applies it.
+    changes = "members" in stage.swarm.own_kinds() and settings.no_op_on_election
     weights: dict[Story, int] = {
         _figure_8: 2 * (settings.max_batch <= LONG_TAIL),
         _return_with_a_long_log: 1,

@@ -106,11 +106,12 @@ def test_no_race_is_staged_beyond_what_the_scenario_permits_or_raft_promises(mon
     assert (failed(scenario(**changes)), permitted) == (set(), [])
 
 
-def test_the_voters_change_only_where_the_scenario_permits_it(monkeypatch):
-    stage(monkeypatch)
-    faults = [each.text for each in Run(scenario(kinds=KINDS[:-2]), 1).play().result().faults]
-    assert faults
-    assert not [each for each in faults if "members" in each or "transfer" in each]
+@pytest.mark.parametrize("changes", [{"kinds": KINDS[:-2]}, {"settings": "no_op_on_election = false"}], ids=str)
+def test_the_voters_change_only_where_that_is_permitted_and_new_leaders_append_a_no_op(monkeypatch, changes):
+    permitted = stage(monkeypatch)
+    assert failed(scenario(**changes)) == set()
+    assert "_deliver_old_votes" in permitted
+    assert not {"_cut_off_the_joint_entry", "_rejoin_by_snapshot", "_let_two_voters_drift_apart"} & {*permitted}
 
 
 @pytest.mark.parametrize(
