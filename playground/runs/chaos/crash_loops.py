@@ -5,12 +5,9 @@ A leader that restarts at once usually becomes the leader again, so its follower
 
 from __future__ import annotations
 
-from collections.abc import Generator
-
 from algorithms.units import MS, SECOND
-from playground.runs.chaos.injector import PATIENT_LOOK, Injector, Lines
+from playground.runs.chaos.injector import PATIENT_LOOK, Injector, Lines, Outcome
 from playground.runs.chaos.read_back import read_back
-from playground.runs.script import Line
 
 MOST_RESTARTS = 8
 """Of one leader. If nobody has replaced it by then, it may return."""
@@ -27,7 +24,7 @@ def fail_over_and_back(injector: Injector) -> Lines:
     yield from read_back(injector, injector.swarm.leader_first())
 
 
-def _replace_the_leader(injector: Injector) -> Generator[Line, None, bool]:
+def _replace_the_leader(injector: Injector) -> Outcome:
     """Returns whether another server leads now."""
     swarm, activity = injector.swarm, injector.activity
     yield from injector.end()

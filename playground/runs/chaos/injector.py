@@ -23,6 +23,8 @@ from playground.session.language.values import Argument, Command, HealAll, Named
 from playground.session.plugin.faults import FaultDraws
 
 Lines = Iterator[Line]
+Outcome = Generator[Line, None, bool]
+"""Lines that wait for something, and return whether it has happened."""
 
 LOOK = 2 * MS
 """The time between two looks while it waits for a moment. It is about that of one packet's way."""
@@ -63,6 +65,10 @@ class Injector:
     def permits(self, *verbs: str) -> Names:
         """Those of these commands that may be used."""
         return tuple(verb for verb in verbs if any(kind in self._permitted for kind in PERMITTED_BY[verb]))
+
+    def permits_kinds(self, *kinds: str) -> bool:
+        """Whether the scenario permits all these kinds of faults, even if the seed has not drawn them."""
+        return {*kinds} <= {*self._permitted}
 
     # ------------------------------------------------------------ faults
 
@@ -167,11 +173,17 @@ class Injector:
         """Wait for a random time, of which each order of magnitude is as likely as the next."""
         return self.wait(self.swarm.scaled(least, most))
 
+    def wait_until(self, holds: Callable[[], object], within: int, look: int = LOOK) -> Outcome:
+        """Wait until the condition is true, which it may be already."""
+        limit = min(self.now + within, self.until)
+        while not (is_true := bool(holds())) and self.now < limit:
+            yield from self.wait(min(look, limit - self.now))
+        return is_true
+
     def wait_for(self, counter: Callable[[], int], within: int, look: int = LOOK) -> Lines:
         """Wait until the counter has grown."""
-        before, limit = counter(), min(self.now + within, self.until)
-        while counter() == before and self.now < limit:
-            yield from self.wait(min(look, limit - self.now))
+        before = counter()
+        yield from self.wait_until(lambda: counter() != before, within, look)
 
     def wait_for_the_next_event(self, limit: int) -> Lines:
         """Wait until the world has done something, but not beyond the time `limit`."""
@@ -182,19 +194,16 @@ class Injector:
         """Wait until a client has been told that a write is done."""
         return self.wait_for(lambda: self.activity.acknowledged, within, look)
 
-    def wait_until_recovered(self, within: int) -> Generator[Line, None, bool]:
-        """Wait until no server of any service is catching up. Returns whether that is so."""
-        limit = min(self.now + within, self.until)
-        while not self._has_recovered() and self.now < limit:
-            yield from self.wait(20 * MS)
-        return self._has_recovered()
+    def wait_until_recovered(self, within: int) -> Outcome:
+        """Wait until no server of any service is catching up."""
+        return self.wait_until(self._has_recovered, within, 20 * MS)
 
     def _has_recovered(self) -> bool:
         session = self.swarm.session
         names = (each.name for each in session.spec.services)
         return all(session.system(name).fault_model.has_recovered(session.world, name) for name in names)
 
-    def wait_with_a_core(self, outside: Names, verbs: Names, limit: int) -> Generator[Line, None, bool]:
+    def wait_with_a_core(self, outside: Names, verbs: Names, limit: int) -> Outcome:
         """End all faults and break these servers, until a request succeeds. Returns whether one did within `limit`.
 
         This may take longer than other faults, and may outlast the time for faults.

@@ -69,8 +69,7 @@ class KeeperRaces:
             yield from race()
             yield from injector.end_all_but([ECHO])
             yield from injector.wait(MS)
-            yield from self._wait_until(self._has_recovered, PATIENCE)
-            if not self._has_recovered() or injector.now >= injector.until:
+            if not (yield from injector.wait_until_recovered(PATIENCE)) or injector.now >= injector.until:
                 return
 
     def return_to_a_deposed_leader(self) -> Lines:
@@ -199,10 +198,6 @@ class KeeperRaces:
             return False
         return its.current_epoch < wanted.current_epoch and its.last_logged != wanted.last_logged
 
-    def _has_recovered(self) -> bool:
-        session = self._swarm.session
-        return session.system(self._service).fault_model.has_recovered(session.world, self._service)
-
     def _leader(self, among: Names) -> str:
         leaders = overview.in_role(self._swarm.session.world, self._service, "leader")
         return next((each for each in leaders if each in among), "")
@@ -244,5 +239,4 @@ class KeeperRaces:
             yield from self._wait_until(is_served, within)
 
     def _wait_until(self, holds: Callable[[], bool], within: int) -> Lines:
-        if not holds():
-            yield from self._injector.wait_for(holds, within, GLANCE // 2)
+        yield from self._injector.wait_until(holds, within, GLANCE // 2)

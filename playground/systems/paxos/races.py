@@ -73,8 +73,7 @@ class Cluster:
         def found() -> str:
             return next((each for each in among if (state := self.state(each)) and holds(state)), "")
 
-        if not found():
-            yield from self.injector.wait_for(lambda: len(found()), within, GLANCE // 2)
+        yield from self.injector.wait_until(found, within, GLANCE // 2)
         return found()
 
     def write(self, client: str, count: int) -> Generator[Line, None, Writes]:

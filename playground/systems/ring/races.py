@@ -38,9 +38,9 @@ def races(stage: Stage, service: ServiceSpec) -> list[Race]:
         return []
     ring = RingStage(stage, service.name, settings)
     found: list[Callable[[RingStage], Lines]] = []
-    if ring.permits("weight") and injector.permits("restart", "power-loss"):
+    if injector.permits_kinds("weight") and injector.permits("restart", "power-loss"):
         found += [_propose_after_a_hidden_choice] * 3
-    if ring.permits("add-node", "remove-node"):
+    if injector.permits_kinds("add-node", "remove-node"):
         if settings.sloppy_quorum and settings.hinted_handoff and settings.w <= NEWCOMERS:
             found += [_remove_the_targets_of_hints] * 24
         if not settings.sloppy_quorum and 1 < settings.w < settings.n:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Iterable
 from itertools import islice
 
 from algorithms import kv
@@ -11,16 +11,12 @@ from algorithms.placement.ring import Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 from algorithms.ring.table import Ring, placement
-from playground.runs.chaos.injector import Lines
+from playground.runs.chaos.injector import Lines, Outcome
 from playground.runs.chaos.stage import GLANCE, MOMENT, PATIENCE, Stage
 from playground.runs.chaos.swarm import Names
-from playground.runs.script import Line
 from playground.session.language.values import Ask, Named, Reach
 from playground.systems.ring import overview
 from playground.systems.ring.verbs import AddNode, RemoveNode
-
-Outcome = Generator[Line, None, bool]
-"""Lines that wait for something, and return whether it has happened."""
 
 CANDIDATES = 200
 """How many names are tried for a key with certain owners. With few tokens there may be no such key."""
@@ -36,15 +32,9 @@ class RingStage:
         self.client = self.swarm.ordinary_clients[0]
         """It makes all requests, so each of its writes replaces the one before."""
 
-    def permits(self, *kinds: str) -> bool:
-        """Whether the scenario permits all these kinds of the ring's own faults."""
-        return {*kinds} <= {*self.injector._permitted}
-
     def until(self, holds: Callable[[], object], within: int = PATIENCE) -> Outcome:
-        injector, limit = self.injector, min(self.injector.until, self.injector.now + within)
-        while not holds() and injector.now < limit:
-            yield from injector.wait(GLANCE)
-        return bool(holds()) and injector.now < injector.until
+        """False also if the time for faults is over, because the rest of a race would then be ignored."""
+        return (yield from self.injector.wait_until(holds, within, GLANCE)) and self.injector.now < self.injector.until
 
     # ------------------------------------------------------------ members
 
@@ -99,7 +89,8 @@ class RingStage:
         """Wait for a steady ring of at least this size, and add newcomers if that takes any."""
         if not (yield from self.until(self.is_steady)):
             return False
-        missing, outsiders = size - len(self.table().members), self.outsiders() * self.permits("add-node")
+        missing = size - len(self.table().members)
+        outsiders = self.outsiders() if self.injector.permits_kinds("add-node") else ()
         return missing <= 0 or (missing <= len(outsiders) and (yield from self.add(outsiders[:missing])))
 
     # ------------------------------------------------------------ keys

@@ -58,8 +58,7 @@ class Decree:
             view = self.stage.swarm.session.world.view(server, self._service)
             return isinstance(view, SynodView) and holds(view)
 
-        if not is_so():
-            yield from self.stage.injector.wait_for(is_so, PATIENCE // 2, GLANCE)
+        yield from self.stage.injector.wait_until(is_so, PATIENCE // 2, GLANCE)
 
     def wait_for_message(self, server: str, kind: str) -> Lines:
         """Until the instant at which the server sends it."""
