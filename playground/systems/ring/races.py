@@ -167,7 +167,12 @@ def _keep_a_copy_beyond_the_grace_time(ring: RingStage) -> Lines:
     if not (yield from ring.grow_to(n + 1)):
         return
     key = ring.new_key()
-    homes, keeper = ring.first(n, key), ring.first(n + 1, key)[n:]
+    homes, keeper, epoch = ring.first(n, key), ring.first(n + 1, key)[n:], ring.table().epoch
+
+    def has_changed() -> bool:
+        """The keeper may become a home, and a home's messages must not be delayed beyond the grace time."""
+        return ring.table().epoch != epoch
+
     yield from injector.hold("keeper", keeper, homes, "FetchKeys")
     if not (yield from ring.write(key, reach=Reach(n=n + 1, w=n + 1), through=homes)):
         return
@@ -175,12 +180,12 @@ def _keep_a_copy_beyond_the_grace_time(ring: RingStage) -> Lines:
         yield from injector.cut("answers", keeper, homes, message="StillKept")
     # The store promises nothing if a home misses the delete for that long.
     if (yield from ring.write(key, Delete(key), Reach(w=n), through=homes)):
-        yield from injector.wait(settings.tombstone_grace)
+        yield from ring.until(has_changed, settings.tombstone_grace)
         # A hint keeps a tombstone, too. Then one round asks about it, and the next may drop it.
-        yield from ring.until(lambda: ring.has_no_hints(key), 2 * PATIENCE)
-        yield from injector.wait(2 * tombstones.SHORTEST + 2 * GLANCE)
+        yield from ring.until(lambda: has_changed() or ring.has_no_hints(key), 2 * PATIENCE)
+        yield from ring.until(has_changed, 2 * tombstones.SHORTEST + 2 * GLANCE)
         # They refuse what they have just forgotten, but only in the same life. A power loss might undo the erasure.
-        yield from injector.begin("restart", homes)
+        yield from injector.begin("restart", () if has_changed() else homes)
         yield from injector.end(("keeper", "answers"))
         yield from ring.until(ring.has_no_strays, 2 * PATIENCE)
         yield from ring.ask(kv.Get(key))
