@@ -14,14 +14,14 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from algorithms.keeper.client.machine import KeeperClient
-from algorithms.keeper.commands import Elect, GetChildren, Lock
-from algorithms.keeper.machine import KeeperMachine
+from algorithms.keeper.commands import Elect, GetChildren, Guarded, Lock
 from algorithms.keeper.messages import ChildrenAre, Reply, ResourceResponse, WriteResource
 from algorithms.keeper.recipes.lock import LockRecipe
+from algorithms.keeper.resource import Held
 from algorithms.keeper.tree.paths import child_of
 from algorithms.keeper.zxid import Zxid, zxid_of
-from algorithms.machine import Ok, Received, Record, Save, Send
-from nodes.observation import Booted, Observation, Turn
+from algorithms.machine import Ok, Received, Record, Save, Saved, Send, Started
+from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.io.wording import value_words
@@ -50,6 +50,16 @@ class Grant(NamedTuple):
     permits: int
 
 
+class Accepted(NamedTuple):
+    """A guarded write that the resource on `server` has accepted. `words` name it in a finding."""
+
+    token: int
+    value: str
+    words: str
+    server: str
+    is_acknowledged: bool = False
+
+
 class LockRules:
     """Checks the locks of one service's clients.
 
@@ -63,8 +73,8 @@ class LockRules:
         self._world, self._service, self._clients = world, service, clients
         self._sequence, self._findings = sequence, findings
         self.granted = self.elected = self.two_believers = self.guarded = 0
-        self._newest: dict[str, tuple[int, str]] = {}
-        """By resource: the newest token that it has accepted, and whose write that was."""
+        self._newest: dict[str, Accepted] = {}
+        """By resource: the last write with the newest token."""
         self._led: dict[str, tuple[int, str]] = {}
         """By election: the newest token of a leader, and the leader."""
         self._holders: dict[str, list[Holder]] = {}
@@ -76,18 +86,15 @@ class LockRules:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn:
-            if observation.service == self._service:
-                self._turn(observation)
-        elif isinstance(observation, Booted):
-            machine = self._world.machine(observation.node, self._service)
-            if isinstance(machine, KeeperMachine):
-                self._newest.clear()  # Writes that were not synced are lost, and were not acknowledged.
+        if observation.__class__ is Turn and observation.service == self._service:
+            self._turn(observation)
 
     def _turn(self, turn: Turn) -> None:
         event = turn.event
         if type(event) is Received and type(event.message) is WriteResource:
             self._written(turn, event.message)
+        elif type(event) is Started:
+            self._forget_unsynced(turn.node, event.saved)
 
     def client_turn(self, turn: Turn) -> None:
         """A client gives up what it holds in the turn in which it learns that its session has ended."""
@@ -102,6 +109,10 @@ class LockRules:
         """Take the outcome of a client's command."""
         if isinstance(command, Lock | Elect) and isinstance(outcome, Ok):
             self._granted(client, command, outcome.value)
+        elif isinstance(command, Guarded) and isinstance(outcome, Ok):
+            newest = self._newest.get(command.name)
+            if newest is not None and newest.value == command.value:
+                self._newest[command.name] = newest._replace(is_acknowledged=True)
 
     # ------------------------------------------------------------ holders and leaders
 
@@ -205,21 +216,29 @@ class LockRules:
                 and isinstance(effect.message, ResourceResponse)
                 and not effect.message.rejected
             ):
-                self._accepted(request)
+                self._accepted(turn.node, request)
 
-    def _accepted(self, request: WriteResource) -> None:
+    def _accepted(self, server: str, request: WriteResource) -> None:
         self.guarded += 1
-        newest, whose = self._newest.get(request.name, (0, ""))
-        if request.token < newest:
-            value = value_words(request.value)
+        newest, words = self._newest.get(request.name), f"{value_words(request.value)} from {_client(request)}"
+        if newest is not None and request.token < newest.token:
             sentence = (
-                f"the resource {value_words(request.name)} accepted {value} from {_client(request)} with the fencing "
-                f"token {zxid_of(request.token)}, although it had accepted {whose} with the newer token "
-                f"{zxid_of(newest)}: an update is lost"
+                f"the resource {value_words(request.name)} accepted {words} with the fencing "
+                f"token {zxid_of(request.token)}, although it had accepted {newest.words} with the newer token "
+                f"{zxid_of(newest.token)}: an update is lost"
             )
             self._findings.add(FENCING, sentence, (request.client_id,))
         else:
-            self._newest[request.name] = request.token, f"{value_words(request.value)} from {_client(request)}"
+            was_told = newest is not None and newest.is_acknowledged and newest.token == request.token
+            self._newest[request.name] = Accepted(request.token, request.value, words, server, was_told)
+
+    def _forget_unsynced(self, server: str, saved: Saved) -> None:
+        """A power loss may take back a token that was not synced, unless a client was told of its acceptance."""
+        on_disk = {each.value.name: each.value for each in saved.cells if isinstance(each.value, Held)}
+        for name, newest in self._newest.items():
+            held = on_disk.get(name, Held(name, "", 0))
+            if newest.server == server and held.token < newest.token and not newest.is_acknowledged:
+                self._newest[name] = Accepted(held.token, held.value, value_words(held.value), server)
 
 
 def _client(request: WriteResource) -> str:
