@@ -110,3 +110,12 @@ def test_the_races_cope_with_other_clusters(monkeypatch, settings, nodes, steps)
     ended = stage(monkeypatch)
     assert failed(scenario(f"{SHORT_GRACE}\n{settings}", nodes, steps=steps)) == set()
     assert len(ended) == 4
+
+
+def test_no_copy_is_held_beyond_the_grace_time_once_the_ring_changes(monkeypatch):
+    def restarts(steps):
+        faults = Run(scenario(SHORT_GRACE, nodes=5, steps=steps), 1).play().result().faults
+        return sum(each.text.startswith("restart") for each in faults)
+
+    stage(monkeypatch, "_keep_a_copy_beyond_the_grace_time")
+    assert (restarts(""), restarts("at 250ms remove node n5")) == (3, 0)
