@@ -14,11 +14,14 @@ from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.commands import CommitOffsets, OffsetsCommitted, Polled, Seek, Transacted
 from algorithms.broker.discovery import GROUP, partition_of
+from algorithms.broker.errors import Error
 from algorithms.broker.groups.group import STABLE, Group, Member
 from algorithms.broker.image import Image
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.messages import (
     DeleteGroupsRequest,
+    FetchResponse,
+    ListOffsetsResponse,
     OffsetCommitRequest,
     OffsetDeleteRequest,
     TxnOffsetCommitRequest,
@@ -26,7 +29,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.external import CONSUMER, ExternalOffset, ExternalSubscription
 from algorithms.broker.messages.group import NO_GENERATION, CommittedOffset
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Answer, Asked, Invoke, Received, Send
+from algorithms.machine import Answer, Asked, Invoke, Received, Record, Send
 from algorithms.units import SECOND
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
@@ -77,6 +80,8 @@ class GroupRules:
         """By client: the group of its last commit. It may have left that group when the answer arrives."""
         self._sought: dict[tuple[str, TopicPartition], int] = {}
         """By group and partition: the seeks, each of which may take the committed offset back once."""
+        self._behind_the_start: set[tuple[str, TopicPartition]] = set()
+        """The clients that were told that a partition's log begins after their group's committed offset."""
         self._requested: dict[tuple[str, TopicPartition], int] = {}
         """By group and partition: the offset in the last request to commit one."""
         self._epochs: dict[TopicPartition, int] = {}
@@ -104,6 +109,8 @@ class GroupRules:
             client = overview.client_of(self._world, turn.node, self._service)
             key = client.consumer.group if client is not None else "", turn.event.command.partition
             self._sought[key] = self._sought.get(key, 0) + 1
+        elif type(turn.event) is Received:
+            self._follow_resets(turn.node, turn.event.message)
         for effect in turn.effects:
             if type(effect) is Answer:
                 self._answered(turn.node, effect)
@@ -111,6 +118,27 @@ class GroupRules:
                 self._commits_for[turn.node] = effect.message.group
             elif type(effect) is Invoke and type(effect.command) is CommitOffsets:
                 self._commits_by_itself(turn.node, effect.command.group)
+
+    def _follow_resets(self, client: str, message: Record) -> None:
+        """A consumer whose records were deleted asks where the log begins. A new leader may have deleted fewer, and
+        the reset then counts as a seek."""
+        if type(message) is FetchResponse:
+            for found in (each for each in message.partitions if each.error is Error.OFFSET_OUT_OF_RANGE):
+                if found.log_start_offset > self._committed_by(client, found.partition)[1]:
+                    self._behind_the_start.add((client, found.partition))
+        elif type(message) is ListOffsetsResponse:
+            for listed in (each for each in message.partitions if each.error is Error.NONE):
+                group, committed = self._committed_by(client, listed.partition)
+                if (client, listed.partition) in self._behind_the_start and listed.offset < committed:
+                    self._sought[group, listed.partition] = self._sought.get((group, listed.partition), 0) + 1
+                self._behind_the_start.discard((client, listed.partition))
+
+    def _committed_by(self, client: str, partition: TopicPartition) -> tuple[str, int]:
+        """The client's group, and the offset that this has committed; 0 if it has none."""
+        machine = overview.client_of(self._world, client, self._service)
+        group = machine.consumer.group if machine is not None else ""
+        offsets = (each[0] for (name, log), each in self._offsets.items() if (name, log[0]) == (group, partition))
+        return group, max(offsets, default=0)
 
     def _commits_by_itself(self, client: str, group: str) -> None:
         """The application may not be done with these records, as when its transaction aborts."""
