@@ -24,6 +24,11 @@ WITHOUT_EXEMPTION = {
     ),
     "paxos-replaced-after-the-choice": (OLDER_BALLOT, "chosen-is-kept", "restarted with put x 2"),
     "paxos-replaced-before-the-choice": (OLDER_BALLOT, "chosen-is-kept", "restarted with put x 2"),
+    "broker-reset-to-an-earlier-log-start": (
+        ("broker.checks.groups:GroupRules._follow_resets", "listed.offset < committed", "False"),
+        "committed-offsets",
+        "went back from 1 to 0",
+    ),
     "broker-only-replica-waits-for-its-disk": (
         ("broker.checks.replication:Replication._compare", "known is None and", "False and"),
         "equal-replicas",
