@@ -64,6 +64,8 @@ class BarrierRecipe(Tenancy):
         self._children: tuple[str, ...] = ()
         self._version = 0
         """The state of the directory when we last looked."""
+        self._is_outdated = False
+        """Whether a listed child has turned out to be gone. Then other clients may have come since, too."""
         self._takes_part: dict[str, bool] = {}
         """By name: whether a child is a client's ephemeral znode. Everything else in the directory is ignored."""
 
@@ -120,6 +122,7 @@ class BarrierRecipe(Tenancy):
     def _listed(self, listed: ChildrenAre) -> None:
         """Read the children that we do not know yet, and until we have entered also the one with our own name."""
         self._children, self._version = listed.children, listed.stat.version
+        self._is_outdated = False
         names = [each for each in listed.children if each != READY and not self._knows(each)]
         for each in names:
             self.ask(GetData(child_of(self.path, each)))
@@ -133,6 +136,7 @@ class BarrierRecipe(Tenancy):
         """Learn what a child is. Decide once all children are known."""
         if reply.error is Error.NONODE:
             self._children = tuple(each for each in self._children if each != name)
+            self._is_outdated = True
         else:
             self._takes_part[name] = isinstance(reply.result, DataIs) and reply.result.stat.ephemeral_owner != 0
         if name == name_of(self._mine) and isinstance(reply.result, DataIs):
@@ -178,7 +182,7 @@ class BarrierRecipe(Tenancy):
             self._came = self._version
             self._change(me)
         elif not there:
-            self._change(Delete(self._ready))
+            self._end_round()
         elif len(there) + 1 >= self.size:
             self._came = self._version - 1
             self._change(Check(self._ready, 0), me)
@@ -217,6 +221,14 @@ class BarrierRecipe(Tenancy):
         if not is_open or self._version != self._round:
             self.end(Ok(None))
         elif not there:
+            self._end_round()
+
+    def _end_round(self) -> None:
+        """Delete `ready`, because nobody is left. Only a list of one instant can show that."""
+        if self._is_outdated:
+            corrected("0.2.0", "a client does not end a barrier's round because all clients of an old list are gone")
+            self._look()
+        else:
             self._change(Delete(self._ready))
 
     def _change(self, *operations: Create | Delete | SetData | Check) -> None:
