@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import pytest
+from helpers.races import FIXED, after_a_rest, choose, failed, setting_of
 
 from playground.runs.chaos.rounds import Rounds
-from playground.runs.chaos.stage import Stage
 from playground.runs.chaos.swarm import Swarm
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.broker import races
 
-FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
 ALL = ["deliver_a_marker_late", "elect_a_joiner", "move_the_leadership", "deliver_a_commit_late"]
 
 
@@ -58,17 +57,9 @@ def scenario(nodes=3, duration=1_300, drills=1, settings="", steps=""):
 
 def stage(monkeypatch, play_on):
     """Let a run have nothing but these lines. Every choice takes the first alternative."""
-
-    def play(rounds):
-        yield from rounds._rest()
-        yield from play_on(Stage(rounds._injector, rounds.steps), rounds._swarm.session.spec.services[0])
-        yield from rounds._injector.end()
-        rounds._injector.until = 0
-
-    monkeypatch.setattr(Rounds, "play", play)
-    monkeypatch.setattr(Swarm, "any", lambda _, among: among[0])
+    after_a_rest(monkeypatch, play_on)
+    choose(monkeypatch)
     monkeypatch.setattr(Swarm, "between", lambda _, least, most: least)
-    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
 
 
 def only(name):
@@ -77,10 +68,6 @@ def only(name):
 
 def whole_series(*given):
     return races.races(*given)[0]()
-
-
-def failed(source):
-    return {each.name for each in Run(source, 1).play().result().checks if each.verdict != "pass"}
 
 
 @pytest.mark.parametrize(
@@ -98,10 +85,10 @@ def failed(source):
 )
 def test_a_race_shows_the_bugs_of_its_part_of_the_protocol(monkeypatch, race, checks):
     stage(monkeypatch, only(race))
-    assert failed(scenario()) == set()
+    assert failed(Run(scenario(), 1)) == set()
     for bug, check in checks.items():
         with with_bug(bug):
-            assert check in failed(scenario())
+            assert check in failed(Run(scenario(), 1))
 
 
 @pytest.mark.parametrize(
@@ -127,7 +114,7 @@ def test_a_member_joins_again_even_if_the_time_for_faults_ends_first(monkeypatch
 @pytest.mark.parametrize("changes", [{"nodes": 1}, {"nodes": 2}, {"steps": "at 1550ms kill n1 n2"}])
 def test_races_give_up_quietly_where_brokers_are_missing(monkeypatch, changes):
     stage(monkeypatch, whole_series)
-    assert failed(scenario(duration=3_000, **changes)) == set()
+    assert failed(Run(scenario(duration=3_000, **changes), 1)) == set()
 
 
 def test_no_further_fault_frees_a_follower_that_cannot_truncate(monkeypatch):
@@ -135,9 +122,7 @@ def test_no_further_fault_frees_a_follower_that_cannot_truncate(monkeypatch):
 
     def play(rounds):
         yield from rounds._rest()
-        yield from only("move_the_leadership")(
-            Stage(rounds._injector, rounds.steps), rounds._swarm.session.spec.services[0]
-        )
+        yield from only("move_the_leadership")(*setting_of(rounds))
         yield from rounds._rest()
         stuck.append(rounds.is_stuck)
         rounds._injector.until = 0

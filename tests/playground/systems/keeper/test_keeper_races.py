@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 import pytest
+from helpers.races import FIXED, after_a_rest, choose, failed, keep_on_power_loss
 
-from nodes.disk import Disk
 from playground.runs.chaos.rounds import Rounds
-from playground.runs.chaos.stage import Stage
-from playground.runs.chaos.swarm import Swarm
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.keeper import overview
 from playground.systems.keeper.races import KeeperRaces
 
-FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
 KINDS = ["kill", "power-loss", "pause", "cut", "reorder", "slow-disk"]
 WORKLOAD = '[workload]\nkind = "closed"\nthink = "300ms"\nkeys = 1\nuntil = "4s"'
 
@@ -38,24 +35,9 @@ def scenario(nodes=3, clients=2, settings="", steps="", workload=WORKLOAD, kinds
 
 def stage(monkeypatch, race, kept):
     """Let a run have this one race. Every choice is the first, and a power loss keeps this many unsynced writes."""
-
-    def play(rounds):
-        yield from rounds._rest()
-        yield from getattr(KeeperRaces(Stage(rounds._injector, rounds.steps), "keeper"), race)()
-        yield from rounds._injector.end()
-        rounds._injector.until = 0
-
-    def lose_power(disk, dice_of, _=None, original=Disk.lose_power):
-        original(disk, dice_of, lambda *_: (kept, None))
-
-    monkeypatch.setattr(Rounds, "play", play)
-    monkeypatch.setattr(Disk, "lose_power", lose_power)
-    monkeypatch.setattr(Swarm, "any", lambda _, among: among[0])
-    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
-
-
-def failed(run):
-    return {each.name for each in run.play().result().checks if each.verdict != "pass"}
+    after_a_rest(monkeypatch, lambda stage, _: getattr(KeeperRaces(stage, "keeper"), race)())
+    choose(monkeypatch)
+    keep_on_power_loss(monkeypatch, kept)
 
 
 @pytest.mark.parametrize("nodes", [3, 5])

@@ -3,11 +3,8 @@
 from __future__ import annotations
 
 import pytest
+from helpers.races import FIXED, after_a_rest, choose, failed, if_listed, keep_on_power_loss
 
-from nodes.disk import Disk
-from playground.runs.chaos.rounds import Rounds
-from playground.runs.chaos.stage import Stage
-from playground.runs.chaos.swarm import Swarm
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
@@ -15,33 +12,19 @@ from playground.systems.paxos import races
 from playground.systems.replicated.views import log_views
 
 KINDS = ["kill", "power-loss", "pause", "halves", "cut", "reorder", "slow-disk", "members"]
-FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
 BUGS = {
     "_cut_the_power_after_a_choice": "leader-counted-early",
     "_report_two_values": "first-report-adopted",
     "_prepare_the_same_round": "proposers-name-not-compared",
     "_overtake_a_change": "alpha-skipped",
 }
-LOSE_POWER = Disk.lose_power
 
 
 def play(monkeypatch, race, nodes=3, clients=2, kinds=KINDS, steps=""):
     """A run with only this race, if it is listed. Its choices are pinned, and a power loss spares no write."""
-
-    def one_race(rounds):
-        injector = rounds._injector
-        yield from rounds._rest()
-        listed = races.races(Stage(injector, rounds.steps), injector.swarm.session.spec.services[0])
-        for each in [each for each in listed if each.func is getattr(races, race)][:1]:
-            yield from each()
-        yield from injector.end()
-        injector.until = 0
-
-    monkeypatch.setattr(Rounds, "play", one_race)
-    monkeypatch.setattr(Swarm, "any", lambda _, among: among[0])
-    monkeypatch.setattr(Swarm, "sometimes", lambda _, probability: False)
-    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
-    monkeypatch.setattr(Disk, "lose_power", lambda disk, dice, _: LOSE_POWER(disk, dice, lambda *_: (0, None)))
+    after_a_rest(monkeypatch, if_listed(races, race))
+    choose(monkeypatch, chances_above=1)
+    keep_on_power_loss(monkeypatch, 0)
     text = f"""title = "t"
         steps = "{steps}"
         [cluster]
@@ -55,10 +38,6 @@ def play(monkeypatch, race, nodes=3, clients=2, kinds=KINDS, steps=""):
         only = {kinds}
         fixed = {FIXED}"""
     return Run(read_scenario(text, "t", "t").with_profile("rounds"), 1).play()
-
-
-def failed(run):
-    return {each.name for each in run.result().checks if each.verdict != "pass"}
 
 
 @pytest.mark.parametrize("nodes", [3, 5])

@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import pytest
+from helpers.races import FIXED, failed, play_only, setting_of
 
-from playground.runs.chaos.rounds import Rounds
-from playground.runs.chaos.stage import Stage
-from playground.runs.chaos.swarm import Swarm
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.raft.races import races
 
-FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
 KINDS = ["kill", "pause", "halves", "cut", "reorder", "members", "transfer"]
 SMALL = "max_batch = 1\nsnapshot_after = 12\nkeep_entries = 4"
 
@@ -44,23 +41,14 @@ def stage(monkeypatch, *names):
     permitted = []
 
     def play(rounds):
-        injector = rounds._injector
-        own = races(Stage(injector, rounds.steps), injector.swarm.session.spec.services[0])
-        by_name = {each.args[1].__name__: each for each in own}
+        by_name = {each.args[1].__name__: each for each in races(*setting_of(rounds))}
         permitted[:] = by_name
         for name in names or by_name:
             yield from rounds._rest()
             yield from by_name[name]()
-        yield from injector.end()
-        injector.until = 0
 
-    monkeypatch.setattr(Rounds, "play", play)
-    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
+    play_only(monkeypatch, play)
     return permitted
-
-
-def failed(source):
-    return {each.name for each in Run(source, 1).play().result().checks if each.verdict != "pass"}
 
 
 @pytest.mark.parametrize("nodes", [3, 5])
@@ -83,17 +71,17 @@ def failed(source):
 def test_a_race_lets_clients_see_a_bug(monkeypatch, race, bug, check, nodes):
     stage(monkeypatch, race)
     source = scenario(nodes)
-    assert failed(source) == set()
+    assert failed(Run(source, 1)) == set()
     with with_bug(bug):
-        assert check in failed(source)
+        assert check in failed(Run(source, 1))
 
 
 def test_a_chosen_candidate_waits_for_the_promise_that_protects_a_lease(monkeypatch):
     stage(monkeypatch, "_return_with_a_long_log")
     source = scenario(settings='reads = "lease"')
-    assert failed(source) == set()
+    assert failed(Run(source, 1)) == set()
     with with_bug("last-term-not-compared"):
-        assert "linearizable" in failed(source)
+        assert "linearizable" in failed(Run(source, 1))
 
 
 @pytest.mark.parametrize(
@@ -103,13 +91,13 @@ def test_a_chosen_candidate_waits_for_the_promise_that_protects_a_lease(monkeypa
 )
 def test_no_race_is_staged_beyond_what_the_scenario_permits_or_raft_promises(monkeypatch, changes):
     permitted = stage(monkeypatch)
-    assert (failed(scenario(**changes)), permitted) == (set(), [])
+    assert (failed(Run(scenario(**changes), 1)), permitted) == (set(), [])
 
 
 @pytest.mark.parametrize("changes", [{"kinds": KINDS[:-2]}, {"settings": "no_op_on_election = false"}], ids=str)
 def test_the_voters_change_only_where_that_is_permitted_and_new_leaders_append_a_no_op(monkeypatch, changes):
     permitted = stage(monkeypatch)
-    assert failed(scenario(**changes)) == set()
+    assert failed(Run(scenario(**changes), 1)) == set()
     assert "_deliver_old_votes" in permitted
     assert not {"_cut_off_the_joint_entry", "_rejoin_by_snapshot", "_let_two_voters_drift_apart"} & {*permitted}
 
@@ -119,4 +107,4 @@ def test_the_voters_change_only_where_that_is_permitted_and_new_leaders_append_a
 )
 def test_the_races_cope_with_any_cluster(monkeypatch, changes):
     stage(monkeypatch)
-    assert failed(scenario(**changes)) == set()
+    assert failed(Run(scenario(**changes), 1)) == set()

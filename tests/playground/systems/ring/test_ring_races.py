@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import pytest
+from helpers.races import FIXED, choose, failed, play_only
 
-from playground.runs.chaos.rounds import Rounds
 from playground.runs.chaos.swarm import Swarm
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 
-FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
 COMMON = ["kill", "power-loss", "halves", "cut", "reorder", "slow-disk"]
 KINDS = [*COMMON, "add-node", "remove-node", "weight"]
 STRICT, SHORT_GRACE = "sloppy_quorum = false", 'tombstone_grace = "200ms"'
@@ -45,18 +44,11 @@ def stage(monkeypatch, only=""):
             yield from own[name]()
             yield from rounds._injector.end()
             ended.append(name)
-        rounds._injector.until = 0
 
-    monkeypatch.setattr(Rounds, "play", play)
-    monkeypatch.setattr(Swarm, "any", lambda _, among: among[0])
+    play_only(monkeypatch, play)
+    choose(monkeypatch, chances_above=0.4)
     monkeypatch.setattr(Swarm, "between", lambda _, least, most: most)
-    monkeypatch.setattr(Swarm, "sometimes", lambda _, probability: probability > 0.4)
-    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
     return ended
-
-
-def failed(source):
-    return {each.name for each in Run(source, 1).play().result().checks if each.verdict != "pass"}
 
 
 @pytest.mark.parametrize(
@@ -70,17 +62,17 @@ def failed(source):
 )
 def test_a_race_lets_clients_see_a_bug_of_the_ring(monkeypatch, race, settings, bug, check):
     stage(monkeypatch, race)
-    assert failed(scenario(settings)) == set()
+    assert failed(Run(scenario(settings), 1)) == set()
     with with_bug(bug):
-        assert check in failed(scenario(settings))
+        assert check in failed(Run(scenario(settings), 1))
 
 
 @pytest.mark.parametrize("bug", ["vote-on-the-ring-not-saved", "accepted-ring-ignored"])
 def test_a_second_proposer_meets_a_table_that_is_chosen_already(monkeypatch, bug):
     stage(monkeypatch, "_propose_after_a_hidden_choice")
-    assert failed(scenario()) == set()
+    assert failed(Run(scenario(), 1)) == set()
     with with_bug(bug), pytest.raises(Exception, match="agreed twice"):
-        failed(scenario())
+        failed(Run(scenario(), 1))
 
 
 def test_members_change_only_if_the_scenario_permits_it(monkeypatch):
@@ -108,7 +100,7 @@ def test_there_is_no_race_if_the_members_do_not_agree_on_tables(monkeypatch):
 )
 def test_the_races_cope_with_other_clusters(monkeypatch, settings, nodes, steps):
     ended = stage(monkeypatch)
-    assert failed(scenario(f"{SHORT_GRACE}\n{settings}", nodes, steps=steps)) == set()
+    assert failed(Run(scenario(f"{SHORT_GRACE}\n{settings}", nodes, steps=steps), 1)) == set()
     assert len(ended) == 4
 
 

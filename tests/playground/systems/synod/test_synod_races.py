@@ -3,41 +3,25 @@
 from __future__ import annotations
 
 import pytest
+from helpers.races import FIXED, choose, failed, if_listed, keep_on_power_loss, play_only, setting_of
 
-from nodes.disk import Disk
-from playground.runs.chaos.rounds import Rounds
-from playground.runs.chaos.stage import Stage
-from playground.runs.chaos.swarm import Swarm
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.systems.synod import races
 
-FIXED = ["nodes", "clients", "network", "disk", "settings", "kinds", "core", "duration"]
 BUGS = {
     "_restart_the_proposer": "round-not-saved",
     "_delay_the_promises": "old-promise-counted",
     "_report_two_values": "first-report-taken",
 }
-LOSE_POWER = Disk.lose_power
 
 
 def play(monkeypatch, race, nodes=5, steps="", settings=""):
     """A run with only this race, if it is listed. Its choices are pinned, and a power loss spares no write."""
-
-    def one_race(rounds):
-        injector = rounds._injector
-        listed = races.races(Stage(injector, rounds.steps), injector.swarm.session.spec.services[0])
-        for each in [each for each in listed if each.func is getattr(races, race)][:1]:
-            yield from each()
-        yield from injector.end()
-        injector.until = 0
-
-    monkeypatch.setattr(Rounds, "play", one_race)
-    monkeypatch.setattr(Swarm, "any", lambda _, among: among[0])
-    monkeypatch.setattr(Swarm, "sometimes", lambda _, probability: False)
-    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
-    monkeypatch.setattr(Disk, "lose_power", lambda disk, dice, _: LOSE_POWER(disk, dice, lambda *_: (0, None)))
+    play_only(monkeypatch, lambda rounds: if_listed(races, race)(*setting_of(rounds)))
+    choose(monkeypatch, chances_above=1)
+    keep_on_power_loss(monkeypatch, 0)
     text = f"""title = "t"
         steps = "{steps}"
         [cluster]
@@ -52,10 +36,6 @@ def play(monkeypatch, race, nodes=5, steps="", settings=""):
         only = ["power-loss", "cut", "reorder"]
         fixed = {FIXED}"""
     return Run(read_scenario(text, "t", "t").with_profile("rounds"), 1).play()
-
-
-def failed(run):
-    return {each.name for each in run.result().checks if each.verdict != "pass"}
 
 
 def told(run):
