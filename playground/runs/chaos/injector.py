@@ -53,6 +53,10 @@ class Lasting(NamedTuple):
     end: Command
 
 
+def _has_links(sources: Names, targets: Names) -> bool:
+    return any(source != target for source in sources for target in targets)
+
+
 class Injector:
     """`swarm` makes the random choices. `permitted` are the scenario's kinds of faults. Times are microseconds."""
 
@@ -98,19 +102,19 @@ class Injector:
 
     def lose(self, node: str, ones: Names, others: Names, share: float) -> Lines:
         """Drop this share of the packets between two groups. `end` knows the fault by `node`."""
-        if self.permits("lose") and {*others} - {*ones}:
+        if self.permits("lose") and _has_links(ones, others):
             links = tuple(map(Named, ones)), tuple(map(Named, others)), True
             yield from self._begin(node, OnLinks("lose", *links, (share,)), OnLinks("heal", *links))
 
     def cut(self, node: str, sources: Names, targets: Names, both: bool = False, message: str = "") -> Lines:
         """Cut these links, or drop one type of `message` on them. `end` knows the fault by `node`."""
-        if sources and targets and self.permits("cut"):
+        if self.permits("cut") and _has_links(sources, targets):
             links = tuple(map(Named, sources)), tuple(map(Named, targets)), both, (), message
             yield from self._begin(node, OnLinks("cut", *links), OnLinks("heal", *links))
 
     def hold(self, node: str, sources: Names, targets: Names, message: str = "") -> Lines:
         """Like `cut`, but the packets arrive when the fault ends."""
-        if self.permits("hold") and {*targets} - {*sources}:
+        if self.permits("hold") and _has_links(sources, targets):
             links = tuple(map(Named, sources)), tuple(map(Named, targets)), False, (), message
             yield from self._begin(node, OnLinks("hold", *links), OnLinks("release", *links))
 
@@ -196,9 +200,9 @@ class Injector:
 
     def wait_until_recovered(self, within: int) -> Outcome:
         """Wait until no server of any service is catching up."""
-        return self.wait_until(self._has_recovered, within, 20 * MS)
+        return self.wait_until(self.has_recovered, within, 20 * MS)
 
-    def _has_recovered(self) -> bool:
+    def has_recovered(self) -> bool:
         session = self.swarm.session
         names = (each.name for each in session.spec.services)
         return all(session.system(name).fault_model.has_recovered(session.world, name) for name in names)

@@ -92,8 +92,10 @@ class Rounds:
         yield from injector.end_all_but([ECHO])
         if self._has_workload or self._idle_rounds > WITHOUT_SERVICE:
             yield from injector.wait_for(lambda: injector.activity.succeeded, LONGEST_REST, 20 * MS)
-        has_recovered = self._is_a_server_out() or (yield from injector.wait_until_recovered(limit - injector.now))
-        self.is_stuck = not has_recovered and not self._is_a_server_out()
+        self.is_stuck = not (yield from injector.wait_until(self._may_go_on, limit - injector.now, 20 * MS))
+
+    def _may_go_on(self) -> bool:
+        return self._injector.has_recovered() or self._is_a_server_out()
 
     def _is_a_server_out(self) -> bool:
         """In a rest, that is due to the scenario's steps or to the server's own crash. Waiting would not help."""

@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import pytest
+from helpers.races import FIXED, after_a_rest, choose, failed
 
 from algorithms.machine import Rule
+from algorithms.units import MS
 from playground.runs.chaos import races
+from playground.runs.chaos.injector import Injector
 from playground.runs.chaos.rounds import Rounds
-from playground.runs.chaos.stage import Stage
 from playground.runs.chaos.swarm import Swarm
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.planted_bugs.mutation import Mutation, planted
-
-FIXED = ["nodes", "clients", "network", "disk", "workload", "settings", "kinds", "core", "duration"]
 
 
 def scenario(system="raft", nodes=3, only=(), fixed=(), steps="", mix="get = 0\nput = 0\ncas = 0"):
@@ -42,21 +42,8 @@ def scenario(system="raft", nodes=3, only=(), fixed=(), steps="", mix="get = 0\n
 
 def stage(monkeypatch, race, *, choosing=0):
     """Let a run have this one race. Every choice takes the alternative at this place, and every chance is taken."""
-
-    def play(rounds):
-        yield from rounds._rest()
-        yield from getattr(races, race)(Stage(rounds._injector, rounds.steps))
-        yield from rounds._injector.end()
-        rounds._injector.until = 0
-
-    monkeypatch.setattr(Rounds, "play", play)
-    monkeypatch.setattr(Swarm, "any", lambda _, among: among[choosing])
-    monkeypatch.setattr(Swarm, "sometimes", lambda _, probability: probability > 0.4)
-    monkeypatch.setattr(Swarm, "shuffled", lambda _, names: names)
-
-
-def failed(source):
-    return {each.name for each in Run(source, 1).play().result().checks if each.verdict != "pass"}
+    after_a_rest(monkeypatch, lambda stage, _: getattr(races, race)(stage))
+    choose(monkeypatch, choosing, chances_above=0.4)
 
 
 @pytest.mark.parametrize(
@@ -72,9 +59,9 @@ def failed(source):
 def test_a_race_lets_clients_see_a_bug_of_the_servers(monkeypatch, race, bug, system, nodes, choosing):
     stage(monkeypatch, race, choosing=choosing)
     source = scenario(system, nodes, only=["members"])
-    assert failed(source) == set()
+    assert failed(Run(source, 1)) == set()
     with with_bug(bug):
-        assert "linearizable" in failed(source)
+        assert "linearizable" in failed(Run(source, 1))
 
 
 @pytest.mark.parametrize(
@@ -89,9 +76,9 @@ def test_a_race_lets_clients_see_a_bug_of_the_servers(monkeypatch, race, bug, sy
 )  # fmt: skip
 def test_a_race_reaches_a_guard_against_late_or_missing_messages(monkeypatch, race, system, target, old, new):
     stage(monkeypatch, race)
-    assert failed(scenario(system)) == set()
+    assert failed(Run(scenario(system), 1)) == set()
     with planted(Mutation("m", "", "", "", Rule("", ""), f"algorithms.{target}", old, new, ())):
-        assert failed(scenario(system)) & {"lemmas", "linearizable"}
+        assert failed(Run(scenario(system), 1)) & {"lemmas", "linearizable"}
 
 
 @pytest.mark.parametrize(
@@ -102,9 +89,9 @@ def test_a_recovery_on_a_slow_disk_is_interrupted(monkeypatch, is_with_leader, b
     stage(monkeypatch, "_recover_on_slow_disks")
     monkeypatch.setattr(Swarm, "sometimes", lambda _, probability: is_with_leader and probability > 0.4)
     source = scenario("keeper", mix="")
-    assert failed(source) == set()
+    assert failed(Run(source, 1)) == set()
     with with_bug(bug):
-        assert check in failed(source)
+        assert check in failed(Run(source, 1))
 
 
 def test_a_server_is_restarted_while_it_catches_up(monkeypatch):
@@ -115,7 +102,7 @@ def test_a_server_is_restarted_while_it_catches_up(monkeypatch):
 
 def test_no_race_is_staged_where_faults_must_spare_a_majority(monkeypatch):
     monkeypatch.setattr("playground.runs.chaos.rounds.general_races", lambda _: pytest.fail("a race was considered"))
-    assert failed(scenario(fixed=["victims"])) == set()
+    assert failed(Run(scenario(fixed=["victims"]), 1)) == set()
 
 
 def test_a_cluster_that_does_not_recover_in_a_rest_gets_no_further_fault(monkeypatch):
@@ -140,3 +127,17 @@ def test_a_server_that_the_steps_keep_out_does_not_end_the_faults(monkeypatch, s
 
     monkeypatch.setattr(Rounds, "play", play)
     assert "restart n1" in [each.text for each in Run(scenario(steps=step), 1).play().result().faults]
+
+
+def test_a_rest_ends_as_soon_as_the_steps_take_a_server_out(monkeypatch):
+    ends = []
+    monkeypatch.setattr(Injector, "has_recovered", lambda _: False)
+    after_a_rest(monkeypatch, lambda stage, _: ends.append(stage.injector.now) or ())
+    Run(scenario(steps="at 1500ms kill n3"), 1).play()
+    assert ends == [pytest.approx(1_500 * MS, abs=20 * MS)]
+
+
+@pytest.mark.parametrize(("nodes", "verbs"), [(("n1", "n2"), ["hold", "release"]), (("n1",), []), ((), [])])
+def test_packets_are_held_wherever_two_groups_have_a_link(monkeypatch, nodes, verbs):
+    after_a_rest(monkeypatch, lambda stage, _: stage.injector.hold("name", nodes, nodes))
+    assert [each.text.split()[0] for each in Run(scenario(), 1).play().result().faults] == verbs
