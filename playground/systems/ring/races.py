@@ -190,5 +190,5 @@ def _keep_a_copy_beyond_the_grace_time(ring: RingStage) -> Lines:
         yield from ring.until(ring.has_no_strays, 2 * PATIENCE)
         yield from ring.ask(kv.Get(key))
         yield from injector.wait(ROUND_TRIP)
-    # Later faults may delay a copy of the old value for longer than the grace time.
-    yield from ring.write(key, reach=Reach(w=n))
+    # A copy of the old value may still be under way, and may arrive after the grace time.
+    yield from ring.overwrite(key)

@@ -14,6 +14,8 @@ from algorithms.ring.table import Ring, placement
 from playground.runs.chaos.injector import Lines, Outcome
 from playground.runs.chaos.stage import GLANCE, MOMENT, PATIENCE, Stage
 from playground.runs.chaos.swarm import Names
+from playground.runs.script import Line
+from playground.session.language.steps import At, StepAction
 from playground.session.language.values import Ask, Named, Reach
 from playground.systems.ring import overview
 from playground.systems.ring.verbs import AddNode, RemoveNode
@@ -136,3 +138,11 @@ class RingStage:
             return activity.acknowledged > before and activity.writes[-1].key == key
 
         return (yield from self.steps.wait_for(self.injector, is_acknowledged, PATIENCE // 2)) is not None
+
+    def overwrite(self, key: str) -> Lines:
+        """Put a new value on all homes, even if the time for faults is over and the injector ignores requests."""
+        now, reach = self.injector.now, Reach(w=self.settings.n)
+        if now < self.injector.until:
+            yield from self.write(key, reach=reach)
+        else:
+            yield Line(0, At(now, (StepAction(Ask(kv.Put(key, str(now)), self.client, self.service, reach)),)))
