@@ -10,7 +10,6 @@ from collections.abc import Callable, Generator, Sequence
 from functools import partial
 
 from algorithms import kv
-from algorithms.paxos.machine import PaxosMachine
 from algorithms.paxos.messages import Configuration
 from algorithms.paxos.settings import PaxosSettings
 from algorithms.paxos.state import State
@@ -23,7 +22,7 @@ from playground.runs.script import Line
 from playground.session.language.values import Ask, Named
 from playground.session.spec import ServiceSpec
 from playground.systems.replicated.verbs import Members
-from playground.systems.replicated.views import in_role
+from playground.systems.replicated.views import in_role, log_state
 
 Writes = Sequence[kv.Put]
 Found = Generator[Line, None, str]
@@ -54,10 +53,8 @@ class Cluster:
         self.settings, self._service = service.settings, service.name
 
     def state(self, server: str) -> State | None:
-        """For reading only. A view would cost too much for a look every few milliseconds."""
-        world = self.swarm.session.world
-        machine = world.machine(server, self._service) if server in world.nodes else None
-        return machine.state if isinstance(machine, PaxosMachine) else None
+        state = log_state(self.swarm.session.world, self._service, server)
+        return state if isinstance(state, State) else None
 
     def sides(self) -> Sides | None:
         """Of the acceptors, with the leader first. None unless there are three or more, and all of them run."""

@@ -13,12 +13,12 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.raft.state import State
 from algorithms.replicated.client_settings import LogClientSettings
 from algorithms.replicated.messages import ClientCommand
-from playground.runs.chaos.injector import Lines
+from playground.runs.chaos.injector import Lines, Outcome
 from playground.runs.chaos.stage import MOMENT, ROUND_TRIP, Race, Sides, Stage
 from playground.runs.chaos.swarm import Names, minority_of
 from playground.session.language.values import Named
 from playground.session.spec import ServiceSpec
-from playground.systems.raft.staging import RIVALS, Attempt, RaftStage
+from playground.systems.raft.staging import RIVALS, RaftStage
 from playground.systems.replicated.verbs import Transfer
 
 LOST, LATE = "lost messages", "late messages of a race"
@@ -113,7 +113,7 @@ def _return_with_a_long_log(raft: RaftStage, voters: Names) -> Lines:
         yield from _let_it_lead(raft, one[0], voters)
 
 
-def _strand_writes(raft: RaftStage, one: Names, voters: Names, count: int) -> Attempt:
+def _strand_writes(raft: RaftStage, one: Names, voters: Names, count: int) -> Outcome:
     """The leader's minority alone gets these writes, and goes down. Their client cannot retry them elsewhere."""
     injector, others = raft.injector, tuple(each for each in voters if each not in one)
     yield from raft.send(raft.old_client, kv.Append(raft.key, "old "))
@@ -276,7 +276,7 @@ def _let_two_voters_drift_apart(raft: RaftStage, voters: Names) -> Lines:
     yield from _restore(raft, voters)
 
 
-def _leave_a_new_voter_behind(raft: RaftStage, leader: str, partner: str) -> Attempt:
+def _leave_a_new_voter_behind(raft: RaftStage, leader: str, partner: str) -> Outcome:
     """The partner misses its promotion and a campaign. It takes itself for a learner, so it never asks for the term."""
     injector = raft.injector
     yield from raft.ask_for_voters((leader, partner))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 
 from algorithms import kv
 from algorithms.machine import Answer, Ok, Record
@@ -10,15 +10,12 @@ from algorithms.raft.settings import RaftSettings
 from algorithms.raft.state import State
 from algorithms.replicated.client_view import LogClientView
 from nodes.observation import Turn
-from playground.runs.chaos.injector import Lines
+from playground.runs.chaos.injector import Lines, Outcome
 from playground.runs.chaos.stage import ROUND_TRIP, Sides, Stage
 from playground.runs.chaos.swarm import Names, minority_of
-from playground.runs.script import Line
 from playground.session.language.values import Ask, Named
 from playground.systems.replicated.verbs import Members
-
-Attempt = Generator[Line, None, bool]
-"""Lines that return whether what they hope for has happened."""
+from playground.systems.replicated.views import log_state
 
 RIVALS = "the rivals' requests for votes"
 """The name under which the injector knows the fault that lets only one server campaign."""
@@ -49,9 +46,7 @@ class RaftStage:
         return (leader, *followers) if is_ready else ()
 
     def state(self, server: str) -> State | None:
-        """None while the server is down."""
-        node = self.swarm.session.world.nodes.get(server)
-        state = getattr(node.machines.get(self.service), "state", None) if node is not None else None
+        state = log_state(self.swarm.session.world, self.service, server)
         return state if isinstance(state, State) else None
 
     def has(self, server: str, condition: Callable[[State], object]) -> bool:
@@ -76,7 +71,7 @@ class RaftStage:
         size = 2 * minority_of(voters)
         return Sides(voters[:size:2], voters[size:], voters[1:size:2])
 
-    def wait_until(self, server: str, condition: Callable[[State], object], within: int) -> Attempt:
+    def wait_until(self, server: str, condition: Callable[[State], object], within: int) -> Outcome:
         """Wait until the instant at which this holds. What the server has sent in that turn has not arrived yet."""
         if not self.has(server, condition):
             is_awaited = lambda turn: turn.node == server and self.has(server, condition)  # noqa: E731
@@ -85,7 +80,7 @@ class RaftStage:
 
     # ------------------------------------------------------------ elections
 
-    def nominate(self, candidate: str, among: Names) -> Attempt:
+    def nominate(self, candidate: str, among: Names) -> Outcome:
         """Let only this server campaign, from now on. Returns when its first requests are under way.
 
         The others are down until then, so that they neither raise their terms nor remember a leader.
@@ -103,12 +98,12 @@ class RaftStage:
             yield from injector.end((candidate,))
         return speaks_up
 
-    def elect(self, candidate: str, among: Names) -> Attempt:
+    def elect(self, candidate: str, among: Names) -> Outcome:
         """Returns at the instant of the victory. A candidate in an old term needs one try to learn the current one."""
         is_nominated = yield from self.nominate(candidate, among)
         return is_nominated and (yield from self.wait_until(candidate, lambda it: it.leading, 2 * self.timeout))
 
-    def wait_for_a_timeout(self, server: str) -> Attempt:
+    def wait_for_a_timeout(self, server: str) -> Outcome:
         def is_awaited(turn: Turn) -> bool:
             return turn.node == server and turn.service == self.service and self.stage.speaks_up(turn)
 
@@ -119,7 +114,7 @@ class RaftStage:
     def send(self, client: str, *requests: Record) -> Lines:
         return self.injector.do(*(Ask(each, client, self.service) for each in requests))
 
-    def ask(self, command: kv.Command) -> Attempt:
+    def ask(self, command: kv.Command) -> Outcome:
         """Let the second client send this, and wait for the outcome."""
 
         def has_ended(turn: Turn) -> bool:
@@ -132,14 +127,14 @@ class RaftStage:
         turn = yield from self.stage.steps.wait_for(self.injector, has_ended, 2 * self.timeout)
         return turn is not None and any(type(each) is Answer and type(each.result) is Ok for each in turn.effects)
 
-    def write(self) -> Attempt:
+    def write(self) -> Outcome:
         """Append to the race's key. The first try can find its session expired."""
         for _ in range(2):
             if (yield from self.ask(kv.Append(self.key, f"new{self.injector.now} "))):
                 return True
         return False
 
-    def read(self) -> Attempt:
+    def read(self) -> Outcome:
         return self.ask(kv.Get(self.key))
 
     def fill_the_log(self, count: int) -> Lines:
@@ -149,7 +144,7 @@ class RaftStage:
     def ask_for_voters(self, voters: Names) -> Lines:
         return self.send(self.old_client, Members(tuple(map(Named, sorted(voters)))))
 
-    def wait_for_voters(self, server: str, voters: Names, within: int) -> Attempt:
+    def wait_for_voters(self, server: str, voters: Names, within: int) -> Outcome:
         """Wait until this server knows that a change to these voters is complete."""
 
         def is_done(state: State) -> bool:

@@ -20,6 +20,12 @@ def log_states(world: World, service: str) -> dict[str, Server]:
     return {name: state for name, state in states.items() if state is not None and isinstance(state, Server)}
 
 
+def log_state(world: World, service: str, node: str) -> Server | None:
+    """The state of one server, for reading only. None while it is down, or if there is no such server."""
+    state = getattr(world.machine(node, service), "state", None) if node in world.nodes else None
+    return state if isinstance(state, Server) else None
+
+
 def in_role(world: World, service: str, role: str) -> tuple[str, ...]:
     """Nodes with this role, newest leader first. Leaders of older terms have been deposed without knowing it yet."""
     if role == "leader":
