@@ -28,6 +28,7 @@ def lemmas(bug: Mutation, scenario: str) -> str:
         ("leader-counted-early", "paxos-leader-crash", "has not synced that proposal"),
         ("alpha-skipped", "paxos-reconfiguration", "count from slot"),
         ("vote-on-the-ring-not-saved", "ring-join", "without syncing"),
+        ("others-not-asked-about-tombstones", "ring-old-hint", "may have an older value"),
         ("new-leader-acknowledged-early", "keeper-leader-crash", "but has synced only epoch"),
         ("old-generation-commits", "broker-zombie-commit", "the outdated generation"),
         ("epoch-not-raised", "primary-backup-synchronous-crash", "without leaving epoch"),
@@ -61,21 +62,44 @@ def test_a_ring_node_must_come_back_with_its_keys() -> None:
         assert "as its keys at a" in finding("lemmas", read_scenario(steps, "t", "t"))
 
 
-@pytest.mark.parametrize(
-    ("bug", "seed", "sentence"),
-    [
-        ("pre-vote-in-the-old-term", 2004, "and says yes to"),
-        ("old-pre-vote-unanswered", 2001, "does not tell"),
-        ("old-promise-counted", 2011, "without the promises of a quorum"),
-        ("any-owner-is-source-enough", 2005, "without the writes of"),
-        ("others-not-asked-about-tombstones", 2036, "may have an older value"),
-        ("clients-zxid-not-compared", 2005, "which has seen"),
-    ],
-)
-def test_a_swarm_reaches_the_rules_that_no_scenario_does(bug: str, seed: int, sentence: str) -> None:
-    """After a change of the swarm, `playground museum run BUG` finds a new seed."""
+STAGED = {
+    "pre-vote-in-the-old-term": (
+        'services = ["raft"]\npreset.n1 = { current_term = 3, terms = [1] }',
+        "fire election on n1",
+        "and says yes to",
+    ),
+    "old-pre-vote-unanswered": (
+        'services = ["raft"]\npreset.n2 = { current_term = 3, terms = [1] }',
+        "fire election on n1",
+        "does not tell",
+    ),
+    "old-promise-counted": (
+        'services = ["synod"]\nnodes = 3',
+        "hold n2 n3 -> n1; propose red at n1; wait 50ms; restart n1; propose red at n1; wait 50ms; release * -> n1",
+        "without the promises of a quorum",
+    ),
+    "any-owner-is-source-enough": (
+        'services = ["ring"]\nnodes = 4',
+        "wait 1s; add node n5; cut n5 -- n4; wait 5s",
+        "without the writes of",
+    ),
+    "clients-zxid-not-compared": (
+        'services = ["keeper"]\nnodes = 3\nclients = 1',
+        "wait 2s; let behind = follower(keeper); hold leader(keeper) -> behind; create /a; wait 50ms; reconnect behind",
+        "which has seen",
+    ),
+}
+"""By planted bug: the cluster, the steps, and what a lemma then says."""
+
+
+@pytest.mark.parametrize("bug", STAGED)
+def test_a_few_steps_reach_the_rules_that_no_scenario_does(bug: str) -> None:
+    cluster, steps, sentence = STAGED[bug]
+    lines = steps.replace("; ", "\n")
+    scenario = read_scenario(f'title = "t"\nsteps = """{lines}\nwait 200ms"""\n[cluster]\n{cluster}', "t", "t")
+    assert finding("lemmas", scenario) == ""
     with planted(planted_bug(bug).mutation):
-        assert sentence in finding("lemmas", load(planted_bug(bug).storm).with_profile("swarm"), seed)
+        assert sentence in finding("lemmas", scenario)
 
 
 def test_a_client_must_give_up_its_lock_with_its_session() -> None:
