@@ -298,18 +298,19 @@ class RaftInvariants:
         if new < old:
             self._tell(Rule.COMMIT_INDEX_MONOTONE, [name], f"The commit index of {name} went from {old} back to {new}.")
             return
-        log, committed, first_time = state.log, self._committed, False
+        log, committed = state.log, self._committed
         self._check_base(name, state)
         last = new if new < log.last_index else log.last_index
         for index in range(max(old, log.base_index, self._floor - 1) + 1, last + 1):
             entry = log.entries[index - log.base_index - 1]
             first = committed.get(index)
             if first is None:
-                committed[index], first_time = entry, True
+                committed[index] = entry
             elif first is not entry and first != entry:
                 self._differ(name, index, first.term, entry.term)
-        if first_time:
-            self._frontier = max(self._frontier, last)
+        # `committed` cannot tell what is new: it lacks entries that were compacted in the turn of their commit.
+        if last > self._frontier:
+            self._frontier = last
             self._configuration = log.configuration_at(new)
             self._committed_in[state.current_term] = (new, log.term_at(new))
             self._check_durability(watched, state)

@@ -36,6 +36,7 @@ from playground.systems.raft.checkers import CHECKS, AlwaysTrue
 from playground.systems.raft.invariants import RaftInvariants
 from playground.systems.raft.log import RaftLog
 from playground.systems.raft.protocol_invariants import RaftProtocolInvariants
+from playground.systems.raft.settling import RaftSettling
 from playground.systems.replicated.checkers import OneCopy, SameStore
 from playground.systems.replicated.leaderless import Vacancies
 from playground.systems.replicated.system import (
@@ -129,6 +130,7 @@ class RaftChecking(LogChecking):
     names = (*CHECKS, INVARIANTS)
     models = "playground.systems.raft.models"
     planted_bugs = "playground.systems.raft.mutations"
+    settling = staticmethod(RaftSettling)
     watcher = staticmethod(RaftInvariants)
 
     def checkers(

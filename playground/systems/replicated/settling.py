@@ -28,7 +28,14 @@ class LogSettling:
             self._write()
         elif self._everybody_has_it() and not self._is_joint():
             return "a fresh write was on every server"
+        elif self._session.world.now >= self._asked_at + RETRY:
+            leaders = in_role(self._session.world, self._service, "leader")
+            self._written = not (leaders and self._waits_for_a_write(leaders[0]))
         return None
+
+    def _waits_for_a_write(self, leader: str) -> bool:
+        """Whether this leader was elected after the write, and by its settings can only go on with another one."""
+        return False
 
     def _write(self) -> None:
         now = self._session.world.now

@@ -22,6 +22,21 @@ WITHOUT_EXEMPTION = {
         "committed-is-kept",
         "n2 held the committed entry 2",
     ),
+    "raft-new-leader-without-a-no-op": (
+        ("raft.settling:RaftSettling._waits_for_a_write", "state.commit_index < self._reached", "False"),
+        "liveness",
+        "not every server has the leader's log",
+    ),
+    "raft-entry-compacted-as-it-is-committed": (
+        ("raft.invariants:RaftInvariants._commit", "last > self._frontier", "last != self._frontier"),
+        "committed-is-durable",
+        "n1 commits the entry 2 of term 1",
+    ),
+    "paxos-second-promise-reports-more": (
+        ("paxos.checks.invariants:PaxosInvariants._adopts", ".setdefault(", ".__setitem__("),
+        "lemmas",
+        "does not propose in slot 2",
+    ),
     "paxos-replaced-after-the-choice": (OLDER_BALLOT, "chosen-is-kept", "restarted with put x 2"),
     "paxos-replaced-before-the-choice": (OLDER_BALLOT, "chosen-is-kept", "restarted with put x 2"),
     "broker-reset-to-an-earlier-log-start": (

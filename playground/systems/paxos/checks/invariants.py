@@ -42,8 +42,11 @@ class PaxosInvariants(ReadInvariants[State]):
         self._counted: dict[tuple[str, str], Ballot] = {}
         """By proposer and acceptor: the last ballot in which the promise was complete."""
         self._leading: dict[str, Ballot] = {}
-        self._reported: dict[str, list[tuple[str, Proposal]]] = {}
-        """By proposer in phase 1: the proposals that it had accepted itself, and those reported by each acceptor."""
+        self._reported: dict[str, dict[tuple[str, int], tuple[Proposal, ...]]] = {}
+        """By proposer in phase 1, acceptor and first slot asked for: the proposals in the first answer.
+
+        A second answer does not count, though the acceptor may have learned values of a higher ballot by then.
+        """
         self.receiving[Promise] = self._adopts
         self.receiving[Prepare] = self._prepares
         self.receiving[Heartbeat] = self.receiving[Accept] = self._follows
@@ -80,7 +83,7 @@ class PaxosInvariants(ReadInvariants[State]):
             self.broken(turn.node, f"lowers its promise from {before} to {state.promised}", f"{PAPER}, P1a")
         elif state.role == "preparing":
             own = state.acceptor.proposals(state.commit_index + 1, state.acceptor.last_slot)
-            self._reported[turn.node] = [(turn.node, each) for each in own]
+            self._reported[turn.node] = {(turn.node, 0): tuple(own)}
 
     def _prepares(self, turn: Turn, state: State, request: Prepare) -> None:
         before = self.promised_before(turn.node)
@@ -117,7 +120,7 @@ class PaxosInvariants(ReadInvariants[State]):
         """Judge the promises that phase 1 counts. Those that come after it, or again, change nothing."""
         preparation, pair = state.preparation, (turn.node, source_of(turn))
         if preparation is not None and promise.ballot == state.ballot and turn.node not in self.tenures:
-            self._reported.get(turn.node, []).extend((pair[1], each) for each in promise.accepted)
+            self._reported.get(turn.node, {}).setdefault((pair[1], promise.first_slot), promise.accepted)
         if preparation is None or pair[1] not in preparation.promised or self._counted.get(pair) == state.ballot:
             return
         self._counted[pair] = state.ballot
@@ -163,7 +166,7 @@ class PaxosInvariants(ReadInvariants[State]):
 
     def _must_propose_what_was_reported(self, name: str, state: State, leading: Leading) -> None:
         """A value may also come from a higher ballot that an acceptor outside the quorum has reported."""
-        reports = self._reported.pop(name)
+        reports = [(source, each) for (source, _), part in self._reported.pop(name).items() for each in part]
         if state.preparation is None or state.settings.allow_broken_quorums:
             return
         reported = [each for _, each in reports]
