@@ -184,8 +184,10 @@ class BarrierRecipe(Tenancy):
         elif not there:
             self._end_round()
         elif len(there) + 1 >= self.size:
+            corrected("0.2.0", "a client does not join a barrier's round after its last member has gone")
             self._came = self._version - 1
-            self._change(Check(self._ready, 0), me)
+            # An empty round must stay empty, because a client that has seen it so may be about to end it.
+            self._change(Check(self._ready, 0), Check(child_of(self.path, there[0])), me)
 
     def _wait_for_round(self, there: list[str], is_open: bool) -> None:
         """Our znode is there: enter an open round, or open one when enough clients have come."""

@@ -228,18 +228,35 @@ def test_a_client_does_not_enter_with_a_znode_that_it_is_about_to_delete() -> No
     assert talk.state.tree.get("/b/c1") is not None
 
 
-def test_a_znode_of_an_earlier_command_does_not_let_a_client_in_alone() -> None:
+def test_a_late_client_withdraws_if_the_round_has_become_too_small_while_it_joined() -> None:
     talk = Talk()
     client, others = Stepped(talk), [talk.connected(name) for name in ("c2", "c3")]
     others[0].done(Multi((Create("/b"), SetData("/b", "round 1"), Create("/b/ready"))))
     for each in others:
         each.done(Create(f"/b/{each.name}", each.name, Mode.EPHEMERAL))
-    client.machine.handle(Asked(1, EnterBarrier("/b", 2)), 0)
+    client.machine.handle(Asked(1, EnterBarrier("/b", 3)), 0)
     client.serve(3)  # It has counted the others, and asks to join their round.
-    for each in others:
-        each.ask(CloseSession())
-    client.machine.handle(TimerFired("wait 1"), 0)
-    client.machine.handle(Asked(2, EnterBarrier("/b", 2)), 0)
+    others[1].ask(CloseSession())
+    client.serve(1)
+    assert talk.state.tree.get("/b/c1") is not None
     client.serve()
     assert [each.state for each in client.machine.view().recipes] == ["waiting"]
-    assert talk.state.tree.get("/b/ready") is None
+    assert talk.state.tree.get("/b/c1") is None
+
+
+def test_a_znode_of_an_earlier_command_does_not_let_a_client_into_an_incomplete_round() -> None:
+    talk = Talk()
+    client, others = Stepped(talk), [talk.connected(name) for name in ("c2", "c3")]
+    others[0].done(Multi((Create("/b"), SetData("/b", "round 1"), Create("/b/ready"))))
+    for each in others:
+        each.done(Create(f"/b/{each.name}", each.name, Mode.EPHEMERAL))
+    client.machine.handle(Asked(1, EnterBarrier("/b", 3)), 0)
+    client.serve(3)  # It has counted the others, and asks to join their round.
+    others[1].ask(CloseSession())
+    client.machine.handle(TimerFired("wait 1"), 0)
+    client.machine.handle(Asked(2, EnterBarrier("/b", 3)), 0)
+    client.serve(1)
+    assert talk.state.tree.get("/b/c1") is not None
+    client.serve()
+    assert [each.state for each in client.machine.view().recipes] == ["waiting"]
+    assert talk.state.tree.get("/b/c1") is None
