@@ -153,6 +153,9 @@ class BarrierRecipe(Tenancy):
         elif is_own(self.client, found.stat) and is_being_deleted(self.client, self._mine):
             corrected("0.2.0", "a client does not enter a barrier with a znode that it is about to delete")
             self._look()
+        elif is_own(self.client, found.stat) and self._may_have_left_before():
+            corrected("0.2.0", "a client does not enter a barrier with a znode that only a deposed leader still has")
+            self._change()  # A deposed leader cannot commit this write. The look after its reply is up to date.
         elif is_own(self.client, found.stat):
             self.znode, self.may_have_znode = self._mine, True
         elif is_of_former_session(self.client, found):
@@ -160,6 +163,11 @@ class BarrierRecipe(Tenancy):
             self._look()
         elif not found.stat.ephemeral_owner:
             self.fail(Error.NODEEXISTS)
+
+    def _may_have_left_before(self) -> bool:
+        """Whether an earlier command may have left this round by a write whose reply was lost."""
+        is_from_before = self.state == "waiting" and self._may_be_late and READY in self._children
+        return is_from_before and self.client.has_lost_change
 
     # ------------------------------------------------------------ deciding
 
