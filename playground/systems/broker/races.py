@@ -29,7 +29,7 @@ from algorithms.machine import Received, Record, Send
 from algorithms.units import MS
 from nodes.observation import Turn
 from nodes.world import World
-from playground.runs.chaos.injector import ECHO, Lines
+from playground.runs.chaos.injector import ECHO, Lines, Outcome
 from playground.runs.chaos.races import general_races
 from playground.runs.chaos.stage import GLANCE, PATIENCE, ROUND_TRIP, Race, Stage
 from playground.runs.chaos.steps import Awaited
@@ -42,9 +42,6 @@ from playground.systems.broker.workload import BrokerWorkload
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec
-
-Tried = Generator[Line, None, bool]
-"""Lines that return whether they have reached their goal."""
 
 LOOK = 4 * MS
 """The time between two looks at the cluster."""
@@ -72,7 +69,7 @@ def _one_after_another(stage: Stage, service: ServiceSpec) -> Lines:
 
 
 def permitted_races(stage: Stage, service: ServiceSpec) -> list[Race]:
-    """A workload has `drills` only where the scenario permits elections, departures of members and extra records."""
+    """Only a workload with `drills` permits extra records. The injector does not check the brokers' own faults."""
     spec, found = stage.swarm.session.spec, list[Race]()
     work, settings = spec.work(service.name), service.settings
     assert isinstance(settings, BrokerSettings), f"Brokers have BrokerSettings, not {settings}."
@@ -81,8 +78,10 @@ def permitted_races(stage: Stage, service: ServiceSpec) -> list[Race]:
     own = BrokerRaces(stage, service.name, work)
     if (work.transactors or work.transact) and settings.transaction_version == 2:  # Version 1 promises nothing here.
         found += [own.deliver_a_marker_late]
-    if work.drills:
-        found += [own.elect_a_joiner, own.move_the_leadership, own.deliver_a_commit_late]
+    if work.drills and stage.injector.permits_kinds("reassign", "elect"):
+        found += [own.elect_a_joiner, own.move_the_leadership]
+    if work.drills and stage.injector.permits_kinds("leave-group"):
+        found += [own.deliver_a_commit_late]
     return found
 
 
@@ -149,7 +148,7 @@ class BrokerRaces:
         yield from injector.end(("metadata",))
         yield from self._elect(partition, joiner)
 
-    def _outlive_a_restart(self, partition: TopicPartition, leader: str, follower: str) -> Tried:
+    def _outlive_a_restart(self, partition: TopicPartition, leader: str, follower: str) -> Outcome:
         """Messages from or to the follower's last life arrive after it has registered again. Then it is unfenced."""
         injector, servers, life = self._injector, self._swarm.present(), self._broker_epoch(leader, follower)
         message = self._swarm.any(("FetchRequest",) * 4 + ("FetchResponse", "BrokerHeartbeatRequest"))
@@ -227,13 +226,13 @@ class BrokerRaces:
         name = f"race{self._world.now}.{self._swarm.between(0, 999_999)}"
         return self._ask(ProduceRecord(partition.topic, name, name, partition.partition, "all"))
 
-    def _append_a_record(self, partition: TopicPartition) -> Tried:
+    def _append_a_record(self, partition: TopicPartition) -> Outcome:
         return self._write(partition, lambda it: it.log.end_offset, PATIENCE // 2)
 
-    def _commit_a_record(self, partition: TopicPartition, within: int = PATIENCE // 2) -> Tried:
+    def _commit_a_record(self, partition: TopicPartition, within: int = PATIENCE // 2) -> Outcome:
         return self._write(partition, lambda it: it.high_watermark, within)
 
-    def _write(self, partition: TopicPartition, reached: Callable[[Replica], int], within: int) -> Tried:
+    def _write(self, partition: TopicPartition, reached: Callable[[Replica], int], within: int) -> Outcome:
         """Produce a record, and wait until the leader has `reached` an offset beyond the present end of its log."""
         if (replica := self._leader(partition)) is None:
             return False
@@ -243,7 +242,7 @@ class BrokerRaces:
             yield from self._until(lambda: (now := self._leader(partition)) is not None and reached(now) > end, within)
         )
 
-    def _prefer(self, partition: TopicPartition, broker: str) -> Tried:
+    def _prefer(self, partition: TopicPartition, broker: str) -> Outcome:
         """Make a replica the preferred leader. The partition keeps its replicas, so no move begins or is replaced."""
         record = self._record(partition)
         if record is None or broker not in record.replicas or record.adding or record.removing:
@@ -253,7 +252,7 @@ class BrokerRaces:
             yield from self._ask(Reassign(partition, tuple(map(Named, replicas))))
         return (yield from self._until(lambda: (self._record(partition) or record).replicas == replicas))
 
-    def _elect(self, partition: TopicPartition, broker: str) -> Tried:
+    def _elect(self, partition: TopicPartition, broker: str) -> Outcome:
         """Returns when the broker knows that it leads."""
 
         def leads() -> bool:
@@ -271,12 +270,8 @@ class BrokerRaces:
         """A wait ends just before the time for faults does, so that a race can still undo its requests."""
         return min(within, self._injector.until - 1 - self._injector.now)
 
-    def _until(self, is_so: Callable[[], bool], within: int = PATIENCE) -> Tried:
-        injector = self._injector
-        limit = injector.now + self._patience(within)
-        while not is_so() and injector.now < limit:
-            yield from injector.wait(min(LOOK, limit - injector.now))
-        return is_so()
+    def _until(self, is_so: Callable[[], bool], within: int = PATIENCE) -> Outcome:
+        return self._injector.wait_until(is_so, self._patience(within), LOOK)
 
     def _sends(self, is_awaited: Callable[[Record], bool], within: int = PATIENCE) -> Awaited:
         """Wait for the turn that sends such a message."""
