@@ -12,7 +12,8 @@ from typing import NamedTuple
 
 from algorithms.broker.errors import Error
 from algorithms.broker.messages.data import AbortedTransaction
-from algorithms.broker.records import RecordBatch
+from algorithms.broker.records import ExternalBatch, RecordBatch
+from algorithms.corrections import corrected
 
 REMEMBERED = 5
 """Batches remembered of each producer, to recognise duplicates: as many as may be in flight."""
@@ -117,9 +118,9 @@ class Producers:
         """Check a batch before it is appended. None: append it. A number: the log already has it, at this base offset.
         An error: refuse it.
 
-        A producer without remembered batches has to begin with sequence 0, except where old records were deleted,
-        perhaps with its earlier batches. (Kafka accepts any sequence of an unknown producer. If a second batch then
-        reaches a new leader before the first, the first counts as a duplicate, though it was never written.)
+        A producer without remembered batches has to begin with sequence 0. Otherwise a second batch could arrive
+        before the first, which would then count as a duplicate, though it was never written. A producer whose batches
+        were deleted and forgotten is refused too, and begins a new epoch (KIP-360).
         """
         known = self._known.get(batch.producer_id)
         if known is None:
@@ -217,8 +218,12 @@ class Producers:
 
 
 def _first_verdict(batch: RecordBatch, log_start_offset: int) -> Error | None:
-    is_next = batch.base_sequence == 0 or log_start_offset > 0
-    return None if is_next else Error.OUT_OF_ORDER_SEQUENCE_NUMBER
+    """After a deletion, a real producer may begin anywhere, as in Kafka. Not every library can begin a new epoch."""
+    if batch.base_sequence == 0 or (log_start_offset > 0 and type(batch) is ExternalBatch):
+        return None
+    if log_start_offset > 0:
+        corrected("0.2.0", "a producer's first batch must have sequence 0 even if old records were deleted")
+    return Error.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
 def _by_first_offset(each: Decided) -> int:

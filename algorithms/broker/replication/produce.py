@@ -69,7 +69,7 @@ def _append(
     replica = state.leading(partition)
     error = Error.INVALID_REQUIRED_ACKS if request.acks not in (0, 1, ALL) else _why_not(state, replica, request, each)
     is_short = error is Error.NOT_ENOUGH_REPLICAS and batch.producer_id >= 0
-    if is_short and replica is not None and isinstance(replica.producers.verdict(batch, replica.log.start_offset), int):
+    if is_short and replica is not None and isinstance(replica.producers.verdict(batch), int):
         corrected("0.2.0", "a leader with too few replicas does not deny that it has written another copy of a batch")
         error = Error.NOT_ENOUGH_REPLICAS_AFTER_APPEND
     if error is not Error.NONE or replica is None:

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from algorithms.broker.errors import Error
 from algorithms.broker.log.producers import Producers
 from algorithms.broker.messages.data import AbortedTransaction
-from algorithms.broker.records import KeyValue, RecordBatch
+from algorithms.broker.records import ExternalBatch, KeyValue, RecordBatch
 
 
 def batch(
@@ -67,8 +67,11 @@ def test_an_unknown_producer_must_start_with_sequence_0() -> None:
     assert Producers().verdict(batch(5)) is Error.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
-def test_an_unknown_producer_may_start_anywhere_if_old_records_were_deleted() -> None:
-    assert Producers().verdict(batch(5), log_start_offset=10) is None
+def test_only_a_real_producer_may_start_anywhere_if_old_records_were_deleted() -> None:
+    real = ExternalBatch(batch(5).records, 0, 0, 7, 0, 5, data=b"", count=1, received_at=0)
+    assert Producers().verdict(batch(5), log_start_offset=10) is Error.OUT_OF_ORDER_SEQUENCE_NUMBER
+    assert Producers().verdict(real, log_start_offset=10) is None
+    assert Producers().verdict(real) is Error.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
 def test_producers_are_independent() -> None:

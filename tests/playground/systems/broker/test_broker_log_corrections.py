@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from helpers.broker.drilled import Drilled
+from helpers.broker.drilled import USUAL, Drilled
+from msgspec.structs import replace
 
 from algorithms.broker.log.cleaner import compacted
 from algorithms.broker.log.epochs import EpochStart
@@ -47,3 +48,43 @@ def test_a_compacted_log_tells_where_its_epochs_end_whatever_the_checkpoint_says
 def test_compaction_within_one_epoch_leaves_no_empty_batch() -> None:
     log, marks = cleaned_after_each_write((0,) * 5)
     assert ([each.base_offset for each in log.batches], marks) == ([3, 4], [])
+
+
+def trimmed() -> Drilled:
+    """The first record of `orders/0` is deleted with its segment. c2 has written it."""
+    cluster = Drilled(replace(USUAL, segment_bytes=64))
+    cluster.do("produce orders k old --partition 0 on c2", 200, "produce orders k kept --partition 0 on c3", 200)
+    cluster.do("delete records orders/0 1", 800)
+    return cluster
+
+
+def values(cluster: Drilled) -> list[object]:
+    replica = overview.leading_replica(cluster.world, "broker", TopicPartition("orders", 0))
+    assert replica is not None
+    return [record.value for each in replica.log.batches if not each.control for record in each.records]
+
+
+def test_a_lost_first_batch_is_written_although_old_records_were_deleted() -> None:
+    cluster, marks = trimmed(), []
+    cluster.do("produce orders k elsewhere --partition 1 on c1", 200)
+    cluster.do("cut c1 -> n1 of ProduceRequest", "produce orders k first --partition 0 on c1", 30, "heal")
+    with listening(lambda release, clause: marks.append(clause)):
+        cluster.do("produce orders k second --partition 0 on c1", 2_000)
+    assert (values(cluster), cluster.failed(), bool(marks)) == (["kept", "first", "second"], {}, True)
+
+
+def test_a_transaction_keeps_its_first_batch_although_old_records_were_deleted() -> None:
+    cluster = trimmed()
+    cluster.do("transaction begin on c4", 300, "produce orders k earlier --partition 0 on c4", 300)
+    cluster.do("transaction commit on c4", 300, "transaction begin on c4", 100, "cut c4 -> n1 of ProduceRequest")
+    cluster.do("produce orders k first --partition 0 on c4", 100, "heal", "produce orders k second --partition 0 on c4")
+    cluster.do(2_000, "transaction commit on c4", 300)
+    assert (values(cluster), cluster.failed()) == (["kept", "earlier", "first", "second"], {})
+
+
+def test_a_producer_that_every_replica_has_forgotten_goes_on_in_a_new_epoch() -> None:
+    cluster = trimmed()
+    cluster.do("restart n1 n2 n3", 2_500, "produce orders k first --partition 0 on c2", 1)
+    cluster.do("produce orders k second --partition 0 on c2", 2_000)
+    client = overview.clients(cluster.world, "broker")["c2"]
+    assert (values(cluster), cluster.failed(), client.producer.identity.epoch) == (["kept", "first", "second"], {}, 1)
