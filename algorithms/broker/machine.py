@@ -19,6 +19,7 @@ from algorithms.broker.errors import Error
 from algorithms.broker.groups import coordinator as groups
 from algorithms.broker.lifecycle import boot, heartbeat, heartbeat_answered, registered, shut_down
 from algorithms.broker.messages import (
+    AddPartitionsToTxnResponse,
     AdministrationResponse,
     AllocateProducerIdsResponse,
     AlterPartitionRequest,
@@ -48,7 +49,7 @@ from algorithms.broker.messages import (
     WriteTxnMarkersResponse,
 )
 from algorithms.broker.replica import Completion, GroupWritten, MarkersWritten, ProduceWritten, TransactionWritten
-from algorithms.broker.replication import fetch, follower, leader, produce
+from algorithms.broker.replication import fetch, follower, leader, produce, verification
 from algorithms.broker.replication.roles import follow_metadata
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.state import State
@@ -162,6 +163,7 @@ HANDLERS: dict[type[Record], Handler] = {
     FetchRequest: fetch.fetch,
     FetchResponse: follower.fetched,
     ProduceRequest: produce.produce,
+    AddPartitionsToTxnResponse: verification.verified,
     BrokerHeartbeatResponse: heartbeat_answered,
     ListOffsetsRequest: fetch.list_offsets,
     OffsetForLeaderEpochRequest: fetch.offset_for_leader_epoch,

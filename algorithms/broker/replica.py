@@ -6,6 +6,8 @@ its leader last sent, as far as its own log reaches. Within one leader epoch it 
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from algorithms.broker.errors import Error
 from algorithms.broker.fetch_window import FetchWindow
 from algorithms.broker.log.partition_log import PartitionLog
@@ -133,10 +135,25 @@ class Following:
         return caught_up
 
 
+class Verification(NamedTuple):
+    """A question to a transaction coordinator, and the answer that the producer gets for now."""
+
+    correlation_id: int
+    error: Error
+
+
 class Leading:
     """What only a leader has; it ends with the leader epoch."""
 
-    __slots__ = ("delayed", "epoch_start_offset", "followers", "in_sync_replicas", "partition_epoch", "proposed")
+    __slots__ = (
+        "delayed",
+        "epoch_start_offset",
+        "followers",
+        "in_sync_replicas",
+        "partition_epoch",
+        "proposed",
+        "verifications",
+    )
 
     def __init__(self, epoch_start_offset: int) -> None:
         self.epoch_start_offset = epoch_start_offset
@@ -147,6 +164,8 @@ class Leading:
         """The in-sync replicas requested from the controller, until the metadata have a later partition epoch."""
         self.followers: dict[str, Following] = {}
         self.delayed: list[Delayed] = []
+        self.verifications: dict[tuple[int, int], Verification] = {}
+        """By producer id and epoch."""
 
     def adopt(self, record: PartitionRecord, name: str, now: int) -> None:
         """Take over what the controller has committed. A new replica starts as if it had caught up now.

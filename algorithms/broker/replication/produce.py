@@ -16,6 +16,7 @@ from algorithms.broker.messages.data import PartitionBatch, PartitionProduceResp
 from algorithms.broker.records import ExternalBatch, RecordBatch, size_of
 from algorithms.broker.replica import Attempt, ProduceWritten, Replica, WaitingProduce
 from algorithms.broker.replication.leader import append_as_leader, delay
+from algorithms.broker.replication.verification import verify
 from algorithms.broker.state import State
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.corrections import corrected
@@ -85,6 +86,8 @@ def _append(
     if state.refused and (earlier := state.refused.get(_attempt(request, each))):
         corrected("0.2.0", "a leader that has refused a batch does not append it from a copy of the same request")
         return _refusal(state, partition, earlier)
+    if (error := verify(state, replica, request.transactional_id, batch)) is not Error.NONE:
+        return _refusal(state, partition, error)
     base = replica.log.end_offset
     then = ProduceWritten(number, partition, base) if request.acks == ALL else None
     append_as_leader(state, replica, batch, then, deadline)

@@ -88,3 +88,26 @@ def test_a_producer_that_every_replica_has_forgotten_goes_on_in_a_new_epoch() ->
     cluster.do("produce orders k second --partition 0 on c2", 2_000)
     client = overview.clients(cluster.world, "broker")["c2"]
     assert (values(cluster), cluster.failed(), client.producer.identity.epoch) == (["kept", "first", "second"], {}, 1)
+
+
+def test_a_late_batch_opens_no_transaction_after_its_abort_marker_is_deleted_and_forgotten() -> None:
+    cluster = trimmed()
+    cluster.do("cut c4 -> n1 n2 n3 of ProduceRequest", "transaction begin on c4", 300)
+    cluster.do("produce orders k late --partition 0 on c4", 7_200, "produce orders k last --partition 0 on c3", 200)
+    cluster.do("delete records orders/0 3", 700, "restart n1 n2 n3", 1_500)
+    assert overview.clients(cluster.world, "broker")["c4"].producer.has_unfinished
+    cluster.do("heal", 2_000)
+    assert (values(cluster), cluster.failed()) == (["last"], {})
+    cluster.do("transaction abort on c4", 1_500, "transaction begin on c4", 1_500)
+    cluster.do("produce orders k next --partition 0 on c4", 1_500, "transaction commit on c4", 500)
+    assert (values(cluster), cluster.failed()) == (["last", "next"], {})
+
+
+def test_a_leader_asks_the_coordinator_again_if_the_answer_is_lost() -> None:
+    cluster = trimmed()
+    cluster.do("reassign orders/0 n2 n3 n1", 200, "elect orders/0", 300)  # n1 is the coordinator.
+    cluster.do("transaction begin on c4", 300, "cut n1 -> n2 of AddPartitionsToTxnResponse")
+    cluster.do("produce orders k new --partition 0 on c4", 300)
+    assert values(cluster) == ["kept"]
+    cluster.do("heal", 300, "transaction commit on c4", 300)
+    assert (values(cluster), cluster.failed()) == (["kept", "new"], {})

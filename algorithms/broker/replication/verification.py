@@ -1,0 +1,54 @@
+"""A leader asks the transaction coordinator about a producer that it may have forgotten (KIP-890).
+
+The marker of an aborted transaction fences its late batches. Once that marker is deleted, a replica that rebuilds its
+producers from the log no longer knows of it. A late batch would then open a transaction that no coordinator ends.
+
+The law: where old records were deleted, an unknown producer opens a transaction only with its coordinator's consent.
+"""
+
+from __future__ import annotations
+
+from algorithms.broker.discovery import TRANSACTION, partition_of
+from algorithms.broker.errors import Error
+from algorithms.broker.messages import AddPartitionsToTxnRequest, AddPartitionsToTxnResponse
+from algorithms.broker.records import ExternalBatch, RecordBatch
+from algorithms.broker.replica import Replica, Verification
+from algorithms.broker.state import State
+from algorithms.corrections import corrected
+
+
+def verify(state: State, replica: Replica, transactional_id: str, batch: RecordBatch) -> Error:
+    """Why the batch must not be appended. Until the coordinator has answered, the error is retriable.
+
+    The batch does not wait here, because its producer's retries also repeat the question if that was lost.
+    """
+    if replica.leading is None or not _needs_verification(state, replica, batch):
+        return Error.NONE
+    verifications, who = replica.leading.verifications, (batch.producer_id, batch.producer_epoch)
+    if who not in verifications:
+        corrected("0.2.0", "a leader asks the coordinator before a producer that it may have forgotten writes")
+        verifications[who] = Verification(state.correlation(), Error.COORDINATOR_NOT_AVAILABLE)
+    number, error = verifications[who]
+    partition = partition_of(state, TRANSACTION, transactional_id)
+    if error.is_retriable and partition is not None and (coordinator := state.image.partitions[partition].leader):
+        request = AddPartitionsToTxnRequest(state.client_id, number, transactional_id, *who, (replica.partition,))
+        state.send(coordinator, request)
+    return error
+
+
+def _needs_verification(state: State, replica: Replica, batch: RecordBatch) -> bool:
+    """With version 1, and for some real producers, an epoch has several transactions. The question could begin one."""
+    if not batch.is_transactional or state.settings.transaction_version != 2 or type(batch) is ExternalBatch:
+        return False
+    return replica.log.start_offset > 0 and replica.producers.epoch_of(batch.producer_id) < 0
+
+
+def verified(state: State, source: str, response: AddPartitionsToTxnResponse) -> None:
+    """A consent holds for this leader epoch: a later marker passes through this leader, which remembers it."""
+    if response.client_id != state.client_id or response.error.is_retriable:
+        return
+    error = Error.NONE if response.error is Error.NONE else Error.INVALID_TXN_STATE
+    for verifications in (each.leading.verifications for each in state.replicas.values() if each.leading is not None):
+        for who, each in verifications.items():
+            if each.correlation_id == response.correlation_id:
+                verifications[who] = each._replace(error=error)
