@@ -37,6 +37,7 @@ from playground.checks.findings import Findings
 from playground.systems.broker import overview
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.retained import Log
+from playground.systems.broker.checks.seeks import Seeks
 
 REAL_METADATA_AGE = 300 * SECOND
 """Kafka's metadata.max.age.ms, after which a real consumer has heard of a new partition."""
@@ -78,8 +79,7 @@ class GroupRules:
         """The offsets whose commit was confirmed to a member, with the time (true us)."""
         self._commits_for: dict[str, str] = {}
         """By client: the group of its last commit. It may have left that group when the answer arrives."""
-        self._sought: dict[tuple[str, TopicPartition], int] = {}
-        """By group and partition: the seeks, each of which may take the committed offset back once."""
+        self._seeks = Seeks()
         self._behind_the_start: set[tuple[str, TopicPartition]] = set()
         """The clients that were told that a partition's log begins after their group's committed offset."""
         self._requested: dict[tuple[str, TopicPartition], int] = {}
@@ -105,10 +105,9 @@ class GroupRules:
                 self._look_at_coordinator(machine)
 
     def _client_turn(self, turn: Turn) -> None:
-        if type(turn.event) is Asked and turn.event.command.__class__ is Seek:
-            client = overview.client_of(self._world, turn.node, self._service)
-            key = client.consumer.group if client is not None else "", turn.event.command.partition
-            self._sought[key] = self._sought.get(key, 0) + 1
+        if type(turn.event) is Asked and type(seek := turn.event.command) is Seek:
+            group, committed = self._committed_by(turn.node, seek.partition)
+            self._seeks.sought((group, seek.partition), seek.offset, committed)
         elif type(turn.event) is Received:
             self._follow_resets(turn.node, turn.event.message)
         for effect in turn.effects:
@@ -116,6 +115,9 @@ class GroupRules:
                 self._answered(turn.node, effect)
             elif type(effect) is Send and type(effect.message) is OffsetCommitRequest:
                 self._commits_for[turn.node] = effect.message.group
+                self._seeks.requested(effect.message)
+            elif type(effect) is Send and type(effect.message) is TxnOffsetCommitRequest:
+                self._seeks.requested(effect.message)
             elif type(effect) is Invoke and type(effect.command) is CommitOffsets:
                 self._commits_by_itself(turn.node, effect.command.group)
 
@@ -126,11 +128,15 @@ class GroupRules:
             for found in (each for each in message.partitions if each.error is Error.OFFSET_OUT_OF_RANGE):
                 if found.log_start_offset > self._committed_by(client, found.partition)[1]:
                     self._behind_the_start.add((client, found.partition))
+                if found.diverging is not None:  # The position is beyond the log's end.
+                    group, _ = self._committed_by(client, found.partition)
+                    self._seeks.reset((group, found.partition), found.diverging.end_offset)
         elif type(message) is ListOffsetsResponse:
             for listed in (each for each in message.partitions if each.error is Error.NONE):
                 group, committed = self._committed_by(client, listed.partition)
                 if (client, listed.partition) in self._behind_the_start and listed.offset < committed:
-                    self._sought[group, listed.partition] = self._sought.get((group, listed.partition), 0) + 1
+                    self._seeks.sought((group, listed.partition), listed.offset, committed)
+                self._seeks.reset((group, listed.partition), listed.offset)
                 self._behind_the_start.discard((client, listed.partition))
 
     def _committed_by(self, client: str, partition: TopicPartition) -> tuple[str, int]:
@@ -151,6 +157,7 @@ class GroupRules:
         """Remember which member is to blame if an offset goes back."""
         request = event.message
         if type(request) is OffsetCommitRequest or type(request) is TxnOffsetCommitRequest:
+            self._seeks.requested(request)
             self._infer_seeks(request)
         if type(request) is DeleteGroupsRequest or type(request) is OffsetDeleteRequest:
             self._forget_deleted(request)
@@ -181,7 +188,7 @@ class GroupRules:
             key, log = (request.group, each.partition), (each.partition, image.topic_id(each.partition.topic))
             known, _ = self._offsets.get((request.group, log), (0, 0))
             if each.offset < max(known, self._requested.get(key, 0)):
-                self._sought[key] = self._sought.get(key, 0) + 1
+                self._seeks.sought(key, each.offset, known)
             self._requested[key] = each.offset
 
     def _forget_unconfirmed(self) -> None:
@@ -306,9 +313,8 @@ class GroupRules:
             return
         if offset < known:
             self._confirmed.pop((group, log), None)  # The confirmation no longer counts.
-            if self._sought.get((group, log[0])):
-                self._sought[group, log[0]] -= 1
-            elif not self._replication.why_lost(log, known - 1, since):  # Otherwise the group follows a truncation.
+            is_sought = self._seeks.use((group, log[0]), known, offset)
+            if not is_sought and not self._replication.why_lost(log, known - 1, since):  # Or it follows a truncation.
                 sentence = f"the committed offset of group {group} in {log[0]} went back from {known} to {offset}"
                 self._findings.add(COMMITTED_OFFSETS, sentence, (coordinator,), self._late.get((group, log), ""))
         self._offsets[group, log] = offset, since if self._is_beyond(log, offset) else self._world.now
