@@ -203,9 +203,21 @@ def after_choice(state: State, leading: Leading, before: int) -> None:
     """
     newest = state.configurations.newest
     if state.commit_index + 1 < newest.slot:
+        _end_outdated_lease(state, leading, before)
         _fill(state, leading, newest.slot - 1)
     elif before + 1 < newest.slot:
         _in_force(state, leading, newest.slot)
+
+
+def _end_outdated_lease(state: State, leading: Leading, before: int) -> None:
+    """Drop the lease if a configuration before the newest has just come into force: its acceptors have not granted it.
+
+    No leader proposes two configurations less than alpha slots apart, but one may adopt them from two ballots.
+    """
+    in_force = state.configurations.from_slot(state.commit_index + 1)[0]
+    if leading.reads.lease_began is not None and before + 1 < in_force.slot:
+        corrected("0.2.0", "a lease ends when a configuration takes effect, even if a later one is chosen already")
+        leading.reads.forget_lease()
 
 
 def _fill(state: State, leading: Leading, last: int) -> None:
