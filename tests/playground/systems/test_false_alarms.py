@@ -44,6 +44,11 @@ WITHOUT_EXEMPTION = {
         "committed-offsets",
         "went back from 1 to 0",
     ),
+    "broker-transactions-read-again-after-a-reset": (
+        ("broker.checks.processing:Processing._may_read_again", "record.offset in offsets", "False"),
+        "processed-once",
+        "processed offset 0 of orders-0 twice",
+    ),
     "broker-only-replica-waits-for-its-disk": (
         ("broker.checks.replication:Replication._compare", "known is None and", "False and"),
         "equal-replicas",

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.commands import Consumed, OffsetsCommitted, Poll, Polled, Seek, Transacted
+from algorithms.broker.errors import Error
 from algorithms.broker.messages import EndTxnRequest, FetchResponse, ListOffsetsResponse
 from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
@@ -47,6 +48,8 @@ class Processing:
         """By group and log: the highest offset whose commit was confirmed, to which client, and when (true us)."""
         self._begins: dict[tuple[str, TopicPartition], int] = {}
         """By group and partition: the highest offset at which `auto.offset.reset` has let a member begin."""
+        self._deleted: dict[tuple[str, TopicPartition], int] = {}
+        """By group and partition: the highest log start with which a leader has refused a member's position."""
         self._sought: set[tuple[str, TopicPartition]] = set()
         self._fetched: dict[tuple[TopicPartition, int], int] = {}
         """By partition and leader epoch: the last offset that any consumer has fetched."""
@@ -80,6 +83,9 @@ class Processing:
     def _hears(self, group: str, message: object) -> None:
         if type(message) is FetchResponse:
             for each in message.partitions:
+                if each.error is Error.OFFSET_OUT_OF_RANGE:
+                    where = group, each.partition
+                    self._deleted[where] = max(self._deleted.get(where, 0), each.log_start_offset)
                 for batch in each.batches:
                     key = each.partition, batch.partition_leader_epoch
                     self._fetched[key] = max(self._fetched.get(key, 0), batch.last_offset)
@@ -87,6 +93,14 @@ class Processing:
             for listed in message.partitions:
                 where = group, listed.partition
                 self._begins[where] = max(self._begins.get(where, 0), listed.offset)
+                if listed.error is Error.NONE and listed.offset < self._deleted.get(where, 0):
+                    self._may_read_again(group, listed.partition, range(listed.offset, self._deleted[where]))
+
+    def _may_read_again(self, group: str, partition: TopicPartition, offsets: range) -> None:
+        """A member resets because one leader has deleted these records, and the next leader still has them."""
+        for name, record in tuple(self._inputs):
+            if (name, record.partition) == (group, partition) and record.offset in offsets:
+                del self._inputs[name, record]
 
     def _ends(self, request: tuple[str, int, int], machine: BrokerClient, group: str, result: object) -> None:
         client = request[0]
