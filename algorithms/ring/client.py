@@ -10,6 +10,7 @@ exactly that, its own earlier writes included. Values that it has not seen stay 
 from __future__ import annotations
 
 from algorithms.client import Client
+from algorithms.corrections import corrected
 from algorithms.lives import Life, next_life
 from algorithms.machine import (
     Answer,
@@ -49,6 +50,8 @@ __all__ = ["RingClient", "RingClientSettings", "RingClientView"]
 
 TEMPORARY = ("UnavailableException", "ReadTimeoutException")
 """Refusals that another server, or the same one a little later, may not repeat."""
+TOO_FEW_NODES = "but the ring has only"
+"""Part of each refusal that holds only until the ring grows."""
 NEVER_SEEN = VectorClock()
 
 Message = ReadRequest | WriteRequest | ChangeRequest
@@ -199,7 +202,7 @@ class RingClient(Client, WallClock):
             case "refused" if message.reason.startswith(TEMPORARY):
                 self._try_later(request, source, message.reason, perhaps_done=False)
             case "refused":
-                self._end(request, Unknown(message.reason) if self._is_uncertain(request) else Failed(message.reason))
+                self._refused(request, message.reason)
             case "uncertain":
                 self._try_later(request, source, message.reason, perhaps_done=True)
             case status:
@@ -212,6 +215,14 @@ class RingClient(Client, WallClock):
             self._end(request, Found(live_values(message.versions)))
         else:
             self._end(request, Ok())
+
+    def _refused(self, request: Request, reason: str) -> None:
+        """End the request. If the ring is too small for a write, a duplicate may still be stored in a larger ring."""
+        is_uncertain = self._is_uncertain(request)
+        if not is_uncertain and not request.is_read and TOO_FEW_NODES in reason:
+            corrected("0.2.0", "a write that is refused because the ring is too small has an unknown outcome")
+            is_uncertain = True
+        self._end(request, Unknown(reason) if is_uncertain else Failed(reason))
 
     def _try_later(self, request: Request, source: str, reason: str, perhaps_done: bool) -> None:
         """Try the next server after a short wait."""

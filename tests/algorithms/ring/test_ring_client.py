@@ -276,6 +276,14 @@ def test_an_impossible_request_fails_at_once() -> None:
     assert notes(effects) == ["put x 1 --w 4 failed: W is 4, but N is only 3"]
 
 
+@pytest.mark.parametrize(("command", "end"), [(Write("x", 1, Quorum(n=5)), Unknown), (Read("x", Quorum(n=5)), Failed)])
+def test_a_ring_that_is_too_small_leaves_only_a_write_unknown(command, end) -> None:
+    machine = client()
+    ask(machine, command)
+    reason = "N is 5, but the ring has only 4 nodes"
+    assert outcome(reply(machine, "n2", "refused", reason=reason)) == end(reason)
+
+
 def test_a_refusal_after_an_unanswered_try_leaves_the_outcome_unknown() -> None:
     machine = client()
     ask(machine)

@@ -168,6 +168,15 @@ OLD_BEHAVIOUR = [
         "monotonic-reads",
         "c2 found x = 1",
     ),
+    *(
+        (
+            name,
+            ("algorithms.ring.client:RingClient._refused", "TOO_FEW_NODES in reason", "False"),
+            "failures-are-true",
+            "c1 reported that x = 1 had failed",
+        )
+        for name in ("ring-refused-n-fits-later", "ring-refused-w-fits-later")
+    ),
 ]
 
 
