@@ -110,6 +110,10 @@ def _connection_lost(client: Client) -> None:
         elif not pending.for_connection:
             pending.xid = 0
             again.append(pending)
+    if again and client.has_lost_change and (sync := again[0].asker.sync_before(again[0].operation)):
+        # The sync has its reply, but perhaps from a deposed leader. The next leader may yet commit the change.
+        corrected("0.2.0", "a client that searches for its znode syncs again when it changes servers")
+        again.insert(0, Pending(sync, again[0].asker))
     requests.sent.clear()
     requests.waiting.extendleft(reversed(again))
 

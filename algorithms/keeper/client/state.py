@@ -22,6 +22,7 @@ from algorithms.keeper.commands import (
     Multi,
     Read,
     RemoveWatches,
+    Sync,
     Write,
 )
 from algorithms.keeper.errors import Error
@@ -53,6 +54,10 @@ class Asker:
 
     def unsure(self, operation: Sendable, why: str) -> None:
         """The connection broke before the reply: the change may have been made. (Reads are simply sent again.)"""
+
+    def sync_before(self, operation: Sendable) -> Sync | None:
+        """The sync that went directly before this read, if the read searches for the result of a lost change."""
+        return None
 
 
 class Pending:

@@ -149,6 +149,9 @@ class LockRecipe(Tenancy):
             self.client.note(doubt, rules.LOCK_WITHOUT_GUID)
             self._create()
 
+    def sync_before(self, operation: Sendable) -> Sync | None:
+        return Sync(self.path) if self.finding and isinstance(operation, GetChildren) else None
+
     def _created(self, reply: Reply) -> None:
         if reply.error is Error.NONODE:
             Directory(self)

@@ -98,6 +98,9 @@ class Reclaim(CleanUp):
         self.client.requests.add(Sync(self.path), self)
         self.client.requests.add(GetData(self.path), self)
 
+    def sync_before(self, operation: Sendable) -> Sync | None:
+        return Sync(self.path) if isinstance(operation, GetData) else None
+
     def replied(self, operation: Sendable, reply: Reply) -> None:
         if not isinstance(operation, GetData):
             return
@@ -141,6 +144,9 @@ class Sweep(CleanUp):
         if self.prefix:
             self.client.requests.add(Sync(self.path), self)
             self.client.requests.add(GetChildren(self.path), self)
+
+    def sync_before(self, operation: Sendable) -> Sync | None:
+        return Sync(self.path) if isinstance(operation, GetChildren) else None
 
 
 # ---------------------------------------------------------------- creating

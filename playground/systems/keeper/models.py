@@ -48,7 +48,7 @@ EXPIRE, DISCONNECT = "expire", "disconnect"
 """The server's timers for each client: its session ends, or the reply to its next change is lost."""
 SETTINGS = KeeperClientSettings(checks_before_guarded_write=False)
 IGNORED = "client", "channels", "notifications", "done", "failed", "has_lost_change"
-"""The fields that do not tell two states apart. Only the clean-up after a timeout reads the last one."""
+"""The fields that do not tell two states apart. The last one matters only with a deposed leader."""
 
 
 def session_of(client: str) -> int:
