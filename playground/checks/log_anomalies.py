@@ -141,7 +141,7 @@ class _Search:
         self.tombstones: dict[tuple[Partition, int], None] = {}
         """Tombstones that are in the final logs."""
         self.doubtful_keys: dict[str | None, None] = {}
-        """Keys of records with an unknown outcome."""
+        """Keys of records with an unknown outcome, and of tombstones with an unknown offset."""
         for partition, log in logs.items():
             self._read_log(partition, log)
 
@@ -177,14 +177,15 @@ class _Search:
             self.transactions.setdefault(send.transaction, []).append(send)
         if send.outcome == "fail" and send.value:
             self.failed[send.value] = send
-        if send.outcome == "info":
+        is_unplaced_tombstone = send.outcome == "ok" and not send.value and send.offset < 0
+        if send.outcome == "info" or is_unplaced_tombstone:
             self.doubtful_keys[send.key] = None
         if send.outcome != "ok":
             return
         self.acknowledged.append(send)
         if send.partition in self.known.compacted:
             newest = self.last_of_key.setdefault((send.partition, send.key), send)
-            if newest.offset < send.offset:
+            if self._offset_of(newest) < self._offset_of(send):
                 self.last_of_key[send.partition, send.key] = send
         if send.offset >= 0:
             self._report(send.partition, send.offset, send.value, send.process, send.at)
@@ -195,6 +196,10 @@ class _Search:
                 sentence = f"{send.value} was sent after {last[1]} but is before it in the log, at {where}"
                 self.findings.add(NONMONOTONIC_SEND, sentence, (send.process,), at=send.at)
             self.sent_last[key] = send.offset, send.value
+
+    def _offset_of(self, send: Send) -> int:
+        """The acknowledgement of a duplicate may lack the offset. Then the final log may tell it."""
+        return self.place[send.value][1] if send.offset < 0 and send.value in self.place else send.offset
 
     def poll(self, poll: Poll) -> None:
         """Take a poll, and compare it with the client's previous one."""

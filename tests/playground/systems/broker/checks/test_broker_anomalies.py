@@ -104,6 +104,14 @@ def test_in_a_compacted_log_only_the_last_record_of_a_key_can_be_lost() -> None:
     assert find([*history, of_key("d", -1, "info")], {P: []}, COMPACTED).sentences() == ()
 
 
+@pytest.mark.parametrize(
+    ("last", "log", "lost"), [("b", [(1, "b")], 0), ("b", [(0, "a"), (1, "b")], 0), ("b", [], 1), ("", [], 0)]
+)
+def test_a_record_that_is_acknowledged_without_its_offset_may_replace_another(last, log, lost) -> None:
+    found = find([of_key("a", 0), of_key(last, -1)], {P: log}, COMPACTED)
+    assert len(found.sentences()) == found.count(LOST_WRITE) == lost
+
+
 def test_a_reader_of_a_compacted_log_may_miss_replaced_records() -> None:
     """Even if the present leader still has them."""
     history: list[Operation] = [of_key("a", 0), of_key("b", 1), of_key("c", 2), poll("a", 0, True), poll("c", 2)]
