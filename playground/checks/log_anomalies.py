@@ -100,6 +100,10 @@ class LogFacts(NamedTuple):
     """By value: the producer of a record in a transaction, with its epoch."""
     undecided: Container[object] = ()
     """Values whose transaction is still to get its marker, which reaches one partition after the other."""
+    never_written: Container[object] = ()
+    """Values that are known to have been in no log at any time, so that no deletion explains their absence."""
+    first_copy: Callable[[Partition, int], int] = lambda partition, offset: offset
+    """The offset of a record's first copy, if that was deleted on purpose and a retry then wrote the record again."""
 
 
 def find(history: Iterable[Operation], logs: Mapping[Partition, Log], known: LogFacts | None = None) -> Findings:
@@ -191,11 +195,17 @@ class _Search:
             self._report(send.partition, send.offset, send.value, send.process, send.at)
             key = send.process, send.partition
             last = self.sent_last.get(key)
-            if last is not None and last[0] >= send.offset and self._is_comparable(send.partition, *last):
+            if last is not None and self._is_after(*last, send):
                 where = _at(send.partition, send.offset)
                 sentence = f"{send.value} was sent after {last[1]} but is before it in the log, at {where}"
                 self.findings.add(NONMONOTONIC_SEND, sentence, (send.process,), at=send.at)
             self.sent_last[key] = send.offset, send.value
+
+    def _is_after(self, offset: int, value: str, send: Send) -> bool:
+        """Whether the record at `offset` was written after that of `send`."""
+        if offset < send.offset or not self._is_comparable(send.partition, offset, value):
+            return False
+        return self.known.first_copy(send.partition, offset) >= send.offset
 
     def _offset_of(self, send: Send) -> int:
         """The acknowledgement of a duplicate may lack the offset. Then the final log may tell it."""
@@ -241,7 +251,7 @@ class _Search:
             if not send.value:
                 pass
             elif send.value not in self.place:
-                if not self._was_deleted(send):
+                if send.value in self.known.never_written or not self._was_deleted(send):
                     where = _at(send.partition, send.offset)
                     sentence = f"the record {send.value} was acknowledged at {where}, but is not in the log"
                     self._add(LOST_WRITE, sentence, send, self.known.why_lost(send))

@@ -44,6 +44,21 @@ WITHOUT_EXEMPTION = {
         "committed-offsets",
         "went back from 1 to 0",
     ),
+    "broker-reset-behind-a-commit-under-way": (
+        ("broker.checks.groups:GroupRules._follow_resets", "self._seeks.highest((group, listed.partition))", "0"),
+        "committed-offsets",
+        "went back from 1 to 0",
+    ),
+    "broker-first-batch-retried-after-its-deletion": (
+        ("broker.checks.final_read:LastReader._first_copy", "log is not None", "False"),
+        "nonmonotonic-send",
+        "second was sent after first",
+    ),
+    "broker-marker-refused-after-its-deletion": (
+        ("broker.checks.invariants:BrokerInvariants._lacks", "marked >= epoch", "False"),
+        "lemmas",
+        "stops trying to write the transaction marker",
+    ),
     "broker-transactions-read-again-after-a-reset": (
         ("broker.checks.processing:Processing._may_read_again", "record.offset in offsets", "False"),
         "processed-once",

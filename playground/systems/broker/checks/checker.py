@@ -22,6 +22,7 @@ from playground.systems.broker.checks.isr_joins import Joiners
 from playground.systems.broker.checks.real_consumers import RealConsumers
 from playground.systems.broker.checks.replication import Replication
 from playground.systems.broker.checks.stalled_readers import Readers
+from playground.systems.broker.checks.written import WrittenValues
 from playground.systems.broker.overview import hanging
 
 HANGING = "hanging-transaction"
@@ -57,6 +58,7 @@ class BrokerChecker:
         self.joiners = Joiners(world, service, self.findings)
         self.real = RealConsumers(service, clients)
         self.readers = Readers(world, service, self.findings, self.real)
+        self._written = WrittenValues()
         self._looked_at = -LOOK
 
     def observe(self, observation: Observation) -> None:
@@ -65,6 +67,8 @@ class BrokerChecker:
         if not is_of_client:
             self.joiners.observe(observation)
             self.replication.observe(observation)
+            if type(observation) is Turn and observation.service == self._service:
+                self._written.turn(observation)
         self.groups.observe(observation)
         if is_of_client or type(observation) is not Turn:
             self.collector.observe(observation)
@@ -84,7 +88,7 @@ class BrokerChecker:
         self.look(world)
         history = self.collector.history
         reader = LastReader(world, self._service, self._clients, self.collector, self.replication)
-        logs, known = reader.logs(history), reader.known(self.real.reached)
+        logs, known = reader.logs(history), reader.known(self.real.reached, self._written.never)
         found = record_names.find(with_cleaned(history, logs, known), logs, known, self.collector.retried)
         processed = self.collector.processing.result(logs, known, self._settings, self.replication.why_lost)
         size = f"; {len(history):,} sends and polls"

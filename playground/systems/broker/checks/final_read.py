@@ -6,6 +6,8 @@ purpose: by retention, with their topic, or by compaction.
 
 from __future__ import annotations
 
+from collections.abc import Container
+
 from algorithms.broker.client.positions import Position
 from algorithms.broker.log.producers import OpenTransaction
 from algorithms.broker.messages.data import AbortedTransaction
@@ -73,7 +75,7 @@ class LastReader:
             for name, replica in self._replicas.items()
         }
 
-    def known(self, reached: dict[Log, int]) -> LogFacts:
+    def known(self, reached: dict[Log, int], never_written: Container[object] = ()) -> LogFacts:
         """Which records may be missing, and why others are. `reached` says how far real consumers have read."""
         compacted, policies = [], cleanup_policies(self._world, self._service)
         starts = dict.fromkeys(self._collector.logs, FOREVER)  # Unless its topic is still there.
@@ -84,7 +86,12 @@ class LastReader:
                 compacted.append(name)
         starts.update(dict.fromkeys(self._unavailable, FOREVER))
         who = self._replication.producers()
-        return LogFacts(self._all_read(reached), starts, tuple(compacted), self._why_lost, who, self._undecided())
+        facts = LogFacts(self._all_read(reached), starts, tuple(compacted), self._why_lost, who, self._undecided())
+        return facts._replace(never_written=never_written, first_copy=self._first_copy)
+
+    def _first_copy(self, name: str, offset: int) -> int:
+        log = self._collector.logs.get(name)
+        return self._replication.first_copy(log, offset) if log is not None else offset
 
     def _undecided(self) -> dict[object, None]:
         """The values in open transactions that a coordinator will end."""

@@ -134,6 +134,7 @@ class GroupRules:
         elif type(message) is ListOffsetsResponse:
             for listed in (each for each in message.partitions if each.error is Error.NONE):
                 group, committed = self._committed_by(client, listed.partition)
+                committed = max(committed, self._seeks.highest((group, listed.partition)))  # It may be under way.
                 if (client, listed.partition) in self._behind_the_start and listed.offset < committed:
                     self._seeks.sought((group, listed.partition), listed.offset, committed)
                 self._seeks.reset((group, listed.partition), listed.offset)

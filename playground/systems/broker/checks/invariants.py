@@ -51,6 +51,8 @@ class BrokerInvariants(ProtocolInvariants[State]):
         """By leader: the ISRs that it has requested after a fetch, while it knows of no later partition epoch."""
         self._complete = CompleteReplicas(lambda name: self.states.get(name), self.broken)
         self._decisions = Decisions(self.broken, self._complete.changed)
+        self._markers: dict[tuple[TopicPartition, int], tuple[int, int]] = {}
+        """By partition and producer id: the producer epoch and the offset of the last marker that a leader wrote."""
         self._next_look = 0
         self._appends = Appends(world, service, self.broken)
         super().__init__(world, service)
@@ -155,8 +157,14 @@ class BrokerInvariants(ProtocolInvariants[State]):
                     self.broken(turn.node, what, "KIP-98")
 
     def _lacks(self, partition: TopicPartition, producer_id: int, epoch: int) -> bool:
-        """Whether the partition has replicas, and none of them has seen this epoch of the producer."""
-        copies = (each.replicas[partition] for each in self.states.values() if partition in each.replicas)
+        """Whether the partition has replicas, and none of them has seen this epoch of the producer.
+
+        Replicas may forget a marker that they have deleted.
+        """
+        copies = [each.replicas[partition] for each in self.states.values() if partition in each.replicas]
+        marked, offset = self._markers.get((partition, producer_id), (-1, 0))
+        if marked >= epoch and any(offset < each.log.start_offset for each in copies):
+            return False
         return max((each.producers.epoch_of(producer_id) for each in copies), default=epoch) < epoch
 
     def _joining(self, name: str, replica: Replica, leading: Leading) -> None:
@@ -186,6 +194,10 @@ class BrokerInvariants(ProtocolInvariants[State]):
 
     def _marks(self, turn: Turn, state: State, request: WriteTxnMarkersRequest) -> None:
         must_write_new_markers(turn, state, request, self.broken)
+        for replica in filter(None, map(state.leading, request.partitions)):
+            for last in replica.log.batches[-1:]:
+                if last.control and last.producer_id == request.producer_id:
+                    self._markers[replica.partition, last.producer_id] = last.producer_epoch, last.base_offset
 
 
 def must_write_new_markers(turn: Turn, state: State, request: WriteTxnMarkersRequest, broken: Broken) -> None:

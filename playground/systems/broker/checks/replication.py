@@ -103,6 +103,10 @@ class Replication:
         """The offset before which a leader has deleted the log's records. Consumers may have skipped those."""
         return max(replica.log.start_offset, self._held.hidden_before.get(log_of(replica), 0))
 
+    def first_copy(self, log: Log, offset: int) -> int:
+        """The offset of a deleted copy of the record at `offset`; `offset` itself if there is none."""
+        return self._held.first_copy(log, offset)
+
     def was_compacted(self, log: Log) -> bool:
         """Whether a replica has compacted the log, whatever the cleanup policy is by now."""
         return log in self._held.compacted

@@ -9,7 +9,7 @@ may truncate to a deposed leader's log, and so drop what only the new leader has
 
 from __future__ import annotations
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from operator import attrgetter
@@ -122,6 +122,19 @@ class RetainedLogs:
             if batch.next_offset > replica.high_watermark:
                 break
             committed.put(batch)
+
+    def first_copy(self, log: Log, offset: int) -> int:
+        """Where the record at `offset` was committed before, if a leader has deleted that copy; otherwise `offset`.
+
+        Such a leader may have forgotten the producer, and then does not recognise a retry of its batch.
+        """
+        batches = self._committed[log].batches
+        place = bisect_right(batches, offset, key=_base_offset) - 1
+        if place < 0 or (batch := batches[place]).producer_id < 0:
+            return offset
+        deleted = batches[: min(place, bisect_left(batches, self.hidden_before.get(log, 0), key=_base_offset))]
+        first = next((each for each in deleted if not each.control and _sequence(each) == _sequence(batch)), batch)
+        return offset - batch.base_offset + first.base_offset
 
     def forget_deleted(self, also_in: Mapping[Log, BatchIndex]) -> None:
         """Forget the batches at offsets that no disk has any more: there is nothing left to lose, or to compare.
@@ -299,6 +312,10 @@ class RetainedLogs:
 
 def _batches(effect: Append) -> list[RecordBatch]:
     return [each for each in effect.records if isinstance(each, RecordBatch)]
+
+
+def _sequence(batch: RecordBatch) -> tuple[int, int, int]:
+    return batch.producer_id, batch.producer_epoch, batch.base_sequence
 
 
 def _is_due(state: State, topic: str, dropped: list[RecordBatch]) -> bool:

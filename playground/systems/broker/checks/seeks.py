@@ -25,11 +25,15 @@ class Seeks:
         """Take a request to commit offsets."""
         for each in request.offsets:
             where = request.group, each.partition
-            self._highest[where] = max(self._highest.get(where, 0), each.offset)
+            self._highest[where] = max(self.highest(where), each.offset)
+
+    def highest(self, where: Place) -> int:
+        """The highest offset that the group has asked to commit; 0 if there is none."""
+        return self._highest.get(where, 0)
 
     def sought(self, where: Place, offset: int, committed: int) -> None:
         """Take a seek to `offset` by a group that has `committed` another."""
-        highest = max(offset, committed, self._highest.get(where, 0))
+        highest = max(offset, committed, self.highest(where))
         self._unused.setdefault(where, []).append(range(offset, highest + 1))
 
     def reset(self, where: Place, offset: int) -> None:

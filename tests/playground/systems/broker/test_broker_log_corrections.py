@@ -11,7 +11,10 @@ from algorithms.broker.log.epochs import EpochStart
 from algorithms.broker.log.partition_log import PartitionLog, Roll
 from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.topics import TopicPartition
+from algorithms.broker.transactions.transaction import COMPLETE_COMMIT
 from algorithms.corrections import listening
+from algorithms.machine import Rule
+from playground.session.planted_bugs.mutation import Mutation, planted
 from playground.systems.broker import overview
 
 
@@ -50,9 +53,9 @@ def test_compaction_within_one_epoch_leaves_no_empty_batch() -> None:
     assert ([each.base_offset for each in log.batches], marks) == ([3, 4], [])
 
 
-def trimmed() -> Drilled:
+def trimmed(transaction_version: int = 2) -> Drilled:
     """The first record of `orders/0` is deleted with its segment. c2 has written it."""
-    cluster = Drilled(replace(USUAL, segment_bytes=64))
+    cluster = Drilled(replace(USUAL, segment_bytes=64, transaction_version=transaction_version))
     cluster.do("produce orders k old --partition 0 on c2", 200, "produce orders k kept --partition 0 on c3", 200)
     cluster.do("delete records orders/0 1", 800)
     return cluster
@@ -73,6 +76,17 @@ def test_a_lost_first_batch_is_written_although_old_records_were_deleted() -> No
     assert (values(cluster), cluster.failed(), bool(marks)) == (["kept", "first", "second"], {}, True)
 
 
+def test_a_first_batch_that_is_acknowledged_but_never_written_does_not_count_as_deleted() -> None:
+    target, only_real = "algorithms.broker.log.producers:_first_verdict", " and type(batch) is ExternalBatch"
+    with planted(Mutation("any-first-sequence", "", "", "", Rule("", ""), target, only_real, "", ())):
+        cluster = trimmed()
+        cluster.do("produce orders k elsewhere --partition 1 on c1", 200)
+        cluster.do("cut c1 -> n1 of ProduceRequest", "produce orders k first --partition 0 on c1", 30, "heal")
+        cluster.do("produce orders k second --partition 0 on c1", 2_000)
+    assert (values(cluster), list(cluster.failed())) == (["kept", "second"], ["lost-write"])
+    assert "the record first was acknowledged" in cluster.failed()["lost-write"]
+
+
 def test_a_transaction_keeps_its_first_batch_although_old_records_were_deleted() -> None:
     cluster = trimmed()
     cluster.do("transaction begin on c4", 300, "produce orders k earlier --partition 0 on c4", 300)
@@ -88,6 +102,31 @@ def test_a_producer_that_every_replica_has_forgotten_goes_on_in_a_new_epoch() ->
     cluster.do("produce orders k second --partition 0 on c2", 2_000)
     client = overview.clients(cluster.world, "broker")["c2"]
     assert (values(cluster), cluster.failed(), client.producer.identity.epoch) == (["kept", "first", "second"], {}, 1)
+
+
+@pytest.mark.parametrize("version", [1, 2])
+def test_a_producer_that_is_forgotten_within_a_transaction_goes_on_with_the_next(version: int) -> None:
+    cluster = trimmed(transaction_version=version)
+    cluster.do("transaction begin on c4", 300, "produce orders k deleted --partition 0 on c4", 300)
+    cluster.do("produce orders k last --partition 0 on c3", 200, "delete records orders/0 3", 700)
+    cluster.do("restart n1 n2 n3", 1_500, "produce orders k refused --partition 0 on c4", 1_500)
+    cluster.do("transaction abort on c4", 1_500, "transaction begin on c4", 1_500)
+    cluster.do("produce orders k next --partition 0 on c4", 500, "transaction commit on c4", 500)
+    assert (values(cluster), cluster.failed()) == (["last", "next"], {})
+
+
+def test_a_late_question_of_a_leader_opens_no_transaction() -> None:
+    cluster = trimmed()
+    cluster.do("reassign orders/0 n2 n3 n1", 200, "elect orders/0", 300, "transaction begin on c4", 300)
+    cluster.do("slow n2 -> n1 2s of AddPartitionsToTxnRequest", "produce orders k new --partition 0 on c4", 200)
+    assert values(cluster) == ["kept"]
+    cluster.do("heal", 300, "transaction commit on c4", 2_500)
+    (coordinated,) = (
+        each.transactions["app-c4"]
+        for each in overview.brokers(cluster.world, "broker")["n1"].transactions.coordinated.values()
+        if each.transactions
+    )
+    assert (values(cluster), coordinated.now.state, cluster.failed()) == (["kept", "new"], COMPLETE_COMMIT, {})
 
 
 def test_a_late_batch_opens_no_transaction_after_its_abort_marker_is_deleted_and_forgotten() -> None:

@@ -1,0 +1,40 @@
+"""The values that brokers were asked to write, and whether any of them did.
+
+The acknowledgement of a duplicate may lack the offset. In a log whose old records are deleted, clients then cannot tell
+a lost record from a deleted one.
+"""
+
+from __future__ import annotations
+
+from algorithms.broker.messages import ProduceRequest
+from algorithms.broker.records import ExternalBatch, RecordBatch
+from algorithms.machine import Append, Received
+from nodes.observation import Turn
+
+
+class WrittenValues:
+    """Follows the batches of simulated producers. A real one may lose a batch in this way, as it does in Kafka."""
+
+    def __init__(self) -> None:
+        self._is_written: dict[str, bool] = {}
+
+    @property
+    def never(self) -> dict[str, None]:
+        """The values that have reached a broker, and that none has appended."""
+        return {value: None for value, is_written in self._is_written.items() if not is_written}
+
+    def turn(self, turn: Turn) -> None:
+        """Take a turn of a broker. A leader appends a batch in the turn in which it arrives, or not at all."""
+        if type(turn.event) is not Received or type(request := turn.event.message) is not ProduceRequest:
+            return
+        for each in request.batches:
+            if type(each.batch) is not ExternalBatch:
+                for value in _values(each.batch):
+                    self._is_written.setdefault(value, False)
+        for batch in (batch for each in turn.effects if type(each) is Append for batch in each.records):
+            if isinstance(batch, RecordBatch):
+                self._is_written.update(dict.fromkeys(_values(batch), True))
+
+
+def _values(batch: RecordBatch) -> list[str]:
+    return [each.value for each in batch.records if isinstance(each.value, str)]
