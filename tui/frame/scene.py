@@ -73,7 +73,8 @@ class Scene:
 
     def recent(self, take: Callable[[Moment, ServiceSpec], T]) -> T:
         """The result of `take`. While time runs it may be a tenth of a second old, but it knows the present nodes."""
-        nodes = (self.chosen, tuple(node.up for node in self.world.nodes.values()))
+        # A picture may be painted again after a node was added, so its servers can differ from the world's.
+        nodes = (self.chosen, self.moment.servers, tuple(node.up for node in self.world.nodes.values()))
         known, turns, when, value = self.memory.taken.get(take, (None, 0, 0.0, None))
         is_old = turns != self.world.turns and max(self.time.seconds - when, self.time.step) >= FRESH
         if known != nodes or is_old:

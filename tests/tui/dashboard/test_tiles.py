@@ -6,9 +6,12 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import LOOK, Watched
 from rich.cells import cell_len
+from textual.geometry import Size
 
 from algorithms.ring.machine import RingMachine
 from playground.runs.scenario import built_in, load, read_scenario
+from tui.dashboard.board import Board, paint_board, paint_part
+from tui.dashboard.layout import tile_id
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
 from tui.input.actions import add_machine
@@ -49,6 +52,15 @@ def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_
     homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
     assert f"109 copies moved (hash mod n: {sum(len(new - old) for old, new in homes)})" in after
     assert f"{before}→{held(board, 'n2')}" in board.text("ring", (27, 14)), "A figure is never cut short."
+
+
+def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_from_the_next(board):
+    films = Board()
+    old = films.take(board.run, board.view)
+    board.do(*add_machine(board.run.session).commands)
+    paint_board(old, Size(200, 60), LOOK)
+    new = films.take(board.run, board.view)
+    assert "n6" in paint_part(tile_id(board.view.tiles.index("ring")), new, Size(40, 20), LOOK).page.plain()
 
 
 def test_a_selected_key_shows_its_replicas_and_who_keeps_a_hint(board):
