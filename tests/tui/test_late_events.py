@@ -7,8 +7,9 @@ import asyncio
 import pytest
 from helpers.screen.piloting import main_screen, opened, press
 from textual import events
-from textual.geometry import Size
+from textual.geometry import Offset, Size
 from textual.message import Message
+from textual.selection import Selection
 from textual.widgets import Static
 
 from playground.session.spec import Spec
@@ -53,6 +54,16 @@ async def test_a_click_on_text_that_has_just_been_removed_selects_nothing() -> N
             app.main._forward_event(events.MouseDown(None, x, y, 0, 0, 1, False, False, False, screen_x=x, screen_y=y))
         finally:
             text._attach(app.main)
+        assert app.main.get_selected_text() is None
+
+
+async def test_a_selection_in_text_that_has_become_shorter_is_empty() -> None:
+    app, text = paused(), Static("one\ntwo")
+    async with app.run_test(size=(120, 36)):
+        await app.main.mount(text, before=0)
+        app.main.selections = {text: Selection(Offset(0, 1), None)}
+        assert app.main.get_selected_text() == "two"
+        text.update("one")
         assert app.main.get_selected_text() is None
 
 

@@ -82,6 +82,16 @@ async def reading(sitting: Sitting, size: tuple[int, int] = (120, 36)) -> AsyncI
         yield reader
 
 
+async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> None:
+    async with reading(Sitting(Course(None, "en"), "modulo-and-ring")) as reader:
+        screen = reader.screen
+        assert not any(each.allow_select for each in screen.query("Tutor, CellWidget"))
+        tutor = screen.query_one("#tutor")
+        screen.set_focus(tutor)
+        screen.tools.action_copy()
+        assert screen.app.clipboard == tutor.plain != ""
+
+
 # ---------------------------------------------------------------- every sentence is seen
 
 

@@ -13,7 +13,7 @@ Result = TypeVar("Result")
 
 
 class SteadyScreen(Screen[Result]):
-    """Works around two races in Textual 8.2."""
+    """Works around three races in Textual 8.2."""
 
     def on_resize(self, event: events.Resize) -> None:
         """Drop a size that the window no longer has.
@@ -28,3 +28,10 @@ class SteadyScreen(Screen[Result]):
         """A removed widget keeps its place until the next layout, but a selection cannot begin in it."""
         widget, offset = super().get_widget_and_offset_at(x, y)
         return (widget, offset) if widget is not None and widget.is_attached else (None, None)
+
+    def get_selected_text(self) -> str | None:
+        """None if the text has become shorter since it was selected, and now ends before the selection begins."""
+        try:
+            return super().get_selected_text()
+        except IndexError:
+            return None

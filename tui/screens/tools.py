@@ -24,7 +24,6 @@ from tui.control.console import verbs
 from tui.control.controls import Controls
 from tui.drawing.theme import OWN
 from tui.input.key_commands import CannotNow
-from tui.widgets.cells import CellWidget
 
 if TYPE_CHECKING:
     from playground.teaching.lessons.progress import Sitting
@@ -208,9 +207,9 @@ class Tools:
         self._voice.attempt(self._copy)
 
     def _copy(self) -> None:
-        if not isinstance(pane := self._screen.focused, CellWidget):
+        if (text := getattr(self._screen.focused, "plain", None)) is None:
             raise CannotNow("select text with the mouse here, and press ctrl+c")
-        self._screen.app.copy_to_clipboard(pane.plain)
+        self._screen.app.copy_to_clipboard(text)
         self._voice.say("sent to the terminal's clipboard")
 
     def _share(self, _: str) -> str:

@@ -70,6 +70,7 @@ class CellWidget(Widget):
     """A pane. `show` gives it a frame, and subclasses implement `paint`."""
 
     can_focus = True
+    ALLOW_SELECT = False  # Textual cannot read text that is drawn line by line, and would copy the widget's name.
 
     def __init__(self, glyphs: Glyphs = UNICODE, id: str | None = None) -> None:
         super().__init__(id=id)

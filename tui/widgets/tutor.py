@@ -24,6 +24,8 @@ WHEEL = 3
 class Tutor(Widget, can_focus=True):
     """`show` gives it a sheet, and `offer` the keys."""
 
+    ALLOW_SELECT = False  # As for a `CellWidget`.
+
     class Moved(Message):
         """Other lines are in sight."""
 
