@@ -121,6 +121,10 @@ def _parse(text: str, start: str, where: str, line: int, names: Names | None):  
 def _built(text: str, start: str, names: Names | None) -> Any:
     """The value of a line as it is written. Raises UnexpectedInput or GrammarError."""
     tree = _remembered_tree(parser(), text, start) if len(text) <= SHORT_SENTENCE else _tree(text, start)
+    return _value_of(tree, names)
+
+
+def _value_of(tree: Tree[Token], names: Names | None) -> Any:
     try:
         return Builder(names).transform(tree)
     except VisitError as error:
@@ -156,7 +160,10 @@ def _respelt(text: str, start: str, names: Names | None, goal: Literal["syntax",
             return 0
         own = line.removeprefix(prefix)
         try:
-            _tree(own, start) if goal == "syntax" else _built(own, start, names)
+            tree = _tree(own, start)
+            _refuse_added_keywords_as_names(tree, text)
+            if goal != "syntax":
+                _value_of(tree, names)
         except (UnexpectedInput, GrammarError) as error:
             has_ended = isinstance(error, UnexpectedToken) and error.token.type == "$END"
             return len(line) if has_ended else len(prefix) + error.column - 1
@@ -165,6 +172,13 @@ def _respelt(text: str, start: str, names: Names | None, goal: Literal["syntax",
     spellings = (*CERTAIN, *GUESSES) if goal == "guess" else CERTAIN
     found = respell(prefix + text, stuck_at, spellings)
     return found and found.removeprefix(prefix)
+
+
+def _refuse_added_keywords_as_names(tree: Tree[Token], typed: str) -> None:
+    """A rule that writes a keyword means the keyword. Otherwise `kill n1, n2` would name a node called `then`."""
+    for token in tree.scan_values(lambda each: isinstance(each, Token) and each.type == "NAME"):
+        if token in keywords() and token not in typed.lower():
+            raise GrammarError(token, f'"{token}" does not fit here')
 
 
 @lru_cache(maxsize=4_096)

@@ -15,6 +15,8 @@ LONGEST_LINE = 1_000
 """A longer line is left as it is; some patterns take a time that grows with the square of its length."""
 MOST_TRIES = 300
 """How many rewritten lines are parsed at most."""
+MOST_CHARACTERS = 20_000
+"""The same in characters, since a try takes longer in a long line, and the screen waits for the answer."""
 
 _STRING = re.compile(r'"(?:\\.|[^"\\])*"')
 _COMMENT = re.compile(rf"{_STRING.pattern}|(?<!\w)'[^']*'|(\s#(?!\d+\b).*)")
@@ -30,21 +32,22 @@ def respell(text: str, stuck_at: StuckAt, spellings: Sequence[Spelling]) -> str 
     comment = next((each.start() for each in _COMMENT.finditer(text) if each[1]), len(text))
     line = text[:comment].strip(" \t")
     stuck = stuck_at(line)
-    return None if stuck is None else _Search(stuck_at, spellings).finish(line, stuck)
+    tries = min(MOST_TRIES, MOST_CHARACTERS // max(1, len(line)))
+    return None if stuck is None else _Search(stuck_at, spellings, tries).finish(line, stuck)
 
 
 class _Search:
     """A depth-first search."""
 
-    def __init__(self, stuck_at: StuckAt, spellings: Sequence[Spelling]) -> None:
-        self._stuck_at, self._spellings = stuck_at, spellings
+    def __init__(self, stuck_at: StuckAt, spellings: Sequence[Spelling], most_tries: int) -> None:
+        self._stuck_at, self._spellings, self._most_tries = stuck_at, spellings, most_tries
         self._tried: set[str] = set()
 
     def finish(self, line: str, stuck: int, spent: tuple[Spelling, ...] = ()) -> str | None:
         """`spent` has the rules that were applied since the parser last got further; they could go on for ever."""
         for spelling, start, end, meant in self._edits(line, stuck):
             edited = f"{line[:start]}{meant}{line[end:]}"
-            if len(self._tried) >= MOST_TRIES:
+            if len(self._tried) >= self._most_tries:
                 break
             if spelling in spent or edited == line or edited in self._tried or len(edited) > 2 * LONGEST_LINE:
                 continue

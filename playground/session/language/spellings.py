@@ -86,7 +86,7 @@ VERBS = {
 }
 """By verb: the other words for it."""
 
-_VERB_BEGINS = r"(?:^|(?<=:\s)|(?<=\bthen\s)|(?<=\ds\s)|(?<=\dms\s)|(?<=\dmin\s))"
+_VERB_BEGINS = rf"{_BEGINS}(?:^|(?<=:\s)|(?<=\bthen\s)|(?<=\ds\s)|(?<=\dms\s)|(?<=\dmin\s))"
 """At the start of a line, or after a service, `then` or a time."""
 
 
@@ -142,6 +142,10 @@ def _range_of_nodes(found: re.Match[str]) -> str | None:
     return " ".join(f"{found[1]}{number}" for number in range(int(found[2]), int(found[3]) + 1)) or None
 
 
+def _without_commas(found: re.Match[str]) -> str:
+    return " ".join(found[0].replace(",", " ").split())
+
+
 def _role(found: re.Match[str]) -> str:
     return f"{found[1]}({found[2]})" if found[2] else found[1]
 
@@ -155,8 +159,10 @@ _SIGNS = (
     Spelling(r"(\S+)\s*<-\s*(\S+)", r"\2 -> \1", r"^\s*\w+\s+\S+\s*<-(?!-*>)\s*\S+(\s+\d.*)?$"),
     Spelling(r"\s*(\|\||[/;｜]|\b(vs|from)\b)\s*", " | ", _PARTITION),
     Spelling(r"(?<=partition\s)\s*[\[({].*[\])}]", _bracketed_groups),
-    Spelling(r"\s*(;|&&|,\s*then\b|,)\s*(?=[a-z])", " then ", _OF_COMMANDS),
-    Spelling(r"\s*[,，、]\s*", " ", _NO_PARTITION),
+    # A long list of nodes takes one try, not one for each comma.
+    Spelling(r"\b[a-z]+\d+(?:, ?[a-z]+\d+){2,}\b", _without_commas, rf"^(?=.*{_OF_NODES})(?=.*?({_NO_PARTITION}))"),
+    Spelling(r"\s*(;|&&|,\s*then\b|,)\s*(?=[a-z])", " then ", _OF_COMMANDS, is_the_mistake=True),
+    Spelling(r"\s*[,，、]\s*", " ", _NO_PARTITION, is_the_mistake=True),
     Spelling(rf"(?<=[a-z]):{_ENDS}", "", r"^\s*(at|after|every)\s"),
     Spelling(r"\s*;\s*$", ""),
 )

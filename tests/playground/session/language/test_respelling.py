@@ -6,6 +6,8 @@ import pytest
 
 from playground.io.errors import BadInput
 from playground.session.language import Names, parse_condition, parse_step
+from playground.session.language.respelling import MOST_CHARACTERS, respell
+from playground.session.language.spellings import CERTAIN
 
 NAMES = Names(("n1", "n2", "n3", "n4", "n5", "c1"), ("raft", "ring"))
 
@@ -129,6 +131,28 @@ def test_a_condition_by_itself_is_respelt() -> None:
 def test_the_mistake_that_remains_is_the_one_reported() -> None:
     with pytest.raises(BadInput, match='column 10: there is no node "n9"'):
         parse_step("kill n1, n9", names=NAMES)
+
+
+@pytest.mark.parametrize("typed", ["kill n1, n2", "kill n1,n2", "at 1s partition n1, n2 | n3", "kill n1, leader"])
+def test_a_comma_is_no_node_where_the_nodes_are_not_known(typed: str) -> None:
+    assert parse_step(typed) == parse_step(typed.replace(",", " "))
+
+
+def test_a_long_list_with_commas_is_accepted() -> None:
+    nodes, value = [f"n{each}" for each in range(1, 151)], ",".join(["abc"] * 200)
+    assert parse_step(f"kill {', '.join(nodes)}") == parse_step(f"kill {' '.join(nodes)}")
+    assert parse_step(f"put x {value}") == parse_step(f'put x "{value}"')
+
+
+def test_a_long_line_gets_fewer_tries() -> None:
+    tried = []
+
+    def stuck_at(line: str) -> int | None:
+        tried.append(line)
+        return line.index("[")
+
+    assert respell("kill n1 " + "[" * 600, stuck_at, CERTAIN) is None
+    assert sum(map(len, tried[1:])) <= MOST_CHARACTERS
 
 
 def test_a_node_keeps_a_name_that_is_otherwise_a_filler() -> None:
