@@ -87,7 +87,9 @@ def write_size(size: int) -> str:
 
 
 def read_whole(text: str, allowed: Range = WHOLE) -> int:
-    """Parse a whole number that fits into 64 bits."""
+    """Parse a whole number. Raises BadInput for other text, and for a number that is not `allowed`."""
+    if not re.fullmatch(r"\s*[+-]?\d+(_\d+)*\s*", text):
+        raise BadInput(f'"{brief(text)}" is not a whole number; write one like 3')
     if len(text) > LONGEST_NUMBER or int(text) not in allowed:
         raise BadInput(f"{brief(text)} is out of range here; the range is {allowed.least} to {allowed.most}")
     return int(text)

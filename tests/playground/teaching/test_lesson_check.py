@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.lesson_texts import AIM, ASK, COUNTER, ELECT, lesson
 
+from playground.io.errors import BadInput
 from playground.teaching.lessons.check import play_once, prove
 from playground.teaching.lessons.vocabulary import unintroduced
 
@@ -41,6 +42,13 @@ def test_the_checker_finds(plant: str) -> None:
     proof = prove(lesson(body), seeds=1)
     assert not proof.ok
     assert told in proof.report()
+
+
+@pytest.mark.parametrize("text", ["null", "", "1.5", "two", "²"])
+def test_a_number_that_is_none_is_refused_with_its_line(text: str) -> None:
+    for body in (AIM.replace("hint First.", f"faults {text}"), ASK + COUNTER.replace("kill n2", f"seed {text}")):
+        with pytest.raises(BadInput, match=f'line \\d+.*"{text}" is not a whole number'):
+            lesson(body)
 
 
 def test_what_is_true_by_luck_fails_under_another_seed() -> None:
