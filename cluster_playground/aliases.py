@@ -54,7 +54,7 @@ class Aliases:
             return None
         # If the path still has a file, that file is loaded. Its loader is wrapped if names have left the module, or if
         # it was a package whose old submodules must still be found.
-        if (found := PathFinder.find_spec(name, path)) is not None:
+        if (found := _source_of(name, path)) is not None:
             was_package = name in self._parents and found.submodule_search_locations is None
             if not is_listed and not was_package:
                 return None
@@ -90,11 +90,17 @@ class Aliases:
             return attrgetter(new_name or name)(import_module(home or module))
         # `from package import name` asks here before it looks for a submodule, which must win.
         path = vars(sys.modules[module]).get("__path__")
-        if not name.startswith("__") and not (path and PathFinder.find_spec(f"{module}.{name}", path)):
+        if not name.startswith("__") and not (path and _source_of(f"{module}.{name}", path)):
             for home in self._homes_of(module):
                 if hasattr(import_module(home), name):
                     return getattr(import_module(home), name)
         raise AttributeError(f"module {module!r} has no attribute {name!r}")
+
+
+def _source_of(module: str, path: Sequence[str] | None) -> ModuleSpec | None:
+    """A folder without `__init__.py` does not count: `git pull` leaves that of a moved package, with its bytecode."""
+    found = PathFinder.find_spec(module, path)
+    return found if found is not None and found.loader is not None else None
 
 
 def _exists(module: str) -> bool:

@@ -93,6 +93,13 @@ def test_after_a_move(shop, rule):
     assert python(shop, "-c", f"{dedent(PROGRAMS[rule])}\nprint('true')") == "true"
 
 
+@pytest.mark.parametrize("rule", PROGRAMS)
+def test_also_where_git_has_left_the_old_folders_with_their_bytecode(shop, rule):
+    for folder in ("words", "gone", "sales/total"):
+        (shop / "shop" / folder / "__pycache__").mkdir(parents=True)
+    assert python(shop, "-c", f"{dedent(PROGRAMS[rule])}\nprint('true')") == "true"
+
+
 def test_a_module_and_a_package_run_under_their_old_paths(shop):
     assert python(shop, "-m", "shop.oldest", "now") == "ran now"
     assert python(shop, "-m", "shop.words") == "words ran"
