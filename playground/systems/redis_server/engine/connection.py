@@ -38,7 +38,7 @@ class Wait(NamedTuple):
 
 
 def _changed_in_silence(name: str, arguments: list[bytes], result: Any) -> bytes | None:
-    """The key that a command has changed, if fakeredis does not tell those who WATCH it."""
+    """The key that a command has changed, if fakeredis neither tells those who WATCH it nor removes an emptied list."""
     if not result or isinstance(result, SimpleError | NoResponse):
         return None
     if name.endswith("mpop"):
@@ -196,12 +196,12 @@ class Connection(FakeSocket):
         finally:
             tracking.reader = None
             self._pubsub = subscriptions if is_free else self._pubsub
-        if sig.name.endswith("mpop"):  # fakeredis leaves the key of a list that these have emptied.
-            for key in [each for each in dict.fromkeys(args) if each in keyspace and keyspace[each].value == []]:
-                del keyspace[key]
         result = as_in_redis(sig.name, result)
-        if keyspace.changes == changes and (key := _changed_in_silence(sig.name, args, result)) is not None:
-            keyspace.notify_watch(key)
+        if (key := _changed_in_silence(sig.name, args, result)) is not None:
+            if key in keyspace and keyspace[key].value == []:
+                del keyspace[key]
+            if keyspace.changes == changes:
+                keyspace.notify_watch(key)
         if self.number and self._must_log(sig.name, result, keyspace.changes > changes):
             words = (*sig.name.upper().encode().split(), *args)
             if sig.name == "spop":  # A replica would draw other members.

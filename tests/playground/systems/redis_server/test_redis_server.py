@@ -16,9 +16,11 @@ def test_a_write_of_another_client_aborts_a_transaction_that_watches_the_key():
     watcher, writer = cluster.connect(), cluster.connect()
     for each in ("RPUSH list a b", "ZADD sorted 1 a 2 b", "XADD log 1-1 f a", "XADD log 2-1 f b"):
         writer(each)
-    for write in ("LMPOP 1 list LEFT", "ZMPOP 1 sorted MIN", "XDEL log 1-1", "XTRIM log MAXLEN 0"):
+    pops = ("LMPOP 1 list LEFT", "BLMPOP 0 1 list LEFT", "ZMPOP 1 sorted MIN", "BZMPOP 0 1 sorted MIN")
+    for write in (*pops, "XDEL log 1-1", "XTRIM log MAXLEN 0"):
         watcher("WATCH list sorted log"), writer(write), watcher("MULTI")
         assert watcher("EXEC") is None, write
+    assert writer("EXISTS list sorted") == 0
     watcher("WATCH log"), writer("XDEL log 1-1"), watcher("MULTI")
     assert watcher("EXEC") == []
 
