@@ -17,6 +17,7 @@ import msgspec
 from algorithms.machine import Record, type_name
 from cluster_playground.flat_systems import AcceptsFlatKeywords
 from playground.io.errors import BadInput, how_to_install, nearest
+from playground.session.language.requests import verb_of
 from playground.session.language.sockets import SOCKET_COMMANDS
 from playground.session.language.values import Ask, PluginRequest
 from playground.session.language.wire import WIRE_COMMANDS, usage, wire_arguments
@@ -98,7 +99,11 @@ class System(msgspec.Struct, frozen=True, kw_only=True, metaclass=AcceptsFlatKey
         verb = ask.request.verb if isinstance(ask.request, PluginRequest) else ""
         if self.adapter and get_close_matches(verb, WIRE_COMMANDS, cutoff=0.8):
             return f'{service} has no command "{verb}"{nearest(verb, WIRE_COMMANDS)}'
-        return self.requests.refusal(ask, service)
+        refusal = self.requests.refusal(ask, service)
+        word, _, kind = verb_of(ask.request).partition(" ")
+        if refusal and kind == "PATH" and word in self.requests.verbs:
+            return f'{service} has keys, not paths; quote a key that begins with a slash, as in {word} "/a"'
+        return refusal
 
     def _misfit(self, said: PluginRequest) -> str:
         """Why the arguments do not fit the command; empty if they do."""

@@ -144,6 +144,7 @@ def test_raft_on_a_new_node_waits_outside(both: Session) -> None:
             "W = 2 is more than N = 1; add --w 1, because the store's own W is 2",
         ),
         ("cas x 1 2", 'ring has no command "cas": without a leader no server can compare and set'),
+        ("get /a", 'ring has keys, not paths; quote a key that begins with a slash, as in get "/a"'),
         ("append x a", 'ring has no command "append"'),
         ("transfer n1", 'ring has no command "transfer": it has no leader'),
         ("members n1 n2", 'ring has no command "members": its members join and leave one by one'),
