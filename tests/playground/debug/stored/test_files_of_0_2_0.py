@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import importlib
 import json
 import os
+import pkgutil
 import re
 import shutil
 import subprocess
@@ -14,7 +16,8 @@ import msgspec
 import pytest
 from helpers.releases import playground
 
-from algorithms.machine import Record
+import algorithms
+from algorithms.machine import RECORD_KINDS, Record
 from nodes.later_fields import LaterFields
 from playground.debug.travel.sharing import read_stored
 from playground.session import editions, recording
@@ -112,6 +115,17 @@ def test_a_digest_has_a_later_field_only_where_it_differs_from_its_default():
     assert fields.left_out(encode(same)) == encode(old)
     assert fields.left_out(encode(other)) == encode(other)
     assert not fields.occur_in(encode({"type": "Put", "of another system": 1}))
+
+
+def test_no_record_of_a_replicated_log_has_a_later_field():
+    """Raft and Paxos measure such records whole, so a new field would change how stored runs fill their messages."""
+    for each in pkgutil.walk_packages(algorithms.__path__, "algorithms."):
+        importlib.import_module(each.name)
+    fields = LaterFields()
+    for kind in RECORD_KINDS:
+        if kind.__module__.startswith("algorithms.") and kind.__module__ in sys.modules:
+            fields.learn(kind)
+    assert [tag for tag, *_ in fields._defaults if not tag.endswith(("Settings", "Request", "Response"))] == []
 
 
 # ---------------------------------------------------------------- plug-ins
