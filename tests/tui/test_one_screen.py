@@ -11,6 +11,7 @@ from tui.config import Config
 from tui.dashboard import layout
 from tui.dashboard.picture import Viewpoint
 from tui.dashboard.regions import regions, with_events
+from tui.input.actions import add_consumer
 from tui.input.keys import KEYS
 
 SIZES = [(80, 24), (120, 36), (200, 60)]
@@ -121,6 +122,33 @@ async def test_a_drag_chooses_a_link_and_a_click_a_message():
         await press(pilot, "f2", "d")
         assert number not in [each.number for _, each in app.main.run.session.world.in_flight()]
         assert texts(app)[-1].startswith("drop ")
+
+
+async def test_a_click_goes_to_the_service_that_was_drawn_although_the_tiles_have_changed_since():
+    app = newcomer()
+    async with app.run_test(size=(200, 60)) as pilot:
+        await press(pilot, "escape")
+        view = app.main.view
+        tile = view.parts[layout.tile_id(view.viewpoint.tiles.index("broker"))]
+        partition = tile.marks.at(*place_of(tile, "item")).value
+        tile.on_click(events.Click(tile, *place_of(tile, "item"), 0, 0, 1, False, False, False))
+        view.viewpoint.tiles = view.viewpoint.tiles[:1]  # A resize overtakes the click.
+        await pilot.pause()
+        assert (app.main.selection.service, app.main.selection.chosen["broker"]) == ("broker", partition)
+
+
+async def test_a_tile_that_is_painted_between_frames_knows_a_consumer_that_has_just_started():
+    app = newcomer()
+    async with app.run_test(size=(200, 60)) as pilot:
+        await press(pilot, "escape")
+        app.main.selection.pick_service("broker")
+        await press(pilot, "enter")
+        view, session = app.main.view, app.main.run.session
+        session.do(add_consumer(session))
+        session.run_until(session.world.now + 10_000)
+        tile = view.parts[layout.tile_id(view.viewpoint.tiles.index("broker"))]
+        tile.repaint()
+        assert "c3 outside the group" in tile.plain
 
 
 async def test_the_charts_agree_with_the_tiles_about_health_and_scroll_on_a_small_screen():

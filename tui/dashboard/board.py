@@ -13,7 +13,7 @@ from tui.dashboard.header import draw_header
 from tui.dashboard.lanes import draw_lanes
 from tui.dashboard.machines import draw_machines
 from tui.dashboard.node import draw_node
-from tui.dashboard.picture import Picture, Viewpoint, machines_of
+from tui.dashboard.picture import Picture, Viewpoint, machines_of, progress_of
 from tui.dashboard.tabs import draw_tabs
 from tui.dashboard.telling import draw_telling
 from tui.dashboard.tile import draw_tile
@@ -96,7 +96,7 @@ class Board:
                 run.session, moment, specs[service], own, self._time, memory, flights, log.lines, request, said
             )
 
-        return Picture(run, view, machines, topology, scene, self._time.age, followed)
+        return Picture(run, view, machines, topology, scene, self._time.age, followed, progress_of(run.session))
 
     def _all_flights(self, run: LiveRun, service: str) -> list[Flight]:
         """The service's own messages, then those of the others, which have their service's name for words."""
@@ -136,6 +136,7 @@ def paint_part(name: str, picture: Picture, size: tuple[int, int], look: Look) -
     if name in PAINTERS:
         PAINTERS[name](canvas, picture)
     elif service := service_in(name, picture.view):
+        canvas.marks.service = service
         draw_tile(canvas, picture, service)
     return canvas
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from algorithms.machine import counted
 from playground.session.plugin.adapter import WithClients
 from playground.session.plugin.followed import Followed, Tone
 from playground.session.session import Session
@@ -16,7 +17,6 @@ from tui.capture.happenings import Happenings
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
-from tui.drawing.words import counted
 from tui.frame.scene import Scene
 from tui.frame.topology import Topology
 from tui.input.actions import idle_clients
@@ -95,6 +95,13 @@ class Picture:
     age: Callable[[int], float]
     """Seconds since the screen showed an instant."""
     followed: Followed | None = None
+    progress: tuple[int, ...] = ()
+    """The run's `progress_of` when the picture was taken."""
+
+    @property
+    def is_outdated(self) -> bool:
+        """Whether the run has gone on. Scenes read the present world, which `machines` may then contradict."""
+        return self.progress != progress_of(self.run.session)
 
     @property
     def conclusion(self) -> Conclusion | None:
@@ -132,6 +139,11 @@ class Picture:
     def called(self, service: str) -> str:
         """The service's name in a heading."""
         return self.run.monitor.title(service).removeprefix("the ")
+
+
+def progress_of(session: Session) -> tuple[int, ...]:
+    """Numbers of which at least one changes whenever the world does."""
+    return session.world.now, session.world.turns, len(session.interventions)
 
 
 def machines_of(session: Session) -> dict[str, Machine]:

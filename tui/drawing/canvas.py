@@ -47,6 +47,8 @@ class Marks:
     """By meaning: the sign and its style."""
     items: list[str] = field(default_factory=list)
     """The keys, partitions or znodes that the user can select in turn, whether they are in sight or not."""
+    service: str = ""
+    """The service whose tile this is. By the time of a click, another may have taken its place."""
 
     def at(self, x: int, y: int) -> Target | None:
         """The target in this cell that was drawn last."""

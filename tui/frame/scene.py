@@ -136,8 +136,11 @@ class Scene:
         return self.cached(take, self._edition(), lambda: take(self.moment, self.spec))
 
     def lately(self, canvas: Canvas, make: Callable[[], T]) -> T:
-        """Like `recent`, for the one value of a picture that needs more than the moment, such as its graph."""
-        return self.cached("lately", (self._edition(), canvas.look), make)
+        """Like `recent`, for the one value of a picture that needs more than the moment, such as its graph.
+
+        It names no machine that the canvas lacks: a consumer may come or go between two editions.
+        """
+        return self.cached("lately", (self._edition(), canvas.look, tuple(canvas.machines)), make)
 
     def steady(self, canvas: Canvas, name: str, draw: Callable[[Canvas], object]) -> None:
         """Cover the canvas with what `draw` paints, which is painted again only as often as `recent` values are taken.

@@ -58,7 +58,7 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     """Fill the canvas with the graph, which must fit."""
     canvas = canvas.part(0, (canvas.height - TALLEST) // 2, canvas.width, TALLEST)
     is_roomy = canvas.width >= WITH_CLIENTS[0] and canvas.height >= WITH_CLIENTS[1]
-    clients = _known(canvas, _clients(scene, graph, is_roomy))
+    clients = _clients(scene, graph, is_roomy)
     places = arrange(canvas.width, canvas.height, scene.topology, tuple(each.name for each in clients))
     assert places is not None, "The caller has asked whether the graph fits."
     points = scene.memory.glide.towards(dict(places.points), scene.time.step, (canvas.width, canvas.height))
@@ -81,7 +81,7 @@ def draw_graph(canvas: Canvas, scene: Scene, graph: Graph) -> None:
 
 def draw_strip(canvas: Canvas, scene: Scene, graph: Graph) -> None:
     """For a picture without room for a graph: the machines in one row, above a lane for their messages."""
-    members = [*_known(canvas, _clients(scene, graph, is_roomy=True)), *graph.members]
+    members = [*_clients(scene, graph, is_roomy=True), *graph.members]
     if sum(len(each.name) + 3 for each in members) > canvas.width:
         members = list(graph.members)
     has_chips = sum(len(each.name) + 3 for each in members) <= canvas.width
@@ -109,11 +109,6 @@ def _clients(scene: Scene, graph: Graph, is_roomy: bool) -> Sequence[Member]:
     if not is_roomy:
         return ()
     return clients_of(scene) if graph.clients is None else graph.clients
-
-
-def _known(canvas: Canvas, clients: Sequence[Member]) -> list[Member]:
-    """A graph may be a few frames older or newer than the canvas, and a consumer may have come or gone meanwhile."""
-    return [each for each in clients if each.name in canvas.machines]
 
 
 def _spokes(canvas: Canvas, scene: Scene, graph: Graph, points: Mapping[str, Point]) -> Dots:

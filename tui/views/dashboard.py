@@ -223,9 +223,13 @@ class DashboardView:
         return self._placed
 
     def _paint(self, name: str, size: Size, look: Look) -> Canvas | None:
+        """Textual also asks between frames, such as after a resize."""
         picture = self._picture
-        is_current = picture is not None and picture.run is (self.past or self._controls.run)
-        return paint_part(name, picture, size, look) if picture is not None and is_current else None
+        if picture is None or picture.run is not (self.past or self._controls.run):
+            return None
+        if picture.is_outdated:
+            picture = self._picture = self._board.film(picture.run, self.viewpoint, perf_counter())
+        return paint_part(name, picture, size, look)
 
     # ------------------------------------------------------------ zoom and focus
 
@@ -413,7 +417,7 @@ class DashboardView:
         """A click selects what is under it. A double click on a tile or a sentence acts like Enter, and on a machine
         of an enlarged tile it opens the node's panel.
         """
-        view, service = self.viewpoint, service_in(event.part, self.viewpoint)
+        view, service = self.viewpoint, event.service
         kind = event.target.kind if event.target is not None else ""
         view.focus, view.line = event.part if event.part in (EVENTS, NODE) else self._foci()[0], None
         if service:

@@ -32,11 +32,14 @@ Painter = Callable[[str, Size, Look], Canvas | None]
 
 
 class PartClicked(Message):
-    """A click in the part `part`, in its column `x`. `target` is what was drawn there to be clicked, if anything."""
+    """A click in the part `part`, in its column `x`. `target` is what was drawn there to be clicked, if anything.
 
-    def __init__(self, part: str, x: int, target: Target | None, is_double: bool) -> None:
+    `service` is the one whose tile was drawn there; empty for another part.
+    """
+
+    def __init__(self, part: str, x: int, target: Target | None, is_double: bool, service: str = "") -> None:
         super().__init__()
-        self.part, self.x, self.target, self.is_double = part, x, target, is_double
+        self.part, self.x, self.target, self.is_double, self.service = part, x, target, is_double, service
 
 
 class LinkDrawn(Message):
@@ -170,7 +173,8 @@ class Part(Widget):
             self.post_message(LinkDrawn(source, target))
 
     def on_click(self, event: events.Click) -> None:
-        self.post_message(PartClicked(self.part, event.x, self.marks.at(event.x, event.y), event.chain > 1))
+        target = self.marks.at(event.x, event.y)
+        self.post_message(PartClicked(self.part, event.x, target, event.chain > 1, self.marks.service))
 
     def on_mouse_scroll_up(self) -> None:
         self.post_message(PartScrolled(self.part, -WHEEL))

@@ -11,11 +11,11 @@ from textual.geometry import Size
 from algorithms.ring.machine import RingMachine
 from playground.runs.scenario import built_in, load, read_scenario
 from tui.dashboard.board import Board, paint_part
-from tui.dashboard.layout import TILE, tile_id
+from tui.dashboard.layout import tile_id
 from tui.dashboard.regions import paint_board
 from tui.drawing.glyphs import ASCII, in_ascii
 from tui.drawing.style import Look
-from tui.input.actions import add_consumer, add_machine
+from tui.input.actions import add_machine
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import staged
 
@@ -62,14 +62,6 @@ def test_keys_that_are_written_after_a_join_do_not_count_as_moved(board):
     assert held(board, "n6") > 109
     assert "0→109" in text
     assert "109 of 720" in text
-
-
-def test_an_old_picture_can_be_painted_after_a_consumer_has_started(board):
-    board.view.zoom, board.view.service = TILE, "broker"
-    old = Board().take(board.run, board.view)
-    board.do(add_consumer(board.run.session), then=10 * MS)
-    place = tile_id(board.view.tiles.index("broker"))
-    assert "c3 outside the group" in paint_part(place, old, Size(200, 50), LOOK).page.plain()
 
 
 def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_from_the_next(board):
