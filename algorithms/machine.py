@@ -349,7 +349,7 @@ word_text_lazily(Note)
 
 
 def counted(number: int, noun: str) -> str:
-    """`1 key`, `2 keys`: a number and its noun in the text of a note."""
+    """`1 key`, `2 keys`: a number and its noun."""
     return f"{number:,} {noun}{'' if number == 1 else 's'}"
 
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from algorithms.machine import counted
 from playground.session.plugin.followed import Followed, Step
 from tui.dashboard.picture import Picture, draw_box, draw_hint, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
-from tui.drawing.words import counted
 from tui.drawing.wrapping import wrap
 
 SIGNS = {"plain": "✓", "good": "✓", "waiting": "!", "bad": "✕"}

@@ -1,4 +1,4 @@
-"""Numbers in words: counts, sizes and durations."""
+"""Sizes in words."""
 
 from __future__ import annotations
 
@@ -13,8 +13,3 @@ def size_words(size: float) -> str:
             amount = size / unit
             return f"{amount:.1f} {name}" if amount < 10 else f"{amount:,.0f} {name}"
     return f"{size:.0f} B"
-
-
-def counted(count: int, noun: str) -> str:
-    """`1 key`, `3 keys`."""
-    return f"{count} {noun}" + ("" if count == 1 else "s")

@@ -10,6 +10,7 @@ from textwrap import wrap
 from textual import events
 from textual.geometry import Size
 
+from algorithms.machine import counted
 from playground.debug.causes.diagram import Diagram
 from playground.debug.causes.graph import Flight, Graph, Point, clocks
 from playground.debug.causes.why import Explanation, Reason, chain
@@ -19,7 +20,6 @@ from tui.dashboard.picture import draw_box, draw_hint
 from tui.dashboard.space_time import Lit, Plot, draw_diagram
 from tui.drawing.canvas import Canvas
 from tui.drawing.style import Look
-from tui.drawing.words import counted
 from tui.screens.sheet import Sheet
 
 USUAL_SPAN, SHORTEST_SPAN = 120_000, 100

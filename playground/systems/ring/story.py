@@ -175,7 +175,7 @@ class RingNarrator(Narrator):
             self.say("The change of members is taken back, and the ring stays as it was.", by, is_outcome=True)
         elif before.coming:
             moved = "1 copy has" if self._copies == 1 else f"{self._copies:,} copies have"
-            self.say(f"The ring has {counted(len(ring.members), 'node')} now; {moved} moved.", by, is_outcome=True)
+            self.say(f"The keys are on {counted(len(ring.members), 'node')} now; {moved} moved.", by, is_outcome=True)
         self._ring = ring
 
     def _tell_beliefs(self, state: RingState) -> None:

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 from algorithms.broker.messages.consumer_group import AWAY, ConsumerMember, partitions_of
 from algorithms.broker.topics import TopicPartition
+from algorithms.machine import counted
 from playground.io.escaping import visible
 from tui.drawing.flow import Flow
-from tui.drawing.words import counted
 from tui.systems.broker.readers import Group, Reader
 
 MOST_NAMED = 6

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from algorithms.machine import counted
 from playground.io.escaping import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
-from tui.drawing.words import counted
 from tui.systems.broker.partitions import Partition, draw_replica
 from tui.systems.broker.readers import Group, Reader
 from tui.systems.broker.wiring import draw_reader, draw_wires, is_tidy, width_of_wires

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from algorithms.machine import counted
 from playground.io.escaping import visible
 from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
-from tui.drawing.words import counted
 from tui.frame.scene import Flight, Scene
 from tui.systems.broker.members import rows_of_members
 from tui.systems.broker.notes import draw_notes, waiting_of

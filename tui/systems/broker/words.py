@@ -11,8 +11,7 @@ from algorithms.broker.messages import MetadataQuorum, Request, Response
 from algorithms.broker.messages.consumer_group import JOINING, partitions_of
 from algorithms.broker.records import RecordBatch
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Record
-from tui.drawing.words import counted
+from algorithms.machine import Record, counted
 from tui.systems.broker.messages import KINDS, broker_kind, is_quiet_broker, refusal
 from tui.systems.display import Label
 from tui.systems.raft.messages import raft_words

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 
 from algorithms.keeper.machine import KeeperMachine
 from algorithms.keeper.view import KeeperView
+from algorithms.machine import counted
 from playground.io.escaping import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
-from tui.drawing.words import counted
 from tui.frame.scene import Flight, Scene
 from tui.systems.keeper.ensemble import UNAWARE, Ensemble, Queue, Session, take_ensemble
 from tui.systems.keeper.transactions import MOST_SERVERS, draw_transactions

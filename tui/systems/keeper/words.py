@@ -10,9 +10,8 @@ from algorithms.keeper import messages as keeper
 from algorithms.keeper.errors import Error
 from algorithms.keeper.zab import messages as zab
 from algorithms.keeper.zxid import Zxid
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from playground.systems.keeper.lookup import carried
-from tui.drawing.words import counted
 from tui.systems.display import Label
 from tui.systems.keeper.messages import KINDS, QUIET, is_quiet_keeper, keeper_kind
 

@@ -9,13 +9,13 @@ from typing import NamedTuple
 from algorithms.keeper.tree.data_tree import DataTree
 from algorithms.keeper.tree.paths import ROOT, child_of, name_of
 from algorithms.keeper.tree.znode import Znode
+from algorithms.machine import counted
 from playground.io.escaping import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
-from tui.drawing.words import counted
 from tui.systems.keeper.ensemble import Ensemble
 from tui.systems.keeper.words import DIGITS, is_sequential, short_name, zxid_words
 

@@ -6,12 +6,11 @@ acceptor does.
 
 from __future__ import annotations
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.paxos import messages as log
 from algorithms.replicated.client_view import words
 from algorithms.replicated.messages import Carried, ClientCommand
 from tui.drawing.glyphs import Kind
-from tui.drawing.words import counted
 from tui.systems import replicated
 from tui.systems.display import Label
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from algorithms.machine import Failed, Record, Unknown
+from algorithms.machine import Failed, Record, Unknown, counted
 from algorithms.ring.commands import FileFound, Read, Write, chunk_key, manifest_key
 from algorithms.ring.view import RingClientView
 from playground.io.escaping import visible
@@ -14,7 +14,7 @@ from playground.systems.ring.language.spool import spool_of
 from playground.systems.ring.language.verbs import GetFile, PutFile
 from tui.drawing.canvas import Canvas
 from tui.drawing.theme import ink, mix
-from tui.drawing.words import counted, size_words
+from tui.drawing.words import size_words
 from tui.frame.scene import Scene
 from tui.systems.ring.spread import Spread
 

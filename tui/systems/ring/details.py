@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.ring.view import Asking, RingClientView, RingView
-from tui.drawing.words import counted, size_words
+from tui.drawing.words import size_words
 from tui.systems.display import NOTHING, Inspection, NeighbourFace
 from tui.systems.ring.words import command_words
 

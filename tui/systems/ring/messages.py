@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.ring.messages import (
     Accept,
     Accepted,
@@ -31,7 +31,6 @@ from algorithms.ring.messages import (
     WriteRequest,
 )
 from tui.drawing.glyphs import Kind
-from tui.drawing.words import counted
 from tui.systems.display import Label
 from tui.systems.ring.words import command_words
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from algorithms.machine import counted
 from tui.drawing.canvas import Canvas
-from tui.drawing.words import counted
 from tui.frame.scene import Scene
 from tui.systems.ring.spread import Spread
 from tui.tiles.member import Member

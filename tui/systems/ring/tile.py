@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 
+from algorithms.machine import counted
 from algorithms.ring.table import placement
 from playground.io.escaping import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
-from tui.drawing.words import counted
 from tui.frame.scene import Flight, Scene
 from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
 from tui.systems.ring.frame import KeyFace

@@ -9,13 +9,13 @@ from collections.abc import Iterator
 from itertools import pairwise
 from zlib import crc32
 
+from algorithms.machine import counted
 from algorithms.ring.table import placement
 from playground.systems.ring.story import RingLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Dots, Point, between
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
-from tui.drawing.words import counted
 from tui.frame.scene import Scene
 from tui.systems.ring.band import Arc, Band, draw_band
 from tui.systems.ring.frame import Circle, KeyFace, marks_for
@@ -132,7 +132,7 @@ class Wheel:
         """Say how many tokens the lens leaves out."""
         count, colors = len(self._bounds) - len(self._scale.edges) + 1, canvas.colors
         noun = "buckets" if self._spread.settings.placement == "modulo" else "tokens"
-        text = f"+{count:,} {noun}" if canvas.height > WALKED else f"{count:,} more"
+        text = f"+{count:,} {noun}" if canvas.height > WALKED else f"{count:,} hidden"
         style = ink(colors.text, mix(canvas.ground, colors.grey, 0.14))
         y = int(self._band.point(0.5, self._band.hole + self._band.thickness / 2)[1])
         canvas.put(canvas.start_of(self._band.rows, len(text)), y, text, style)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from algorithms.machine import Record
+from algorithms.machine import Record, counted
 from algorithms.ring.commands import (
     AddNode,
     Delete,
@@ -16,7 +16,7 @@ from algorithms.ring.commands import (
     Write,
 )
 from algorithms.ring.versions import Chunk, Manifest, Value, Versions
-from tui.drawing.words import counted, size_words
+from tui.drawing.words import size_words
 
 LONGEST = 24
 """The most characters of one value."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from algorithms.machine import counted
 from algorithms.synod.view import SynodView
 from playground.status.words import listed
 from playground.systems.synod.state import SynodState
-from tui.drawing.words import counted
 
 
 def synod_sentences(state: SynodState) -> Iterator[str]:
