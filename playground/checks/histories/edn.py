@@ -179,7 +179,8 @@ class _Parser:
         if opening != "{":
             self._add(first, sorted(items, key=_rank) if opening == "#{" else items)
         elif len(items) % 2:
-            raise NotEdn(first, f"a map has a key without a value; it ends with {brief(key_text(items[-1]))}")
+            last = key_text(items[-1]).replace(KEYWORD_MARK, ":").replace(ESCAPED_MARK, ":")
+            raise NotEdn(first, f"a map has a key without a value; it ends with {brief(last)}")
         else:
             self._add(first, _map(first, items))
 
