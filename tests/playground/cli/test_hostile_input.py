@@ -22,6 +22,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 import playground
+from playground.cli.check import check
 from playground.cli.main import _main
 from playground.io.errors import BadInput
 from playground.session.default_cluster import side_by_side
@@ -99,9 +100,19 @@ def must_end_well(capsys: pytest.CaptureFixture[str]) -> Callable[[list[str]], N
             code = _main(arguments)
         said = capsys.readouterr().err
         assert code in GOOD, said
-        assert code != 2 or (len(said.splitlines()) == 1 and said[:-1].isprintable()), said
+        if code == 2:
+            lines = said.removesuffix("\n").split("\n")
+            assert 1 <= len(lines) <= sentences_due(arguments), said
+            assert all(each and each.isprintable() for each in lines), said
 
     return run
+
+
+def sentences_due(arguments: list[str]) -> int:
+    """One, except that `check` goes on after a file that it cannot read, and has a sentence for each."""
+    if arguments[:1] != ["check"]:
+        return 1
+    return max(1, len(check.make_context("check", arguments[1:], resilient_parsing=True).params["files"] or ()))
 
 
 def shipped(pattern: str) -> list[str]:
