@@ -46,7 +46,7 @@ def profile(seeds: Seeds) -> tuple[Counter[str], Counter[str]]:
     def sample(_: int, frame: FrameType) -> None:
         names = (each.f_code.co_qualname for each, _ in walk_stack(frame))
         parts[next((PARTS[name] for name in names if name in PARTS), OTHER)] += 1
-        modules[frame.f_globals["__name__"]] += 1
+        modules[frame.f_globals.get("__name__", "eval")] += 1
 
     signal.signal(signal.SIGPROF, sample)
     signal.setitimer(signal.ITIMER_PROF, INTERVAL, INTERVAL)
