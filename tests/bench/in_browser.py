@@ -23,7 +23,7 @@ from typing import NamedTuple
 
 from figures import Figure
 
-sys.path.append(str(Path(__file__).parents[1]))
+sys.path.extend(map(str, Path(__file__).parents[1:3]))  # Without the root, tests/tui would hide the package tui.
 
 from helpers.browser import PATIENCE, chromium
 from helpers.static_site import served
