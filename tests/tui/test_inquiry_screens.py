@@ -56,6 +56,19 @@ async def test_why_leads_from_a_new_leader_back_to_the_moment_of_the_crash() -> 
         assert (pilot.app.screen, main.run.now, main.selection.node) == (main, SECOND, "n3")
 
 
+async def test_going_to_a_message_that_a_node_has_sent_to_itself_selects_no_link() -> None:
+    main = screen("paxos-leader-crash")
+    async with PlaygroundApp(main).run_test(size=(200, 60)) as pilot:
+        typed(main, "go 1s")
+        main.selection.select_leader()
+        await pilot.press("w")
+        sheet = pilot.app.screen
+        points = sheet.diagram.graph.points
+        sheet.selected = own = next(each for each in points if each.received and each.received.sender.node == each.node)
+        await pilot.press("enter")
+        assert (pilot.app.screen, main.selection.node, main.selection.link) == (main, own.node, None)
+
+
 @pytest.mark.parametrize("size", [(80, 24), (41, 14), (20, 5)])
 async def test_the_diagram_zooms_scrolls_filters_and_selects(size: tuple[int, int]) -> None:
     main = screen()
