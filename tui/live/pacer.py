@@ -117,7 +117,8 @@ class Attention:
         if due <= now:
             return impatient
         if self._timer[0] != due:
-            self._timer = due, min(FASTEST, max(DRAINING, (due - now) / 1e6 / WAIT))
+            left = max(WAIT - self._waited, WAIT / 4)  # Timers that run out without news share one wait.
+            self._timer = due, min(FASTEST, max(DRAINING, (due - now) / 1e6 / left))
         return self._timer[1] if self._waited < WAIT else max(self._timer[1], impatient)
 
 
