@@ -7,6 +7,7 @@ refuses may still have only one meaning; see `respelling`. The parser is built w
 from __future__ import annotations
 
 import re
+from difflib import SequenceMatcher
 from functools import lru_cache
 from itertools import pairwise
 from typing import Any, Literal
@@ -161,7 +162,7 @@ def _respelt(text: str, start: str, names: Names | None, goal: Literal["syntax",
         own = line.removeprefix(prefix)
         try:
             tree = _tree(own, start)
-            _refuse_added_keywords_as_names(tree, text)
+            _refuse_added_keywords_as_names(tree, own, text)
             if goal != "syntax":
                 _value_of(tree, names)
         except (UnexpectedInput, GrammarError) as error:
@@ -174,11 +175,20 @@ def _respelt(text: str, start: str, names: Names | None, goal: Literal["syntax",
     return found and found.removeprefix(prefix)
 
 
-def _refuse_added_keywords_as_names(tree: Tree[Token], typed: str) -> None:
+def _refuse_added_keywords_as_names(tree: Tree[Token], respelt: str, typed: str) -> None:
     """A rule that writes a keyword means the keyword. Otherwise `kill n1, n2` would name a node called `then`."""
     for token in tree.scan_values(lambda each: isinstance(each, Token) and each.type == "NAME"):
-        if token in keywords() and token not in typed.lower():
+        if token in keywords() and _is_added(token, respelt, typed):
             raise GrammarError(token, f'"{token}" does not fit here')
+
+
+def _is_added(word: Token, respelt: str, typed: str) -> bool:
+    """Whether a rule has written this word of `respelt`. The same word may have been typed in another place."""
+    old, new, earlier = (re.findall(r"[\w-]+", each.lower()) for each in (typed, respelt, respelt[: word.start_pos]))
+    if new.count(word) <= old.count(word):
+        return False
+    kept = SequenceMatcher(None, old, new, autojunk=False).get_matching_blocks()
+    return not any(start <= len(earlier) < start + size for _, start, size in kept)
 
 
 @lru_cache(maxsize=4_096)

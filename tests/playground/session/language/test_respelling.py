@@ -138,6 +138,22 @@ def test_a_comma_is_no_node_where_the_nodes_are_not_known(typed: str) -> None:
     assert parse_step(typed) == parse_step(typed.replace(",", " "))
 
 
+@pytest.mark.parametrize("names", [None, NAMES])
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    pairs("""
+kill n1, n2 then heal  ⟹  kill n1 n2 then heal
+heal then kill n1, n2  ⟹  heal then kill n1 n2
+kill n1,n2 then restart n1, n2  ⟹  kill n1 n2 then restart n1 n2
+kill n1, n2 # then wait  ⟹  kill n1 n2
+put then 1; put y 2  ⟹  put "then" 1 then put y 2
+put y 2; put then 1  ⟹  put y 2 then put "then" 1
+"""),
+)
+def test_a_keyword_is_a_name_only_in_the_place_where_it_was_typed(typed: str, meant: str, names: Names | None) -> None:
+    assert parse_step(typed, names=names) == parse_step(meant, names=names)
+
+
 def test_a_long_list_with_commas_is_accepted() -> None:
     nodes, value = [f"n{each}" for each in range(1, 151)], ",".join(["abc"] * 200)
     assert parse_step(f"kill {', '.join(nodes)}") == parse_step(f"kill {' '.join(nodes)}")
