@@ -81,7 +81,7 @@ class Faults:
 
     def open_link(self, source: str, target: str) -> None:
         """Select the link, and offer what can be done to it."""
-        self._selection.link = (source, target)
+        self._selection.look_at_link(source, target)
         self._voice.paint()
         self._menus.open(f"{source} and {target}", key_commands.link_choices(source, target), self._picked)
 

@@ -41,6 +41,10 @@ class Selection:
         if service := self.able("elect"):
             self.node = self._playback.run.session.leader(service) or self.node
 
+    def look_at_link(self, source: str, target: str) -> None:
+        """Select a link, for the next picture. A node has none to itself."""
+        self.link = (source, target) if source != target else None
+
     def action_select_node(self, number: int) -> None:
         """Select the server with this number, counted from 1. The numbers after the servers are the clients'."""
         session = self._playback.run.session

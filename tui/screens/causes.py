@@ -250,10 +250,10 @@ class Causes(Sheet):
         self.diagram = Diagram(graph, since, since + span, self.diagram.only)
 
     def _go_there(self, point: Point) -> None:
-        """Show that moment, with its node and the link of its message selected. A message to itself uses no link."""
+        """Show that moment, with its node and the link of its message selected."""
         controls, sender = self.controls, point.received.sender.node if point.received else point.node
         self.dismiss()
-        controls.selection.link = (sender, point.node) if sender != point.node else None
+        controls.selection.look_at_link(sender, point.node)
         controls.selection.look_at(point.service or controls.selection.service)
         controls.voice.attempt(lambda: controls.travel.go_to_moment(point.at))
         controls.selection.select(point.node)
