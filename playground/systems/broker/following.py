@@ -124,7 +124,7 @@ class Copies:
         if self.is_committed or follower not in self.in_sync:
             return ""
         if lacking := [each for each in self.in_sync if each not in self.offsets]:
-            return f" The leader still waits for {listed(lacking)}."
+            return f" The {'leader' if self._acks == ALL else 'high watermark'} still waits for {listed(lacking)}."
         return " Its next fetch tells the leader so."
 
     def _promise(self, node: str) -> str:

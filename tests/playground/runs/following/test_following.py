@@ -263,3 +263,9 @@ def test_a_packet_is_not_marked_before_the_step_that_sends_it_is_shown():
 def test_an_acknowledgement_says_whether_the_record_is_on_disk(flush, words):
     follower = follow(started("broker", flush_messages=flush), "produce orders x 5")
     assert_told(follower, "still waits for", "tells the leader", "high watermark", words)
+
+
+@pytest.mark.parametrize(("acks", "waiting"), [("all", "leader"), ("1", "high watermark")])
+def test_only_a_leader_that_has_not_answered_is_said_to_wait(acks, waiting):
+    follower = follow(started("broker"), f"produce orders x 5 --acks {acks}")
+    assert_told(follower, f"The {waiting} still waits for")
