@@ -18,7 +18,7 @@ OF_0_2_0 = {
     "playground.systems.balancer.checks.guarantees:PromiseChecker": ":GuaranteeChecker",
     "playground.systems.broker.checks.processing:PROMISE": ":GUARANTEE",
     "playground.systems.ring.checks.acknowledged:PROMISE": ":GUARANTEE",
-    "tui.drawing.words:counted": "algorithms.machine",
+    "tui.drawing.words:counted": "cluster_playground.earlier_words",
     "nodes.dice": "nodes.random_streams",
     "nodes.random_streams:Dice": ":RandomStream",
     "nodes.random_streams:BatchedDice": ":BatchedStream",

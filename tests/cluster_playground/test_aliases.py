@@ -134,3 +134,9 @@ gc.freeze()
 
 def test_every_old_path_of_the_playground_can_be_imported_and_replaces_nothing(tmp_path):
     assert python(tmp_path, "-c", EVERY_ENTRY) == "pass"
+
+
+def test_the_screens_counted_keeps_its_argument_and_its_form():
+    from tui.drawing.words import counted
+
+    assert [counted(count=each, noun="key") for each in (1, 1000)] == ["1 key", "1000 keys"]
