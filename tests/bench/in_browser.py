@@ -23,7 +23,8 @@ from typing import NamedTuple
 
 from figures import Figure
 
-sys.path.extend(map(str, Path(__file__).parents[1:3]))  # Without the root, tests/tui would hide the package tui.
+# The root comes first, or tests/tui would be taken for the package.
+sys.path += [str(Path(__file__).parents[2]), str(Path(__file__).parents[1])]
 
 from helpers.browser import PATIENCE, chromium
 from helpers.static_site import served
