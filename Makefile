@@ -93,7 +93,7 @@ docs: $(VENV)/.installed-docs
 	$(BIN)/playground web --static build/docs/play $(if $(wildcard course/),--course course)
 	@echo build/docs/index.html
 
-# All benchmarks take an hour. Some of them: make bench ONLY='startup "memory --seconds 60"'
+# All benchmarks take over an hour. Some of them: make bench ONLY='startup "memory --seconds 60"'
 # The targets for speed-ups refer to the commit BEFORE; BEFORE= leaves those rows out.
 BEFORE ?= f575810
 

@@ -1,7 +1,7 @@
 """How much memory a long session takes: each system under load, with its ledger and its invariants watching.
 
 Each system gets a process of its own. The figure is the growth of its largest resident size after the first seconds.
-What the brokers' logs hold is listed apart, because their settings ask for it: records are kept for seven days.
+What the brokers' logs hold is listed apart, because it depends on their retention settings.
 
 Run alone: python tests/bench/memory.py [--seconds 3600] [--systems raft keeper] [--where]
 """
