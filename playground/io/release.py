@@ -13,7 +13,7 @@ import msgspec
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief
 
-VERSION = "0.3.0"
+VERSION = "0.4.0"
 PACKAGES = Path(__file__).parents[2]
 
 
@@ -45,7 +45,7 @@ class Release(msgspec.Struct, frozen=True):
 RELEASE_F575810 = Release("0.1.0", "f575810", "")
 RELEASE_0BE8155 = Release("0.1.0", "0be8155", "fdad2719")
 
-_COMMITS = {"f575810": "f575810", "0be8155": "0be8155", "495f7ff3": "49eb6c43"}
+_COMMITS = {"f575810": "f575810", "0be8155": "0be8155", "495f7ff3": "49eb6c43", "a9e7f0db": "28f93e45"}
 """By `Release.code`."""
 
 
