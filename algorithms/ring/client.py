@@ -25,7 +25,7 @@ from algorithms.machine import (
     WallClock,
     Words,
 )
-from algorithms.ring import rules
+from algorithms.ring import down_nodes, rules
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import (
     AddNode,
@@ -41,17 +41,18 @@ from algorithms.ring.commands import (
     Write,
 )
 from algorithms.ring.file_transfer import FileTransfer
-from algorithms.ring.messages import ChangeRequest, ReadRequest, RingResponse, WriteRequest
+from algorithms.ring.messages import ChangeRequest, ClientAck, ReadRequest, RingResponse, WriteRequest
 from algorithms.ring.preload import preloaded
 from algorithms.ring.versions import Chunk, Dot, Manifest, Value, VectorClock, Version, add, live_values, union
 from algorithms.ring.view import Asking, RingClientView
 
 __all__ = ["RingClient", "RingClientSettings", "RingClientView"]
 
-TEMPORARY = ("UnavailableException", "ReadTimeoutException")
+UNAVAILABLE = "UnavailableException"
+TEMPORARY = (UNAVAILABLE, "ReadTimeoutException")
 """Refusals that another server, or the same one a little later, may not repeat."""
 TOO_FEW_NODES = "but the ring has only"
-"""Part of each refusal that holds only until the ring grows."""
+"""Part of each refusal of a write that holds only until the ring grows."""
 NEVER_SEEN = VectorClock()
 
 Message = ReadRequest | WriteRequest | ChangeRequest
@@ -68,6 +69,10 @@ class Request:
         self.asked_at = asked_at
         self.tries = 0
         self.server = ""
+        self.heard = 0
+        """`DownNodes.heard_from` its server when the last try began."""
+        self.was_unavailable = False
+        """Whether a coordinator has answered that too few replicas are alive."""
         self.perhaps_done = False
         """Whether a coordinator has answered that the outcome is uncertain."""
         self.silent: list[str] = []
@@ -99,6 +104,7 @@ class RingClient(Client, WallClock):
         super().__init__(name, servers)
         self._turn = 1  # Any server could be the first one asked; recorded histories have the second.
         self._settings = settings
+        self._down = down_nodes.DownNodes()
         self._client_id = ""
         self._sequence = 0
         self._requests: dict[int, Request] = {}
@@ -168,14 +174,18 @@ class RingClient(Client, WallClock):
 
     def _try(self, request: Request) -> None:
         request.tries += 1
-        request.server = request.home or self._settings.coordinator or self._next_server()
+        request.server = request.home or self._settings.coordinator or self._next_server_up()
+        request.heard = self._down.heard_from(request.server)
         self._effects.append(Send(request.server, request.message))
         timeout = self._settings.try_timeout
         self._effects.append(SetTimer(f"try {request.sequence}", timeout, timeout))
 
     def _on_timer(self, timer: str) -> None:
-        what, _, sequence = timer.partition(" ")
-        request = self._requests[int(sequence)]
+        what, _, subject = timer.partition(" ")
+        if what == down_nodes.TIMER:
+            self._ping(subject)
+            return
+        request = self._requests[int(subject)]
         if what == "deadline":
             self._give_up(request)
         elif request.refusal:
@@ -183,14 +193,47 @@ class RingClient(Client, WallClock):
             self._try(request)
         else:
             silent = request.server
-            request.silent.append(silent)
+            self._no_answer(request)
             self._try(request)
             rule = rules.RETRY_THE_SAME if request.server == silent else rules.RETRY
             self._explain(rule, request=words(request.command), server=silent, target=request.server)
 
+    # ------------------------------------------------------------ nodes that are down
+
+    def _avoids_down_nodes(self, request: Request) -> bool:
+        """A request that is tied to one node has no choice."""
+        return self._settings.avoid_down_nodes and not (request.home or self._settings.coordinator)
+
+    def _next_server_up(self) -> str:
+        """The servers in turn, without those that are down. If all are, a request is as good as a ping."""
+        for _ in self._servers:
+            if (server := self._next_server()) not in self._down:
+                return server
+        return self._next_server()
+
+    def _no_answer(self, request: Request) -> None:
+        """The last try is over. Its server is down unless it has answered something else meanwhile."""
+        server = request.server
+        request.silent.append(server)
+        is_silent = self._down.heard_from(server) == request.heard
+        if is_silent and self._avoids_down_nodes(request) and server not in self._down:
+            self._effects += self._down.mark(server)
+            self._explain(rules.MARKED_DOWN, server=server)
+
+    def _ping(self, server: str) -> None:
+        if server in self._servers:
+            self._effects += self._down.ping(server)
+        else:
+            self._down.forget(server)
+
     # ------------------------------------------------------------ responses
 
     def _on_response(self, source: str, message: Record) -> None:
+        if source in self._down:
+            self._explain(rules.MARKED_UP, server=source)
+        self._effects += self._down.hear(source)
+        if type(message) is ClientAck:
+            return
         assert isinstance(message, RingResponse), f"{source} sent a ring client {message}"
         request = self._requests.get(message.sequence) if message.client_id == self._client_id else None
         if request is None:
@@ -217,17 +260,33 @@ class RingClient(Client, WallClock):
             self._end(request, Ok())
 
     def _refused(self, request: Request, reason: str) -> None:
-        """End the request. If the ring is too small for a write, a duplicate may still be stored in a larger ring."""
-        is_uncertain = self._is_uncertain(request)
-        if not is_uncertain and not request.is_read and TOO_FEW_NODES in reason:
-            is_uncertain = True
+        """End the request. It has failed for certain only if no ring at all would accept it.
+
+        Otherwise the network may deliver a duplicate later, when the node has another ring: one that is large enough
+        for the write, or in which the change is possible.
+        """
+        match request.message:
+            case ChangeRequest(change=change):
+                rests_on_ring = isinstance(change, RemoveNode) or change.weight > 0
+            case WriteRequest():
+                rests_on_ring = TOO_FEW_NODES in reason
+            case ReadRequest():
+                rests_on_ring = False
+        is_uncertain = rests_on_ring or self._is_uncertain(request)
         self._end(request, Unknown(reason) if is_uncertain else Failed(reason))
 
     def _try_later(self, request: Request, source: str, reason: str, perhaps_done: bool) -> None:
-        """Try the next server after a short wait."""
+        """Try the next server, usually after a short wait."""
         request.perhaps_done = request.perhaps_done or perhaps_done
         if source != request.server or request.refusal:
             return  # A late answer to an earlier try, or a duplicate.
+        if reason.startswith(UNAVAILABLE) and not request.was_unavailable and self._avoids_down_nodes(request):
+            # The coordinator may be the one that is cut off. If the next says the same, hurrying would only add load.
+            request.was_unavailable = True
+            self._try(request)
+            asked = words(request.command)
+            self._explain(rules.RETRY_AT_ONCE, request=asked, server=source, target=request.server, answer=reason)
+            return
         request.refusal = reason
         wait = self._settings.try_timeout // 4
         self._effects.append(SetTimer(f"try {request.sequence}", wait, 2 * wait))
@@ -241,7 +300,7 @@ class RingClient(Client, WallClock):
 
     def _give_up(self, request: Request) -> None:
         if not request.refusal:
-            request.silent.append(request.server)
+            self._no_answer(request)
         silent = ", ".join(dict.fromkeys(request.silent))
         tries = "1 try" if request.tries == 1 else f"{request.tries} tries"
         reason = request.refusal or f"no answer from {silent} in {tries}"

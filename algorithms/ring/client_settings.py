@@ -18,3 +18,6 @@ class RingClientSettings(Record, frozen=True):
     """Chunks of a file that are transferred at the same time."""
     coordinator: str | None = None
     """Ask only this node. By default the client asks each node in turn (Dynamo 5, "through a load balancer")."""
+    avoid_down_nodes: bool = False
+    """Behave like Cassandra's drivers: send no requests to a node that has stopped answering, and ping it until it is
+    back. After a request's first `UnavailableException`, ask the next node at once. The dashboard turns this on."""

@@ -9,7 +9,7 @@ as well. `refused` means that nothing was changed anywhere. Everything else is `
 from __future__ import annotations
 
 from algorithms.ring import handoff, leaving, reads, writes
-from algorithms.ring.messages import Fetched, ReadRequest, Stored, WriteRequest
+from algorithms.ring.messages import ClientAck, ClientPing, Fetched, ReadRequest, Stored, WriteRequest
 from algorithms.ring.operation import Operation
 from algorithms.ring.state import State
 from algorithms.ring.versions import NOTHING, delta
@@ -44,6 +44,11 @@ def write_request(state: State, source: str, message: WriteRequest) -> None:
     operation = Operation(source, message, n, w, state.now + state.settings.operation_timeout)
     operation.delta = delta(message.context, message.version)
     _begin(state, operation)
+
+
+def client_ping(state: State, source: str, message: ClientPing) -> None:
+    """Tell a client that this node is up."""
+    state.send_at_once(source, ClientAck())
 
 
 def _default_n(state: State) -> int:

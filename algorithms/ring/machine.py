@@ -167,6 +167,7 @@ ABOUT_KEYS = handlers(writes.store, reads.fetch, anti_entropy.compare, anti_entr
 HANDLERS = handlers(
     coordinator.read_request,
     coordinator.write_request,
+    coordinator.client_ping,
     coordinator.stored,
     coordinator.fetched,
     anti_entropy.differ,

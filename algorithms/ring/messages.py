@@ -74,6 +74,14 @@ class RingResponse(Record, frozen=True):
         return payload_of(self.versions)
 
 
+class ClientPing(Record, frozen=True):
+    """A client asks whether a node that it takes for down is back."""
+
+
+class ClientAck(Record, frozen=True):
+    """The answer to a `ClientPing`."""
+
+
 # ---------------------------------------------------------------- coordinator and replica (Dynamo 4.5, 4.6)
 
 
@@ -324,6 +332,7 @@ Message = (
     ReadRequest
     | WriteRequest
     | ChangeRequest
+    | ClientPing
     | Store
     | Stored
     | Fetch
@@ -346,4 +355,4 @@ Message = (
     | PingRequest
     | Ack
 )
-"""What a server can receive. Clients receive `RingResponse` only."""
+"""What a server can receive. Clients receive only `RingResponse` and `ClientAck`."""

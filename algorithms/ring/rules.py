@@ -27,6 +27,16 @@ RETRY_THE_SAME = RETRY.worded(
     "@ get[s] no answer from {server} and [retries|retry] [its|their] {request} on the same node."
 )
 RETRY_LATER = RETRY.worded('@ will retry [its|their] {request}, because {server} answered "{answer}".')
+RETRY_AT_ONCE = RETRY.worded(
+    '@ [retries|retry] [its|their] {request} on {target}, because {server} answered "{answer}".'
+)
+MARKED_DOWN = Rule(
+    "ring.client.down",
+    "Cassandra's drivers",
+    "@ mark[s] {server} as down, and will avoid it until it answers a ping.",
+)
+"""A client avoids a node that has stopped answering, and pings it until it is back."""
+MARKED_UP = MARKED_DOWN.worded("@ hear[s] from {server} again, and mark[s] it as up.")
 OUTCOME = Rule("ring.4.5.outcome", "Dynamo 4.5", "@ give[s] up on [its|their] {request}: {failure}.")
 """A client's request failed, or its outcome is unknown."""
 UNKNOWN_OUTCOME = OUTCOME.worded("@ cannot tell whether [its|their] {request} took effect: {failure}.")

@@ -20,5 +20,5 @@ SHOWING = Showing(
         "transfer_rate": 1_600,
         "operation_timeout": 250_000,
     },
-    client={"try_timeout": 300_000},
+    client={"try_timeout": 300_000, "avoid_down_nodes": True},
 )

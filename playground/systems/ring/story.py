@@ -56,6 +56,7 @@ RING = Chapter(
     },
     of_clients=(
         rules.RETRY,
+        rules.MARKED_DOWN,
         rules.OUTCOME,
     ),
 )

@@ -11,7 +11,7 @@ from algorithms.ring.client import RingClient
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import FILES
 from algorithms.ring.machine import RingMachine
-from algorithms.ring.messages import Message, RingResponse
+from algorithms.ring.messages import ClientAck, Message, RingResponse
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import Ring
 from nodes.node import Factory
@@ -97,7 +97,7 @@ class RingRequests(Requests):
 
 
 class RingMessaging(Messaging):
-    types = (*get_args(Message), RingResponse)
+    types = (*get_args(Message), RingResponse, ClientAck)
     log = RingLog
 
 

@@ -25,7 +25,7 @@ from algorithms.lives import Life
 from algorithms.machine import Asked, CancelTimer, Cell, Failed, Ok, Save, Saved, Send, Started, Unknown
 from algorithms.ring.client import RingClient
 from algorithms.ring.client_settings import RingClientSettings
-from algorithms.ring.commands import AddNode, Delete, Found, Quorum, Read, RemoveNode, Write
+from algorithms.ring.commands import AddNode, Delete, Found, Quorum, Read, RemoveNode, SetWeight, Write
 from algorithms.ring.messages import ChangeRequest, ReadRequest, WriteRequest
 from algorithms.ring.versions import Dot, VectorClock, Version, join
 
@@ -366,11 +366,19 @@ def test_a_change_of_members_has_a_longer_timeout() -> None:
     assert outcome(reply(machine, "n1", "ok")) == Ok(None)
 
 
-def test_an_impossible_change_fails() -> None:
+@pytest.mark.parametrize(
+    ("change", "reason", "end"),
+    [
+        (RemoveNode("n1"), "n1 is the last node of the ring and cannot be removed", Unknown),
+        (RemoveNode("n1"), "removing n1 would leave 1 nodes, and a request needs 2", Unknown),
+        (SetWeight("n4", 2.0), "n4 is not in the ring", Unknown),
+        (AddNode("n4", 0.0), "the weight of n4 must be above 0, not 0", Failed),
+    ],
+)
+def test_a_refused_change_has_failed_only_if_no_later_ring_could_accept_a_duplicate(change, reason, end) -> None:
     machine = client()
-    ask(machine, RemoveNode("n1"))
-    reason = "n1 is the last node of the ring and cannot be removed"
-    assert outcome(reply(machine, "n1", "refused", reason=reason)) == Failed(reason)
+    ask(machine, change)
+    assert outcome(reply(machine, "n1", "refused", reason=reason)) == end(reason)
 
 
 def test_a_change_without_a_majority_is_unknown() -> None:

@@ -169,6 +169,12 @@ OLD_BEHAVIOUR = [
         for name in ("ring-refused-n-fits-later", "ring-refused-w-fits-later")
     ),
     (
+        "ring-refused-change-is-made",
+        ("algorithms.ring.client:RingClient._refused", "change.weight > 0", "False"),
+        "failures-are-true",
+        "c1 reported that its membership change for n4 had failed, but it is part of ring epoch",
+    ),
+    (
         "ring-refused-before-the-deadline",
         ("algorithms.ring.client:RingClient._give_up", "if request.is_read", "if True"),
         "failures-are-true",

@@ -8,6 +8,8 @@ from algorithms.ring.messages import (
     Accepted,
     Ack,
     ChangeRequest,
+    ClientAck,
+    ClientPing,
     Compare,
     Differ,
     Fetch,
@@ -41,11 +43,11 @@ KINDS: dict[type[Record], Kind] = {
     MayForget: Kind.COMPARE, StillKept: Kind.COMPARE,
     RingIs: Kind.TABLE, WhichRing: Kind.TABLE, RangesHeld: Kind.TABLE, HintsKept: Kind.TABLE,
     Prepare: Kind.PROPOSAL, Accept: Kind.PROPOSAL, Promise: Kind.AGREEMENT, Accepted: Kind.AGREEMENT,
-    Ping: Kind.PING, PingRequest: Kind.PING, Ack: Kind.PING,
+    Ping: Kind.PING, PingRequest: Kind.PING, Ack: Kind.PING, ClientPing: Kind.PING, ClientAck: Kind.PING,
 }  # fmt: skip
 
 
-PROBES = (Ping, PingRequest, Ack)
+PROBES = (Ping, PingRequest, Ack, ClientPing, ClientAck)
 """Periodic messages."""
 
 
@@ -69,6 +71,8 @@ def ring_words(message: Record) -> str:
             return command_words(change)
         case RingResponse(status=status, sequence=sequence):
             return f"{status} {sequence}"
+        case ClientAck():
+            return "is up"
         case Store(key=key, hint_for=hint_for):
             return f"store {key} for {hint_for}" if hint_for else f"store {key}"
         case Stored(key=key):
@@ -104,7 +108,7 @@ def _range_words(message: Record) -> str:
 def _ring_words(message: Record) -> str:
     """Messages about membership and failures."""
     match message:
-        case Ping():
+        case Ping() | ClientPing():
             return "ping"
         case PingRequest(target=target):
             return f"ping {target} for me"

@@ -55,7 +55,7 @@ GUARANTEES = {
     ONE_OWNER: "each epoch of the ring has one member list, so each range has one owner",
     DURABLE_COPIES: "an acknowledged write always has a durable copy on some disk",
     LEAST_MOVED: "a membership change moves at most the necessary data, plus 10% and one chunk",
-    FAILURES: "a write that a client reports as failed is never stored",
+    FAILURES: "a write or membership change that a client reports as failed is never stored",
     STRICT_READS: "with strict quorums, no read is stale unless a disk has lost synced writes (given R ≥ W ≥ 2)",
 }
 NAMES = tuple(GUARANTEES)
@@ -213,6 +213,7 @@ class RingChecker:
     def _table(self, node: str, ring: Ring) -> None:
         tables = self.evidence.tables
         old = tables.newest
+        self.failures.table(ring)
         if tables.saw(node, ring, self.evidence.world.now):
             self.moved.table_changed(old, ring)
             if self.evidence.calm_since is not None:

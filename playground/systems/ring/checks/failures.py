@@ -1,15 +1,20 @@
-"""Checks that a write which a client reports as failed has had no effect. One that may have had some is `unknown`."""
+"""Checks that a write or a change of members which a client reports as failed has had no effect.
+
+One that may have had some is `unknown`.
+"""
 
 from __future__ import annotations
 
 from algorithms.machine import Answer, Failed, Received, Send
 from algorithms.ring.commands import PutFile
-from algorithms.ring.messages import RingResponse, WriteRequest
-from algorithms.ring.versions import Versions
+from algorithms.ring.messages import ChangeRequest, RingResponse, WriteRequest
+from algorithms.ring.table import Ring
+from algorithms.ring.versions import Dot, Versions
 from nodes.observation import Turn
 from playground.checks.calls import call_in
 from playground.checks.findings import Findings
 from playground.checks.verdict import CheckResult
+from playground.systems.ring.checks.dots import knows
 from playground.systems.ring.checks.evidence import Evidence
 from playground.systems.ring.checks.ledger import Written
 from playground.systems.ring.checks.sentences import version
@@ -25,6 +30,10 @@ class Failures:
         self._found = Findings(evidence.world)
         self._open: dict[tuple[str, int], WriteRequest] = {}
         """By client and request id: the writes in progress, without those of files."""
+        self._changes: dict[tuple[str, int], ChangeRequest] = {}
+        """The same for changes of members."""
+        self._failed_changes: dict[ChangeRequest, str] = {}
+        """With their clients."""
 
     def client_turn(self, turn: Turn) -> None:
         """A client may report a failure on a response, or later at its deadline."""
@@ -33,9 +42,16 @@ class Failures:
             if type(effect) is Send and type(effect.message) is WriteRequest:
                 if call is not None and not isinstance(call.command, PutFile):
                     self._open[turn.node, call.request_id] = effect.message
+            elif type(effect) is Send and type(effect.message) is ChangeRequest and call is not None:
+                self._changes[turn.node, call.request_id] = effect.message
             elif type(effect) is Answer:
                 request = self._open.pop((turn.node, effect.request_id), None)
-                if type(effect.result) is Failed:
+                change = self._changes.pop((turn.node, effect.request_id), None)
+                if type(effect.result) is Failed and change is not None:
+                    self._failed_changes[change] = turn.node
+                    if (ring := self._evidence.tables.newest) is not None:
+                        self.table(ring)
+                elif type(effect.result) is Failed:
                     self._reported(self._write_of(turn, request))
 
     def _write_of(self, turn: Turn, request: WriteRequest | None) -> Written | None:
@@ -59,6 +75,15 @@ class Failures:
                 written.first_copy = node
                 self._check(written)
 
+    def table(self, ring: Ring) -> None:
+        """A node has saved this table. It names the requests that have changed it."""
+        for request, client in tuple(self._failed_changes.items()):
+            if knows(ring.changes, Dot(request.client_id, request.sequence)):
+                del self._failed_changes[request]
+                change = f"its membership change for {request.change.node}"
+                sentence = f"{client} reported that {change} had failed, but it is part of ring epoch {ring.epoch}"
+                self._found.add(FAILURES, sentence, (client, request.change.node))
+
     def _check(self, written: Written) -> None:
         if written.has_failed and written.first_copy:
             change = version(written.key, written.version)
@@ -67,4 +92,4 @@ class Failures:
 
     def result(self) -> CheckResult:
         """The verdict so far."""
-        return self._found.result(FAILURES, "no write that was reported as failed is on any disk")
+        return self._found.result(FAILURES, "no write or change that was reported as failed is on any disk")
