@@ -262,7 +262,9 @@ class LogClient(Client):
             # The deadline came before the try timed out, so nothing else makes the client leave a dead leader.
             self._turn_away_from(request.server)
         reason = request.refusal or _why(request)
-        self._end(request, Failed(reason) if self._surely_not_done(request) else Unknown(reason))
+        # A change was turned away only for the moment. No server remembers that, so it would carry out a duplicate.
+        may_follow = request.is_change and not self._settings.refusals_are_final
+        self._end(request, Failed(reason) if self._surely_not_done(request) and not may_follow else Unknown(reason))
 
     def _end(self, request: Request, outcome: Outcome) -> None:
         del self._requests[request.request_id]

@@ -259,7 +259,7 @@ def test_what_is_refused_for_a_reason_that_passes_is_asked_for_again() -> None:
         (server,) = targets(fire(machine, "try 7"))
     assert waits == [20_000, 40_000, 80_000]
     reply(machine, server, "refused", reason="another change is under way", retriable=True)
-    assert outcome(fire(machine, "deadline 7")) == Failed(f"{server}: another change is under way")
+    assert outcome(fire(machine, "deadline 7")) == Unknown(f"{server}: another change is under way")
 
 
 def test_a_refusal_while_another_try_stands_open_waits_for_that_one() -> None:
