@@ -180,7 +180,7 @@ class RingFaultModel(FaultModel):
 
 SYSTEM = System(
     name="ring",
-    guarantee="writes succeed while any W servers work together; replicas converge later, and reads may return siblings",
+    guarantee="writes succeed while W servers work together; replicas converge later, and reads may return siblings",
     glossary=GLOSSARY,
     machines=RingMachines(),
     requests=RingRequests(),
