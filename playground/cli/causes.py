@@ -10,7 +10,7 @@ from playground.cli.commands import PLANT, RUN, a_seed, plantable, profile_of
 from playground.cli.node_options import node_options
 from playground.cli.repeat_line import EPILOG, TakesRepeatLine, run_options
 from playground.io.ranges import MOST_JOBS
-from playground.io.terminal import say, say_json
+from playground.io.terminal import say, say_file, say_json
 
 SUFFIXES = {".svg": "svg", ".log": "shiviz", ".json": "perfetto"}
 
@@ -139,7 +139,7 @@ def trace(
     with found.playing():
         text = traced(found.run, form, since, until, only, found.notice)
     if file is None:
-        say(text.rstrip())
+        say_file(text.rstrip())
     else:
         file.write(text.encode())
     return found.code

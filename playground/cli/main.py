@@ -40,7 +40,7 @@ from playground.cli.serve import serve
 from playground.cli.shrink import shrink, shrink_museum
 from playground.cli.test import test
 from playground.io.errors import BUG, DEBUG, BadInput, Recoverable, RunFailed
-from playground.io.escaping import as_argument, brief, visible
+from playground.io.escaping import as_command, brief, visible
 from playground.io.garbage import without_collector
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import outlets, say, say_json, tell
@@ -413,5 +413,6 @@ def _confess(error: Exception, arguments: list[str]) -> int:
     tell(f"playground: this is a bug in the playground. {what}")
     if isinstance(error, RunFailed):
         tell(error.again)
-    tell(f"to repeat it with a traceback: {DEBUG}=1 playground {' '.join(map(as_argument, arguments))}")
+    before = f", set the environment variable {DEBUG} to 1:" if sys.platform == "win32" else f": {DEBUG}=1"
+    tell(f"to repeat it with a traceback{before} playground {as_command(arguments)}")
     return BUG

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shlex
 from collections.abc import Callable
 from typing import Any
 
@@ -11,7 +10,7 @@ import click
 
 from playground.cli.commands import PROFILE, settings_option, unfair_option
 from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.io.escaping import brief, command_words
 
 EPILOG = 'You can also paste the "repeat:" line of a report.'
 
@@ -43,7 +42,7 @@ def _split(argument: str) -> list[str]:
     if not _QUOTED.match(argument):
         return [argument]
     try:
-        return shlex.split(argument)
+        return command_words(argument)
     except ValueError:
         raise BadInput(f'a quotation mark in "{brief(argument)}" is not closed; copy the whole line') from None
 

@@ -24,7 +24,7 @@ from algorithms.machine import Note, counted
 from nodes.observation import Observation, Turn
 from playground.debug.travel.comparison import words_of
 from playground.io.errors import BadInput, RunFailed
-from playground.io.processes import begin_worker, end_workers
+from playground.io.processes import begin_worker, end_workers, result_of
 from playground.io.signals import interrupts_held
 from playground.runs.run import Run
 from playground.runs.scenario import Scenario
@@ -69,7 +69,7 @@ class FirstRun:
             try:
                 with interrupts_held():
                     second = pool.submit(_second_run, self._path, scenario, seed, given, planted_now() or None)
-                return second.result()
+                return result_of(second)
             except BrokenProcessPool:
                 raise BadInput("the process of the second run was killed, perhaps because memory ran out") from None
             except BaseException:

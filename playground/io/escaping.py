@@ -1,13 +1,15 @@
 """Escapes texts from outside before they reach a terminal.
 
 Characters in files, arguments and names that would control the terminal or change the reading direction are shown as
-escapes instead: `\\x1b`, `\\u202e`.
+escapes instead: `\\x1b`, `\\u202e`. A printed command is quoted for the shells of the system that prints it.
 """
 
 from __future__ import annotations
 
 import re
 import shlex
+import sys
+from collections.abc import Iterable
 
 LONGEST = 80
 """Characters of a value that an error message repeats."""
@@ -19,6 +21,14 @@ _COMMANDS = (
 )
 _ALL = re.compile(f"[{_COMMANDS}]")
 _BUT_LINES = re.compile(f"(?![\n\t])[{_COMMANDS}]")
+
+_BARE = re.compile(r"(?!-[^-].*[.:])[\w+=:./-]+", re.ASCII)
+"""What neither cmd nor PowerShell changes. PowerShell splits a word such as `-a.b`."""
+_ACTIVE = re.compile("[$`\u201c-\u201e]")
+"""What PowerShell interprets between double quotes."""
+_SINGLE = "['\u2018-\u201b]"
+"""What PowerShell takes for a single quote."""
+_PART = re.compile(r""""((?:[^"]|"")*+)"|'((?:[^']|'')*+)'|([^\s"']+)""")
 
 
 def visible(text: str) -> str:
@@ -52,9 +62,42 @@ def as_cell(value: object) -> object:
 def as_argument(text: str) -> str:
     """Text quoted for a shell, with escapes for characters that cannot be typed."""
     shown = visible(text)
+    if sys.platform == "win32":
+        return _for_windows(shown)
     if shown == text:
         return shlex.quote(text)
     return "$'" + visible(text.replace("\\", "\\\\").replace("'", "\\'")) + "'"
+
+
+def _for_windows(text: str) -> str:
+    """Double quotes mean the same in cmd, PowerShell and Git's bash. Where they cannot, PowerShell is preferred."""
+    if _BARE.fullmatch(text):
+        return text
+    if _ACTIVE.search(text):
+        return "'" + re.sub(_SINGLE, r"\g<0>\g<0>", text) + "'"
+    # A program on Windows splits its own command line, and takes backslashes before a quote for escapes.
+    return '"' + re.sub(r'(\\+)(?="|$)', r"\1\1", text).replace('"', '""') + '"'
+
+
+def as_command(words: Iterable[str]) -> str:
+    """A line that a person can paste into a shell."""
+    return " ".join(map(as_argument, words))
+
+
+def command_words(line: str) -> list[str]:
+    """The words of a line from `as_command`. Raises ValueError if a quotation mark is not closed."""
+    if sys.platform != "win32":
+        return shlex.split(line)
+    if _PART.sub("", line).strip():
+        raise ValueError("No closing quotation")
+    return [_PART.sub(_unquoted, word[0]) for word in re.finditer(f"(?:{_PART.pattern})+", line)]
+
+
+def _unquoted(part: re.Match[str]) -> str:
+    double, single, bare = part.groups()
+    if double is not None:
+        return re.sub(r'(\\+)\1(?="|$)', r"\1", double.replace('""', '"'))
+    return bare if single is None else re.sub(f"({_SINGLE})\\1", r"\1", single)
 
 
 def brief(text: str, longest: int = LONGEST) -> str:

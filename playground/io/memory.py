@@ -6,9 +6,11 @@ import sys
 
 
 def peak_memory() -> int:
-    """The most bytes that this process has had; 0 where that is unknown."""
+    """The most bytes that this process has had."""
     if sys.platform == "win32":
-        return 0
+        from playground.io.windows import peak_working_set
+
+        return peak_working_set()
     import resource
 
     return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1_024)

@@ -6,15 +6,21 @@ one step. A file that the same option did not write is only overwritten with --f
 
 from __future__ import annotations
 
+import errno
 import os
 import stat
+import sys
 import tempfile
+import time
 from collections.abc import Iterable
 from contextlib import suppress
 
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.own_files import is_written_by
+
+ATTEMPTS, PAUSE = 10, 0.1
+"""How often a file that is open elsewhere is tried on Windows, and the seconds in between."""
 
 
 class Output:
@@ -24,7 +30,8 @@ class Output:
         self.option, self.path = option, path
         name, folder = visible(path), os.path.dirname(path)
         if path == "-":
-            raise BadInput(f"{option} writes to a file, and - is not one; use /dev/stdout for standard output")
+            instead = "" if sys.platform == "win32" else "; use /dev/stdout for standard output"
+            raise BadInput(f"{option} writes to a file, and - is not one{instead}")
         for each in inputs:
             if _same(each, path):
                 raise BadInput(f"{option} {name} would overwrite its own input")
@@ -71,12 +78,24 @@ def replace(path: str, content: bytes | Iterable[bytes]) -> None:
     try:
         with open(number, "wb") as file:
             file.writelines((content,) if isinstance(content, bytes) else content)
-        os.chmod(beside, _rights(target))
-        os.replace(beside, target)
+        if sys.platform == "win32":
+            _replace_when_closed(beside, target)
+        else:
+            os.chmod(beside, _rights(target))
+            os.replace(beside, target)
     except BaseException:
         with suppress(OSError):
             os.unlink(beside)
         raise
+
+
+def _replace_when_closed(new: str, target: str) -> None:
+    """Windows replaces no file that is open. A virus scanner soon lets go of one; a spreadsheet does not."""
+    for _ in range(ATTEMPTS):
+        with suppress(PermissionError):
+            return os.replace(new, target)
+        time.sleep(PAUSE)
+    raise PermissionError(errno.EACCES, "it is open in another program, or read-only", target)
 
 
 def _rights(path: str) -> int:

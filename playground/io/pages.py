@@ -6,6 +6,8 @@ ever get through, the policy still lets it neither run a script nor reach the ne
 
 from __future__ import annotations
 
+import json
+import re
 from base64 import b64encode
 from functools import cache
 from hashlib import sha256
@@ -29,8 +31,12 @@ def render(template: str, **values: object) -> str:
 
 @cache
 def source(path: str) -> str:
-    """The text of a style sheet or a script within the package `playground`."""
-    return (_ROOT / path).read_text(encoding="utf-8")
+    """The text of a style sheet or a script within the package `playground`.
+
+    A script is escaped to ASCII, so that it keeps its hash if the page is saved in another encoding.
+    """
+    text = (_ROOT / path).read_text(encoding="utf-8")
+    return re.sub(r"[^\0-\x7f]", lambda found: json.dumps(found[0])[1:-1], text) if path.endswith(".js") else text
 
 
 def _as_text(value: Any) -> Any:

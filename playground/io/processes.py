@@ -2,6 +2,9 @@
 
 `spread` is a parallel `map`. A sweep, which must survive the death of a worker, submits to `Workers` itself: to this
 process, a pool of processes, or a Dask cluster.
+
+Only Linux forks its workers, and only up to Python 3.13. Elsewhere a worker starts from nothing, so the work must be a
+function of a module, and its arguments must hold all that it needs.
 """
 
 from __future__ import annotations
@@ -12,7 +15,7 @@ import sys
 import tempfile
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import Executor, Future, ProcessPoolExecutor
+from concurrent.futures import Executor, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
 from multiprocessing import active_children, parent_process
 from multiprocessing.process import BaseProcess
@@ -26,6 +29,9 @@ from playground.io.signals import interrupts_held
 
 Task = TypeVar("Task")
 Done = TypeVar("Done")
+
+PULSE = 0.2
+"""The most seconds of one wait."""
 
 
 class Workers(Executor):
@@ -127,9 +133,16 @@ def spread(work: Callable[[Task], Done], tasks: Sequence[Task], jobs: int) -> It
         waiting = deque(workers.submit(work, each) for each in tasks)
         try:
             while waiting:
-                yield waiting.popleft().result()
+                yield result_of(waiting.popleft())
         except BrokenProcessPool:
             raise BadInput("a process of the sweep was killed, perhaps because memory ran out; try --jobs 1") from None
+
+
+def result_of(future: Future[Done]) -> Done:
+    """Like `future.result()`, which Ctrl-C does not interrupt on Windows."""
+    while not future.done():
+        wait([future], PULSE)
+    return future.result()
 
 
 def end_workers(others: Sequence[BaseProcess]) -> None:

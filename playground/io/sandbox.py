@@ -1,7 +1,7 @@
 """Takes from a process what a node has no use for: the network, other processes, most files, and much time or memory.
 
-Limits on resources and, on Linux, a seccomp filter are enforced by the kernel. The rules about files are an audit hook
-(PEP 578), which stops mistakes and casual cheating but not a determined attacker.
+Limits on resources (on Windows, a job object) and, on Linux, a seccomp filter are enforced by the kernel. The rules
+about files are an audit hook (PEP 578), which stops mistakes and casual cheating but not a determined attacker.
 """
 
 from __future__ import annotations
@@ -9,7 +9,6 @@ from __future__ import annotations
 import ctypes
 import os
 import platform
-import resource
 import struct
 import sys
 import sysconfig
@@ -21,10 +20,19 @@ from typing import Any
 
 import algorithms
 
-LIMITS = {resource.RLIMIT_CPU: 10, resource.RLIMIT_AS: 512 * 2**20, resource.RLIMIT_FSIZE: 0, resource.RLIMIT_CORE: 0}
-"""The limits of one life of one server, in seconds and bytes."""
+SECONDS, MEMORY = 10, 512 * 2**20
+"""The processor time and the bytes of one life of one server."""
+LIMITS: dict[int, int] = {}
+"""As `setrlimit` takes them."""
+if sys.platform != "win32":
+    from resource import RLIMIT_AS, RLIMIT_CORE, RLIMIT_CPU, RLIMIT_FSIZE, setrlimit
 
-FORBIDDEN = ("os.", "socket.", "subprocess.", "shutil.", "ctypes.", "resource.", "sqlite3.", "_thread.start", "gc.get_")
+    LIMITS = {RLIMIT_CPU: SECONDS, RLIMIT_AS: MEMORY, RLIMIT_FSIZE: 0, RLIMIT_CORE: 0}
+
+FORBIDDEN = (
+    "os.", "socket.", "subprocess.", "shutil.", "ctypes.", "resource.", "sqlite3.", "_thread.start", "gc.get_",
+    "_winapi.", "winreg.", "msvcrt.",
+)  # fmt: skip
 """Audit events, by their beginning."""
 LIBRARIES = (*map(sysconfig.get_path, ("stdlib", "platstdlib", "purelib", "platlib")), *algorithms.__path__)
 
@@ -67,9 +75,7 @@ def confine(folder: str) -> bool:
 
     Returns whether the kernel has taken the filter of system calls.
     """
-    for kind, limit in LIMITS.items():
-        with suppress(ValueError):  # It is lower already, or macOS does not have it.
-            resource.setrlimit(kind, (limit, limit))
+    _limit_resources()
     is_filtered = refuse_system_calls()
     readable = [os.path.realpath(each) for each in (folder, *LIBRARIES)]
 
@@ -84,6 +90,17 @@ def confine(folder: str) -> bool:
 
     sys.addaudithook(audit)
     return is_filtered
+
+
+def _limit_resources() -> None:
+    if sys.platform == "win32":
+        from playground.io.windows import limit_this_process
+
+        limit_this_process(SECONDS, MEMORY)
+        return
+    for kind, limit in LIMITS.items():
+        with suppress(ValueError, OSError):  # It is lower already, or macOS refuses a limit on memory.
+            setrlimit(kind, (limit, limit))
 
 
 def refuse_system_calls() -> bool:

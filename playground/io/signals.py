@@ -5,6 +5,7 @@ simply end it.
 from __future__ import annotations
 
 import signal
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
@@ -42,7 +43,17 @@ def interrupts_noted() -> Iterator[Callable[[], bool]]:
 
 @contextmanager
 def interrupts_held() -> Iterator[None]:
-    """Delay Ctrl-C until the end of the block. Python swallows a KeyboardInterrupt that is raised while it forks."""
+    """Delay Ctrl-C until the end of a short block that starts processes. Windows can only drop it.
+
+    Python swallows a KeyboardInterrupt that is raised while it forks, and a child that is still starting would print a
+    traceback.
+    """
+    if sys.platform == "win32":
+        from playground.io.windows import interrupts_ignored
+
+        with interrupts_ignored():
+            yield
+        return
     if not hasattr(signal, "pthread_sigmask"):
         yield
         return

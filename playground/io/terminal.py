@@ -8,6 +8,7 @@ for a command.
 from __future__ import annotations
 
 import codecs
+import errno
 import json
 import os
 import re
@@ -56,6 +57,14 @@ class Outlet:
     def __getattr__(self, name: str) -> Any:
         return getattr(self._stream, name)
 
+    def isatty(self) -> bool:
+        """Whether it is a terminal. Windows' own answer is yes for NUL, too."""
+        if sys.platform == "win32" and self._stream.isatty():
+            from playground.io.windows import is_console
+
+            return is_console(self._stream.fileno())
+        return self._stream.isatty()
+
     def write(self, text: str) -> int:
         """The number of characters in `text`, whether they arrived or not."""
         with self._spared():
@@ -84,8 +93,12 @@ class Outlet:
             yield
         except OSError as error:
             _discard(self._stream)
-            if self._must_arrive and not isinstance(error, BrokenPipeError):
+            if self._must_arrive and not _is_closed_pipe(error):
                 raise
+
+
+def _is_closed_pipe(error: OSError) -> bool:
+    return isinstance(error, BrokenPipeError) or (sys.platform == "win32" and error.errno == errno.EINVAL)
 
 
 def _discard(stream: TextIO) -> None:
@@ -128,12 +141,28 @@ def say(text: str) -> None:
 
 
 def say_json(text: str) -> None:
-    """Print one JSON value on one line of standard output, in ASCII if the encoding requires it."""
+    """Print one JSON value on one line of standard output, in ASCII unless the stream is in UTF-8."""
+    print(visible_json(text if text.isascii() or _is_utf8(sys.stdout) else json.dumps(json.loads(text))), flush=True)
+
+
+def say_file(text: str) -> None:
+    """Print the lines of a file, such as a scenario or a picture. If they are redirected, they are in UTF-8.
+
+    Windows would use a code page such as 1252 for them, which their readers do not expect.
+    """
+    stream, before = sys.stdout, sys.stdout.encoding
+    if _is_utf8(stream) or stream.isatty() or not hasattr(stream, "reconfigure"):
+        say(text)
+        return
+    stream.reconfigure(encoding="utf-8", errors=stream.errors)
     try:
-        text.encode(sys.stdout.encoding or "utf-8")
-    except UnicodeEncodeError:
-        text = json.dumps(json.loads(text))
-    print(visible_json(text), flush=True)
+        say(text)
+    finally:
+        stream.reconfigure(encoding=before, errors=stream.errors)
+
+
+def _is_utf8(stream: TextIO) -> bool:
+    return codecs.lookup(stream.encoding or "utf-8").name == "utf-8"
 
 
 def tell(text: str) -> None:

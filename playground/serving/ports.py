@@ -48,6 +48,9 @@ BACKLOG = 1_000
 NO_LINGER = struct.pack("ii" if os.name == "posix" else "HH", 1, 0)
 """With this option, closing a socket sends a reset."""
 
+TAKEN = (errno.EADDRINUSE, errno.EACCES)
+"""Errors after which the next port is tried. Windows gives the second for the ranges that Hyper-V and WSL reserve."""
+
 MOST_EXPLAINED = 20
 """How many different reasons for closing a connection are given as notices. The event log has them all."""
 
@@ -224,7 +227,7 @@ class Ports:
                 return _bound(host, number)
             except OSError as error:
                 why = f"port {number}: {error.strerror or error}"
-                if first is not None or error.errno != errno.EADDRINUSE:
+                if first is not None or error.errno not in TAKEN:
                     break
         raise BadInput(f"cannot listen at {host}, {why}; --host and --port choose others, --port 0 any free ones")
 
@@ -309,7 +312,8 @@ class Ports:
 
     def _welcome(self, port: Port, accepted: socket.socket) -> None:
         accepted.setblocking(False)
-        accepted.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        with suppress(OSError):  # macOS refuses this if the client has gone already.
+            accepted.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.accepted += 1
         opened = SocketOpened(self.accepted, port.server, accepted.getsockname()[0])
         peer = self.peers[self.accepted] = Peer(self.accepted, port, accepted)

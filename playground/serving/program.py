@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 import shutil
 import signal
 import subprocess
@@ -15,7 +14,7 @@ from typing import IO
 
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BadInput
-from playground.io.escaping import brief
+from playground.io.escaping import as_command, brief
 
 GRACE = 5.0
 """Seconds between asking a program to end and killing it."""
@@ -40,7 +39,7 @@ class Program:
     def __init__(
         self, command: Sequence[str], variables: Mapping[str, str], output: int | None, is_hidden: bool
     ) -> None:
-        self.text = brief(shlex.join(command))
+        self.text = brief(as_command(command))
         self._kept: IO[bytes] | None = tempfile.TemporaryFile() if is_hidden else None  # noqa: SIM115
         self._was_stopped = False
         # In a group of its own, its children can be ended with it. But only our group can read from our terminal.
@@ -80,7 +79,7 @@ class Program:
 
     def _signal(self, number: int) -> None:
         with suppress(OSError):
-            if self._has_group:
+            if sys.platform != "win32" and self._has_group:
                 os.killpg(self._process.pid, number)
             else:
                 self._process.send_signal(number)

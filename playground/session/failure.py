@@ -7,7 +7,6 @@ exceptions, as from a planted bug, catches the `Crash` and treats it as a failed
 
 from __future__ import annotations
 
-import shlex
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -17,6 +16,7 @@ from pathlib import Path
 from nodes.world import MachineFailed
 from playground.checks.verdict import CheckResult, Finding
 from playground.io.errors import BadInput, RunFailed
+from playground.io.escaping import as_argument
 from playground.session.recording import Recording
 from playground.session.saved_files import keep_recording
 from playground.session.spec import Spec
@@ -69,7 +69,7 @@ def crash_handler(spec: Spec, seed: int | str) -> Iterator[CrashHandler]:
 def how_to_see(recording: Recording) -> str:
     """Save the recording. Returns the command that replays it."""
     try:
-        return f"To repeat the run: playground replay {shlex.quote(str(keep_recording(recording)))}"
+        return f"To repeat the run: playground replay {as_argument(str(keep_recording(recording)))}"
     except BadInput as reason:
         return f"The run could not be saved: {reason}"
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import inspect
 import re
-import shlex
 import time
 import zlib
 from collections.abc import Awaitable, Callable, Iterator
@@ -20,6 +19,7 @@ from _pytest.runner import runtestprotocol  # Not public, but what every plugin 
 
 from algorithms.machine import counted
 from playground.io.errors import BadInput
+from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
 from playground.io.input_file import read_text
 from playground.io.output_file import replace
@@ -173,7 +173,7 @@ class Inquest:
     def __init__(self, item: pytest.Function, following: pytest.Item | None, first: Trial) -> None:
         self._item, self._following, self._first = item, following, first
         self._end = time.monotonic() + item.config.option.chaos_shrink
-        self._repeat = f"pytest {shlex.quote(item.config.cwd_relative_nodeid(item.nodeid))}"
+        self._repeat = f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))}"
         self._repeat += f" --chaos-seed {first.scenario.seed}"
 
     def lines(self) -> Iterator[str]:
@@ -182,7 +182,7 @@ class Inquest:
         chaos, swarm_draw = first.scenario.chaos, first.scenario.swarm_draw
         yield f"seed {first.scenario.seed}{f', profile {chaos.profile}' if chaos else ''}"
         yield from (f"chosen at random: {each}" for each in (swarm_draw.lines() if swarm_draw else ()))
-        yield f"repeat: {self._repeat}{f' --chaos-schedule {shlex.quote(given)}' if given else ''}"
+        yield f"repeat: {self._repeat}{f' --chaos-schedule {as_argument(given)}' if given else ''}"
         if self._item.config.getoption("usepdb", False):  # Every attempt would open the debugger.
             return
         schedule = self._shrunk() if first.schedule and self._again(first.schedule) else None
@@ -244,7 +244,7 @@ class Inquest:
         stem.parent.mkdir(parents=True, exist_ok=True)
         if schedule is not None:
             replace(f"{stem}.txt", "".join(f"{each}\n" for each in schedule).encode())
-            repeat += f" --chaos-schedule {shlex.quote(f'{shown}.txt')}"
+            repeat += f" --chaos-schedule {as_argument(f'{shown}.txt')}"
             yield f"repeat that: {repeat}"
         replace(f"{stem}.html", trial.page(repeat))
         yield f"page: {shown}.html"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Hashable, Iterable, Iterator
 from itertools import islice
 from typing import Any
@@ -23,6 +22,7 @@ from playground.checks.objects import UNDECIDED, Specification, linearizable, st
 from playground.checks.transactions.analysis import READS, WRITES, altered_steps, steps_of
 from playground.checks.transactions.levels import STRICT, forbidden, level_named
 from playground.checks.transactions.rw_register import analyse_registers
+from playground.io.escaping import as_argument
 
 BLANKS = (0, "")
 """What registers start with in the tests of Knossos and of Porcupine. Their files do not say so."""
@@ -65,7 +65,7 @@ def _initial(accesses: Iterable[Access], terms: Terms) -> tuple[Any, list[str], 
     if not terms.is_from_jepsen:
         return (
             None,
-            [f"The initial value is null. If it is {value}, use --initial {shlex.quote(value)}: {reason}."],
+            [f"The initial value is null. If it is {value}, use --initial {as_argument(value)}: {reason}."],
             None,
         )
     guess = Guess(f"the initial value is {value}", False, "--initial states it")

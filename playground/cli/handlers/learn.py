@@ -16,7 +16,7 @@ from playground.io.escaping import as_argument, visible
 from playground.io.input_file import lines, standard_input
 from playground.io.notices import inform
 from playground.io.output_file import Output
-from playground.io.terminal import confirm, say, say_json, tell
+from playground.io.terminal import confirm, say, say_file, say_json, tell
 from playground.session.plugin.catalogue import INTRODUCTIONS, system_called
 from playground.teaching.lessons.catalogue import HOME, drift, template
 from playground.teaching.lessons.check import Flaw, prove
@@ -108,7 +108,10 @@ def _list(course: Course) -> None:
 
 def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) -> None:
     records = rows(course, ProgressStore(), names)
-    say_json(json.dumps(records)) if as_json else say(as_csv(records) if csv else table_text(records))
+    if as_json:
+        say_json(json.dumps(records))
+    else:
+        say_file(as_csv(records)) if csv else say(table_text(records))
 
 
 def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: bool) -> int:
@@ -159,7 +162,8 @@ def _html(course: Course, name: str) -> None:
     from playground.teaching.lessons.web import web_page
 
     _ask_first(lesson := course.load(name))
-    sys.stdout.buffer.write(web_page(lesson).encode())  # The page is UTF-8 in every locale.
+    # The page is UTF-8 in every locale. Windows PowerShell recodes what it redirects, and only ASCII survives that.
+    sys.stdout.buffer.write(web_page(lesson).encode("ascii" if os.name == "nt" else "utf-8", "xmlcharrefreplace"))
 
 
 def _catalogue(course: Course, name: str) -> None:

@@ -19,7 +19,7 @@ from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
 from playground.io.signals import interrupts_noted
-from playground.io.terminal import say, tell
+from playground.io.terminal import say_file, tell
 from playground.runs.result import STEPS
 from playground.runs.scenario import Expectations, Scenario
 from playground.search.shrinking import attempt
@@ -102,7 +102,7 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
     if lines := _expectations(shrinker):
         text += lines if "\n[expect]\n" in text else f"\n[expect]\n{lines}"  # It is the last table.
     if output is None:
-        say(text.rstrip())
+        say_file(text.rstrip())
     else:
         output.write(text.encode())
     tell(seeds)

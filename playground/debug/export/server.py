@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import shlex
 import socket
 import subprocess
@@ -32,7 +31,7 @@ class ScreenServer(Server):
         try:
             self._socket = socket.create_server((LOOPBACK, port))
         except OSError as error:
-            reason = os.strerror(error.errno or 0)
+            reason = str(error.strerror).partition(" (while attempting")[0]
             raise BadInput(f"port {port} cannot be used: {reason}; --port 0 takes a free one") from None
         words = [sys.executable, "-P", "-m", "playground", *arguments]
         command = subprocess.list2cmdline(words) if sys.platform == "win32" else shlex.join(words)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from html import escape
 from typing import NamedTuple
 
@@ -107,8 +108,9 @@ def annotate(scenario: Scenario, case: Case, speak: Callable[[str], None]) -> No
     properties = {"title": f"{scenario.name}: {case.name}"}
     if os.path.isfile(scenario.where):
         line = re.search(rf"{re.escape(scenario.where)}, line (\d+)", case.complaint)
-        file = os.path.relpath(scenario.where, os.environ.get("GITHUB_WORKSPACE") or ".").replace(os.sep, "/")
-        properties = {"file": file, "line": line[1] if line else "1", **properties}
+        with suppress(ValueError):  # It is on another drive, and so not in the repository.
+            file = os.path.relpath(scenario.where, os.environ.get("GITHUB_WORKSPACE") or ".").replace(os.sep, "/")
+            properties = {"file": file, "line": line[1] if line else "1", **properties}
     listed = ",".join(f"{name}={_quoted(value, ':,')}" for name, value in properties.items())
     speak(WorkflowCommand(f"::error {listed}::{_quoted(case.text)}"))
 

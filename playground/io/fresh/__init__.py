@@ -155,6 +155,7 @@ class _WarmParent:
         try:
             with suppress(OSError):  # The child's first question finds out that there is no child.
                 socket.send_fds(self._control, [b"+"], [questions, answers, errors.fileno()])
+                self._control.recv(1)  # macOS may lose a descriptor that is closed before it has been received.
         finally:
             os.close(questions)
             os.close(answers)

@@ -76,11 +76,14 @@ class ChildLine(Line):
 
 def serve(control: int, prepare: str, preload: list[str]) -> None:
     """Be a warm parent: fork a child for each set of pipes that arrives on the socket `control`, until it is closed."""
+    assert sys.platform != "win32"
     assert _fork is not None, "There are warm parents only where there is fork."
-    receive, room = socket.socket(fileno=control).recvmsg, socket.CMSG_SPACE(3 * 4)
+    requests = socket.socket(fileno=control)
+    receive, confirm, room = requests.recvmsg, requests.send, socket.CMSG_SPACE(3 * 4)
     _warm_up(prepare, preload)
     while passed := receive(1, room)[1]:
         reading, writing, errors = memoryview(passed[0][2]).cast("i")
+        confirm(b"+")
         if _fork() == 0:
             _close(control)
             _dup2(errors, 1)

@@ -1,6 +1,4 @@
-"""The rows of users' own nodes in the table of limits. This module needs Linux or macOS."""
-
-from resource import RLIMIT_AS, RLIMIT_CPU
+"""The rows of users' own nodes in the table of limits."""
 
 from playground.io import sandbox as confinement
 from playground.io.limits import Limit, size
@@ -12,8 +10,8 @@ LIMITS = (
     Limit("all that your nodes wrote, inside a recording", size(transcript.MOST)),
     Limit("processor time of one turn of your class", f"{python_class.TURN:g} s", ENDS),
     Limit("the output of one turn of your program", size(program.MOST_BYTES), ENDS),
-    Limit("processor time of a node in the sandbox", f"{confinement.LIMITS[RLIMIT_CPU]} s", ENDS),
-    Limit("memory of a node in the sandbox", size(confinement.LIMITS[RLIMIT_AS]), ENDS),
+    Limit("processor time of a node in the sandbox", f"{confinement.SECONDS} s", ENDS),
+    Limit("memory of a node in the sandbox", size(confinement.MEMORY), ENDS),
     Limit("real time of one turn in the sandbox", f"{sandbox.PATIENCE:g} s", ENDS),
     Limit("real time of one part of a lab", f"{sandbox.ALLOWANCE:g} s", "The remaining tests of the part fail."),
 )

@@ -19,6 +19,7 @@ import msgspec
 import pytest
 
 from playground.io.errors import BadInput, nearest
+from playground.io.escaping import as_argument
 from playground.io.folders import state_folder
 from playground.io.output_file import replace
 from playground.runs.chaos.profiles import BLACKOUTS, PROGRAMS
@@ -64,7 +65,7 @@ def call(item: pytest.Function, marker: pytest.Mark) -> None:
     for found in search.found[:1]:
         rows = list(failure_rows(found.first, found.smallest, _save(item, as_toml(found.smallest))))
         again = (
-            f"pytest {shlex.quote(item.config.cwd_relative_nodeid(item.nodeid))} --chaos-seed {found.first.run.seed}"
+            f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))} --chaos-seed {found.first.run.seed}"
         )
         text = "\n".join((*(each.text for each in rows), f"Its seed:   {again}"))
         pytest.fail(text.replace(f"{function.__name__} has failed", f"{item.originalname} has failed"), pytrace=False)

@@ -57,7 +57,7 @@ class Command:
 def _arguments(command: str) -> list[str]:
     """The words of a command, split as a shell would. Raises BadInput if it cannot be started."""
     if os.name != "posix":
-        raise BadInput("programs can be nodes on Linux and macOS only; a Python class works everywhere")
+        raise BadInput("a program cannot be a node on Windows; write the node as a Python class, or use WSL")
     try:
         words = [command] if os.path.isfile(command) else [os.path.expanduser(each) for each in shlex.split(command)]
     except ValueError as error:

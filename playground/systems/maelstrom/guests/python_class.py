@@ -12,14 +12,11 @@ import os
 import random
 import re
 import reprlib
-import signal
 import sys
-import threading
 import traceback
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from enum import Enum
-from functools import cache
 from io import StringIO
 from types import ModuleType
 from typing import Any
@@ -30,6 +27,7 @@ from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import STATUS, encode
 from cluster_playground.clashes import neighbours_first
 from playground.io.errors import BadInput
+from playground.io.time_limit import TimeLimit
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.machine import MachineNode
 
@@ -120,30 +118,24 @@ class EndlessTurn(BaseException):
     """Raised in a learner's code that does not return. `except Exception` does not catch it."""
 
 
-def _interrupt(number: int, frame: object) -> None:
+def _interrupt() -> None:
     raise EndlessTurn(f"no return after {TURN:g} s of processor time")
+
+
+TURN_LIMIT = TimeLimit(_interrupt)
 
 
 @contextmanager
 def supervised() -> Iterator[StringIO]:
-    """Collect what the block prints. Where signals allow it, end the block if it takes too long."""
+    """Collect what the block prints. In the main thread, end the block if it takes too long."""
     streams, printed = (sys.stdout, sys.stderr), StringIO()
-    is_timed = hasattr(signal, "setitimer") and threading.current_thread() is threading.main_thread()
-    if is_timed:
-        _listen()
-        signal.setitimer(signal.ITIMER_VIRTUAL, TURN)
+    TURN_LIMIT.start(TURN)
     sys.stdout = sys.stderr = printed
     try:
         yield printed
     finally:
-        if is_timed:
-            signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        TURN_LIMIT.stop()
         sys.stdout, sys.stderr = streams
-
-
-@cache
-def _listen() -> None:
-    signal.signal(signal.SIGVTALRM, _interrupt)
 
 
 class ClassGuest(Guest):

@@ -1,7 +1,8 @@
 """A Python class that is not trusted, such as a submission to a lab. The world and its checkers stay in this process.
 
-One child process imports what a node needs, and then forks a confined process for each life of each server. So a boot
-takes a millisecond, and servers can share nothing but their messages.
+Each life of each server is a confined process, so servers can share nothing but their messages. One child process
+imports what a node needs and forks the others, so a boot takes a millisecond. Windows cannot fork, and starts a new
+Python for each life.
 """
 
 from __future__ import annotations
@@ -13,17 +14,23 @@ import subprocess
 import sys
 import time
 import weakref
+from collections import deque
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
+from typing import IO, TypeVar
 
 import msgspec
 
 from algorithms.maelstrom.protocol import MALFORMED
-from playground.io.errors import BadInput
 from playground.io.input_file import MB, read_text
 from playground.io.notices import warn
+from playground.io.sandbox import confine
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
-from playground.systems.maelstrom.guests.python_class import TURN, ClassGuest, Code
+from playground.systems.maelstrom.guests.python_class import TURN, TURN_LIMIT, ClassGuest, Code
+
+T = TypeVar("T")
 
 PATIENCE = 30.0
 """Real seconds of one turn. Processor time has its own limits; this one is for code that sleeps."""
@@ -35,43 +42,109 @@ FILTERED, UNFILTERED = b"+", b"-"
 """The first byte from a confined process. It is sent before any of the stranger's code runs."""
 NO_FILTER = (
     "the sandbox could not install its filter of system calls, which needs Linux on x86-64 or ARM64 with seccomp; "
-    "only Python's audit hooks confine the code, so run strangers' code in a container"
+    "only Python's audit hooks confine the code, so run strangers' code in {}"
 )
+SPARES = 2
+"""Without `fork`, this many processes start ahead of their use."""
 
 
 class Sandbox:
-    """Close it to end all its processes. Raises BadInput where there is no `fork`."""
+    """Close it to end all its processes."""
 
     def __init__(self, code: Code, patience: float = PATIENCE) -> None:
-        if not hasattr(os, "fork"):
-            raise BadInput("grading needs Linux or macOS, where a submission can be confined; on Windows, use WSL")
         self.patience, self.seconds_left = patience, ALLOWANCE
-        self._requests, theirs = socket.socketpair()
-        with theirs:
-            self._process = subprocess.Popen(
-                [sys.executable, "-B", "-P", "-m", __name__, code.path],
-                stdin=theirs.fileno(),
-                stdout=subprocess.DEVNULL,
-                stderr=subprocess.DEVNULL,
-                env=_environment(),
-                start_new_session=True,
-            )
+        self._processes = _Forked(code.path) if hasattr(os, "fork") else _Spawned(code.path)
 
     def guest(self) -> Guest:
         """A new life."""
-        ours, theirs = socket.socketpair()
-        with theirs, suppress(OSError):  # The first turn then finds the connection closed.
-            socket.send_fds(self._requests, [b"."], [theirs.fileno()])
-        return _Confined(self, ours)
+        return _Confined(self, self._processes.connect())
 
     def close(self) -> None:
+        self._processes.close()
+
+
+class _Forked:
+    """Processes that are forked from one child, each with a socket."""
+
+    def __init__(self, path: str) -> None:
+        self._requests, theirs = socket.socketpair()
+        with theirs:
+            self._process = _python("fork", path, theirs.fileno(), subprocess.DEVNULL)
+
+    def connect(self) -> socket.socket:
+        ours, theirs = socket.socketpair()
+        with theirs, suppress(OSError):  # The first turn then finds the connection closed.
+            assert sys.platform != "win32"
+            socket.send_fds(self._requests, [b"."], [theirs.fileno()])
+            self._requests.recv(1)  # macOS may lose a descriptor that is closed before it has been received.
+        return ours
+
+    def close(self) -> None:
+        assert sys.platform != "win32"
         with self._process, self._requests, suppress(ProcessLookupError, PermissionError):
             os.killpg(self._process.pid, signal.SIGKILL)
 
 
+class _Spawned:
+    """Processes that start from nothing, each with a pair of pipes."""
+
+    def __init__(self, path: str) -> None:
+        self._path, self._thread = path, ThreadPoolExecutor(1, "sandbox")
+        self._spares, self._all = deque[_Pipes](), weakref.WeakSet[_Pipes]()
+
+    def connect(self) -> _Pipes:
+        while len(self._spares) <= SPARES:
+            self._spares.append(_Pipes(_python("alone", self._path, subprocess.PIPE, subprocess.PIPE), self._thread))
+            self._all.add(self._spares[-1])
+        return self._spares.popleft()
+
+    def close(self) -> None:
+        for each in list(self._all):
+            each.close()
+        self._thread.shutdown()
+
+
+class _Pipes:
+    """The pipes of a process, used like a socket. They have no timeout on Windows, so another thread waits on them."""
+
+    def __init__(self, process: subprocess.Popen[bytes], thread: ThreadPoolExecutor) -> None:
+        assert process.stdin is not None
+        assert process.stdout is not None
+        self._process, self._input, self._output = process, process.stdin, process.stdout
+        self._thread, self._timeout = thread, PATIENCE
+
+    def settimeout(self, seconds: float) -> None:
+        self._timeout = seconds
+
+    def sendall(self, data: bytes) -> None:
+        while data:
+            data = data[self._in_time(lambda: self._input.write(data)) :]  # noqa: B023 - It is called at once.
+
+    def recv(self, most: int) -> bytes:
+        return self._in_time(lambda: self._output.read(most))
+
+    def _in_time(self, transfer: Callable[[], T]) -> T:
+        if self._output.closed:
+            raise BrokenPipeError
+        try:
+            return self._thread.submit(transfer).result(self._timeout)
+        except TimeoutError:
+            self.close()  # That frees the thread.
+            raise
+
+    def close(self) -> None:
+        with suppress(OSError), self._process:
+            self._process.kill()
+
+
+def _python(how: str, path: str, stdin: int, stdout: int) -> subprocess.Popen[bytes]:
+    command, nowhere = [sys.executable, "-B", "-P", "-m", __name__, how, path], subprocess.DEVNULL
+    return subprocess.Popen(command, 0, None, stdin, stdout, nowhere, env=_environment(), start_new_session=True)
+
+
 def _environment() -> dict[str, str]:
     """Only what Python needs to start and to find its packages, and so none of the grader's secrets."""
-    kept = {name: os.environ[name] for name in ("LD_LIBRARY_PATH", "PYTHONHOME") if name in os.environ}
+    kept = {name: os.environ[name] for name in ("LD_LIBRARY_PATH", "PYTHONHOME", "SYSTEMROOT") if name in os.environ}
     folders = Path(__file__).parents[4], Path(msgspec.__file__).parents[1]
     return {**kept, "PYTHONHASHSEED": "0", "PYTHONUTF8": "1", "PYTHONPATH": os.pathsep.join(map(str, folders))}
 
@@ -79,19 +152,20 @@ def _environment() -> dict[str, str]:
 class _Confined(Guest):
     """A line of JSON each way for every turn. What comes back is data from a stranger."""
 
-    def __init__(self, sandbox: Sandbox, connection: socket.socket) -> None:
+    def __init__(self, sandbox: Sandbox, connection: socket.socket | _Pipes) -> None:
         self._sandbox, self._connection = sandbox, connection
         self._has_reported = False
-        connection.settimeout(sandbox.patience)
         weakref.finalize(self, connection.close)
 
     def react(self, given: Input) -> Output:
-        sandbox, began, reply = self._sandbox, time.monotonic(), bytearray()
+        sandbox, reply = self._sandbox, bytearray()
         if sandbox.seconds_left <= 0:
             return Output(end="was not run, because the submission has used up its time")
+        if not self._has_reported:
+            self._hear_report()
+        began = time.monotonic()
         try:
             self._connection.sendall(msgspec.json.encode(given) + b"\n")
-            self._hear_report()
             while not reply.endswith(b"\n") and len(reply) < LONGEST and (data := self._connection.recv(1 << 16)):
                 reply += data
                 if time.monotonic() - began > sandbox.patience:
@@ -107,30 +181,29 @@ class _Confined(Guest):
         return output
 
     def _hear_report(self) -> None:
-        if not self._has_reported and self._connection.recv(1) == UNFILTERED:
-            warn(NO_FILTER)
+        """The time that a process takes to start is not the submission's."""
         self._has_reported = True
+        with suppress(OSError):  # The turn then finds the connection closed.
+            self._connection.settimeout(PATIENCE)
+            if self._connection.recv(1) == UNFILTERED:
+                warn(NO_FILTER.format("WSL" if sys.platform == "win32" else "a container"))
+        self._connection.settimeout(self._sandbox.patience)
 
 
 # ---------------------------------------------------------------- in the child
 
 
-def _serve(path: str) -> None:
+def _serve(code: Code) -> None:
     """Fork for each connection that arrives on standard input. When that ends, so does the whole group."""
-    from playground.io.sandbox import confine
-
-    code, requests = Code(path, read_text(path)), socket.socket(fileno=0)
+    assert sys.platform != "win32"
+    requests = socket.socket(fileno=0)
     while connections := socket.recv_fds(requests, 1, 1)[1]:
+        requests.send(b".")
         if os.fork() == 0:
             try:
                 requests.close()
                 with open(connections[0], "rb") as inputs, open(connections[0], "wb", closefd=False) as outputs:
-                    outputs.write(FILTERED if confine(code.folder) else UNFILTERED)
-                    outputs.flush()
-                    guest = ClassGuest(code)
-                    for line in inputs:
-                        outputs.write(msgspec.json.encode(guest.react(msgspec.json.decode(line, type=Input))) + b"\n")
-                        outputs.flush()
+                    _live(code, inputs, outputs)
             finally:
                 os._exit(0)
         os.close(connections[0])
@@ -140,5 +213,27 @@ def _serve(path: str) -> None:
     os.killpg(0, signal.SIGKILL)
 
 
+def _live_alone(code: Code) -> None:
+    """The standard streams are the connection. They are moved aside, so that the code's own use cannot disturb it."""
+    try:
+        with open(os.dup(0), "rb") as inputs, open(os.dup(1), "wb") as outputs:
+            nowhere = os.open(os.devnull, os.O_RDWR)
+            os.dup2(nowhere, 0)
+            os.dup2(nowhere, 1)
+            _live(code, inputs, outputs)
+    finally:
+        os._exit(0)
+
+
+def _live(code: Code, inputs: IO[bytes], outputs: IO[bytes]) -> None:
+    TURN_LIMIT.prepare()
+    outputs.write(FILTERED if confine(code.folder) else UNFILTERED)
+    outputs.flush()
+    guest = ClassGuest(code)
+    for line in inputs:
+        outputs.write(msgspec.json.encode(guest.react(msgspec.json.decode(line, type=Input))) + b"\n")
+        outputs.flush()
+
+
 if __name__ == "__main__":
-    _serve(sys.argv[1])
+    (_serve if sys.argv[1] == "fork" else _live_alone)(Code(sys.argv[2], read_text(sys.argv[2])))
