@@ -30,6 +30,8 @@ class Movement(Record, frozen=True):
     by_modulo: int
     """The copies that would move if key k lived on node hash(k) mod n and its successors."""
     shares: tuple[Share, ...]
+    moves: tuple[tuple[str, str], ...] = ()
+    """The copies that move: the key, and the node that receives it."""
 
 
 class Change(NamedTuple):
@@ -49,16 +51,16 @@ def movement(
     old_names = tuple(each.name for each in before)
     new_names = numbered(old_names, [each.name for each in after])
     rivals = Modulo(old_names, settings.hash), Modulo(new_names, settings.hash)
-    held_before, held_after, moved, by_modulo = Counter[str](), Counter[str](), 0, 0
+    held_before, held_after, moves, by_modulo = Counter[str](), Counter[str](), list[tuple[str, str]](), 0
     for key in keys:
         old, new = (ring.homes(key, settings.n) for ring in rings)
         held_before.update(old)
         held_after.update(new)
-        moved += sum(name not in old for name in new)
+        moves += ((key, name) for name in new if name not in old)
         old, new = (rival.preference_list(key, min(settings.n, len(rival.nodes))) for rival in rivals)
         by_modulo += sum(name not in old for name in new)
     shares = (Share(name, held_before[name], held_after[name]) for name in dict.fromkeys((*old_names, *new_names)))
-    return Movement(held_after.total(), moved, by_modulo, tuple(shares))
+    return Movement(held_after.total(), len(moves), by_modulo, tuple(shares), tuple(moves))
 
 
 def numbered(before: Sequence[str], now: Sequence[str]) -> tuple[str, ...]:
