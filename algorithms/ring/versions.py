@@ -10,8 +10,9 @@ and writes again (Dynamo 4.4).
 regardless of order and repetition; all repair in this package depends on that.
 
 Dynamo's vector clocks keep one counter for each node and so cover dots that were never seen. The clocks here are exact
-sets of dots, stored as intervals (Preguiça and others, "Dotted Version Vectors", 2010; Almeida and others, "Delta State
-Replicated Data Types", 2018, causal contexts).
+sets of dots, stored as intervals (Almeida and others, "Delta State Replicated Data Types", 2018, causal contexts). Dots
+come from Preguiça and others, "Dotted Version Vectors" (2010). There servers name the writes, so a clock has one entry
+for each replica. Here clients do, so it grows with the number of clients.
 """
 
 from __future__ import annotations

@@ -29,6 +29,10 @@ def test_no_solution_uses_a_command_before_the_course_has_introduced_it() -> Non
     assert [(each.name, *found) for at, each in enumerate(course) for found in unintroduced(each, course[:at])] == []
 
 
+def test_no_lesson_needs_a_shell_because_its_reader_may_be_in_a_browser() -> None:
+    assert [name for name in SHIPPED if re.search(r"`playground\s", text_of(load(name)))] == []
+
+
 def test_progress_in_a_released_lesson_still_counts() -> None:
     """If only the words of a lesson change, name its released edition in `replaces`."""
     released = json.loads(EDITIONS.read_text())
