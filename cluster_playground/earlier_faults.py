@@ -6,19 +6,23 @@ from collections.abc import Sequence
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
+from playground.io.keywords import old_keywords
+from playground.runs.chaos.drawing import SwarmDraw, as_stated
 from playground.runs.chaos.fault_kinds import KINDS, LISTED
-from playground.runs.chaos.profiles import PROFILES, PROGRAMS, Chaos
-from playground.runs.chaos.schedule import random_faults
-from playground.search import causes
+from playground.runs.chaos.injector import Injector, Lines
+from playground.runs.chaos.picker import Names, Picker
+from playground.runs.chaos.profiles import PROFILES, PROGRAMS, Chaos, profile_of
+from playground.runs.chaos.programs import at_programs
+from playground.runs.chaos.schedule import SCHEDULES, random_faults
+from playground.runs.chaos.swarm import with_a_core
+from playground.runs.chaos.uniform import one_fault
+from playground.session.language.steps import At, StepActions
+from playground.session.spec import Spec
 
 if TYPE_CHECKING:
-    from playground.checks.verdict import CheckResult
-    from playground.runs.chaos.drawing import SwarmDraw
-    from playground.runs.chaos.injector import Injector, Lines
-    from playground.runs.result import RunResult
+    from nodes.random_streams import RandomStream
     from playground.session.language.values import Ask
-    from playground.session.spec import Spec
-    from playground.testing.programs.failure import Failure
+    from playground.session.plugin.faults import ServiceFaults
 
 FaultKind = StrEnum("FaultKind", {each.upper().replace("-", "_"): each for each in LISTED})  # type: ignore[misc]
 RELATIVES = {name: each.comes_with for name, each in KINDS.items() if each.comes_with}
@@ -37,18 +41,56 @@ def drawn_faults(
     return random_faults(chaos, seed, spec, requests, drawn)
 
 
-def failed_checks(result: RunResult) -> list[CheckResult]:
-    return causes.failed_checks(result.checks)
+class Swarm(Injector):
+    """The injector with the schedule `swarm`."""
+
+    @old_keywords(climate="drawn")
+    def __init__(self, chaos: Chaos, drawn: SwarmDraw, seed: int | str, spec: Spec, requests: Sequence[Ask]) -> None:
+        self.drawn, self.requests = drawn, requests
+        super().__init__(chaos, drawn, seed, spec, requests, with_a_core)
 
 
-class ProgramShrinker:
-    """The function `shrunk` as an object."""
+class FaultSequences(Injector):
+    """The injector with the schedule that the profile names, and with the draws of `swarm`."""
 
-    def __init__(self, failure: Failure, least_time: int, seconds: float) -> None:
-        self.best, self._least_time, self._seconds = failure, least_time, seconds
+    def __init__(self, chaos: Chaos, swarm: Swarm, spec: Spec) -> None:
+        super().__init__(chaos, swarm.drawn, swarm.seed, spec, swarm.requests, SCHEDULES[profile_of(chaos).schedule])
 
-    def shrink(self) -> Failure:
-        from playground.testing.programs.failure import shrunk  # It loads the shrinker.
 
-        self.best = shrunk(self.best, self._least_time, self._seconds)
-        return self.best
+class ProgramFaults(Injector):
+    """The injector with the schedule `programs`."""
+
+    def __init__(self, chaos: Chaos, seed: int | str, spec: Spec) -> None:
+        super().__init__(chaos, as_stated(chaos), seed, spec, (), at_programs)
+
+
+class FaultGenerator(Picker):
+    """A picker that is given its random stream and the systems' own faults, and hands out one fault at a time."""
+
+    @old_keywords(storms="own")
+    def __init__(
+        self,
+        chaos: Chaos,
+        dice: RandomStream,
+        servers: Names,
+        clients: Names,
+        service: str,
+        own: Sequence[ServiceFaults],
+    ) -> None:
+        super().__init__(chaos, as_stated(chaos), 0, Spec(servers, clients, services=()), ())
+        self.chaos, self.rng, self.service = chaos, dice, service
+        shuffled, minority = self.shuffled(servers), (len(servers) - 1) // 2
+        self.liars, self.honest = shuffled[:minority], shuffled[minority:]
+        self._own = {kind: each for each in own for kind in each.kinds}
+        for each in own:
+            each.begin(self)
+
+    def gap(self) -> int:
+        return self.exponential(self.chaos.gap)
+
+    def fault(self, at: int) -> StepActions:
+        line = one_fault(self, self.chaos.kinds, self.service, at, min(self.chaos.longest, self.end - at))
+        assert isinstance(line.step, At), "Every fault has its time."
+        return line.step.actions
+
+    misfortune = fault

@@ -1,5 +1,10 @@
 """Wording helpers of release 0.2.0 whose successors take other arguments. `moved` points here."""
 
+from playground.checks.verdict import with_guarantees
+from playground.io.keywords import old_keywords
+
+with_promises = old_keywords(promises="guarantees")(with_guarantees)
+
 
 def counted(count: int, noun: str) -> str:
     """Like `algorithms.machine.counted`, but without a comma between the thousands."""

@@ -178,10 +178,12 @@ def _refuse_strange(table: Table, system: str, default: Any, workload: Any) -> N
         raise table.wrong(key, f'a {system} workload has no "{key}"; its operations are {", ".join(default.MIX)}')
 
 
-def check_flat_workload(system: str, default: Any, validate: Callable[..., None], table: Table, *given: Any) -> None:
+def check_flat_workload(
+    system: str, default: Any, validate: Callable[..., None], /, table: Table, workload: Any, settings: Any, nodes: Any
+) -> None:
     """The released `System.check_workload`."""
-    _refuse_strange(table, system, default, given[0])
-    validate(table, *given)
+    _refuse_strange(table, system, default, workload)
+    validate(table, workload, settings, nodes)
 
 
 def check_kv_workload(title: str, table: Table, workload: Any, settings: Record, nodes: tuple[str, ...]) -> None:

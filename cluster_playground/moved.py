@@ -177,13 +177,14 @@ MOVED = {
         "playground.runs.chaos.drawing playground.runs.chaos.subject cluster_playground.earlier_faults"
     ),
     "playground.runs.chaos.profiles:longest_outage": "playground.runs.chaos.drawing:longest_fault",
-    "playground.runs.chaos.programs:ProgramFaults": ":ProgramSchedule",
+    "playground.runs.chaos.programs:ProgramFaults": "cluster_playground.earlier_faults",
     "playground.runs.chaos.programs:USUAL": "cluster_playground.earlier_faults",
     "playground.runs.chaos.schedule": (
         "playground.runs.chaos.profiles playground.runs.chaos.subject playground.runs.chaos.injector "
         "playground.runs.chaos.choices playground.runs.chaos.drawing"
     ),
-    "playground.runs.chaos.schedule:FaultGenerator": "playground.runs.chaos.picker:Picker",
+    "playground.runs.chaos.schedule:FaultGenerator": "cluster_playground.earlier_faults",
+    "playground.runs.chaos.swarm:Swarm": "cluster_playground.earlier_faults",
     "playground.runs.chaos.swarm": "playground.runs.chaos.subject",
     "playground.runs.chaos.swarm:Blow": ":Fault",
     "playground.runs.chaos.profiles:Climate": ":SwarmDraw",
@@ -391,7 +392,7 @@ MOVED = {
     "tui.systems.usual": "cluster_playground.panes.usual",
     "tui.widgets.cells": "cluster_playground.panes.drawing cluster_playground.panes.widget tui.widgets.part",
     "tui.widgets.event_log": "tui.dashboard.events",
-    "tui.widgets.keybar:StatusLine": "tui.control.voice",
+    "tui.widgets.keybar:StatusLine": "cluster_playground.panes.status_line",
     "tui.widgets.lines": "cluster_playground.panes.lines",
     "tui.widgets.service_pane": "cluster_playground.panes.widget",
     "tui.widgets.space_time": "tui.dashboard.space_time",

@@ -31,7 +31,7 @@ class AcceptsOldField(msgspec.StructMeta):
         if any(isinstance(each, cls) for each in bases):  # A subclass inherits it.
             return super().__new__(cls, name, bases, body, **options)
         names = new_names(MEMBERS[f"{body['__module__']}:{name}"])
-        ((old, new),) = names.items()
+        ((old, new),) = (pair for pair in names.items() if pair[1] in body["__annotations__"])
 
         def hand_on(record: Any) -> None:
             if (value := slot.__get__(record)) is not msgspec.UNSET:

@@ -17,6 +17,7 @@ def old_keywords(**new_names: str) -> Callable[[F], F]:
         def call(*arguments: Any, **keywords: Any) -> Any:
             return function(*arguments, **{new_names.get(name, name): value for name, value in keywords.items()})
 
+        vars(call)["new_keywords"] = new_names  # The signature shows only the new ones.
         return cast(F, call)
 
     return decorate

@@ -14,6 +14,7 @@ from msgspec import field
 from msgspec.structs import replace
 
 from algorithms.machine import Record
+from cluster_playground.renamed_fields import AcceptsOldField
 from playground.checks.retired import successors
 from playground.io.errors import BadInput, nearest
 from playground.io.escaping import as_argument, visible, visible_lines
@@ -59,7 +60,7 @@ class Expectations(Record, frozen=True):
     because: str = ""
 
 
-class Scenario(Record, frozen=True):
+class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
     """`name` is the scenario's name on the command line, `where` the name of its file in error messages.
 
     `typed` is the argument with which `playground run` finds it: the name of a built-in scenario, or the path of a

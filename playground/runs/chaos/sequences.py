@@ -17,7 +17,7 @@ from playground.runs.chaos.crash_loops import fail_over_and_back
 from playground.runs.chaos.injector import PATIENT_LOOK, Injector, Lines, time_of
 from playground.runs.chaos.picker import Names, minority_of
 from playground.runs.chaos.read_back import read_back
-from playground.runs.chaos.swarm import Swarm
+from playground.runs.chaos.swarm import SwarmSchedule
 from playground.runs.chaos.timeouts import ClientTimeouts
 from playground.runs.chaos.timescales import running_timeouts, stated_timeouts
 from playground.session.load import busy_clients
@@ -27,18 +27,18 @@ PATIENCE = 1_500 * MS
 
 
 def recovery(injector: Injector) -> Lines:
-    return _repeat(injector, partial(_recover, bursts=Swarm(injector)))
+    return _repeat(injector, partial(_recover, bursts=SwarmSchedule(injector)))
 
 
 def outages(injector: Injector) -> Lines:
     announced = ClientTimeouts()
     if injector.chaos.is_served:  # The timeouts of real clients are in no settings.
         injector.watch(Watch(announced.observe, nodes=injector.spec.gateways))
-    return _repeat(injector, partial(_outlast_a_timeout, bursts=Swarm(injector), announced=announced))
+    return _repeat(injector, partial(_outlast_a_timeout, bursts=SwarmSchedule(injector), announced=announced))
 
 
 def retries(injector: Injector) -> Lines:
-    background = Swarm(injector).during(injector.now, injector.until)
+    background = SwarmSchedule(injector).during(injector.now, injector.until)
     return merge(background, _repeat(injector, _harass_a_client), key=time_of)
 
 
@@ -61,7 +61,7 @@ def _let_it_serve(injector: Injector) -> Lines:
         yield from injector.wait_for(lambda: activity.succeeded, injector.until, PATIENT_LOOK)
 
 
-def _recover(injector: Injector, bursts: Swarm) -> Lines:
+def _recover(injector: Injector, bursts: SwarmSchedule) -> Lines:
     """The `bursts` cause the damage that the sequence exposes."""
     picker = injector.picker
     has_only_restarts = injector.permits("restart", "kill", "power-loss", "pause", "isolate") == ("restart",)
@@ -81,7 +81,7 @@ def _recover(injector: Injector, bursts: Swarm) -> Lines:
     yield from picker.any(follow_ups)(injector)
 
 
-def _outlast_a_timeout(injector: Injector, bursts: Swarm, announced: ClientTimeouts) -> Lines:
+def _outlast_a_timeout(injector: Injector, bursts: SwarmSchedule, announced: ClientTimeouts) -> Lines:
     """Keep some servers, all of them or a client away until one of the timeouts has run out."""
     picker, servers = injector.picker, injector.picker.leader_first()
     most = min(injector.longest, injector.until - injector.now) * 4 // 5

@@ -48,10 +48,10 @@ def with_a_core(injector: Injector) -> Lines:
     drawn = injector.picker.drawn
     if drawn.budget and any(map(takes_out, drawn.kinds)):
         injector.used_its_budget = False
-    return Swarm(injector).whole_run()
+    return SwarmSchedule(injector).whole_run()
 
 
-class Swarm:
+class SwarmSchedule:
     """The faults of the kinds and at the rates that the seed has drawn. Times are microseconds."""
 
     def __init__(self, injector: Injector) -> None:

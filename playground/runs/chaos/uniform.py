@@ -43,18 +43,22 @@ def uniform(injector: Injector) -> Lines:
 
 def _independent(injector: Injector, kinds: tuple[str, ...]) -> Lines:
     chaos, picker = injector.chaos, injector.picker
-    leader: Group = (InRole("leader", service_with_leader(injector.spec)),)
+    service = service_with_leader(injector.spec)
     at = chaos.start + picker.exponential(chaos.gap)
     while kinds and at < injector.until:
         if chaos.is_served:
             yield Line(0, At(at, ()))  # A system's own fault aims at what exists when it strikes.
-        kind, most = picker.any(kinds), min(chaos.longest, injector.until - at)
-        lasts = picker.between(min(50 * MS, most), most)
-        if kind in KINDS:
-            yield Line(0, At(at, _with_its_end(KINDS[kind], _command(KINDS[kind], picker, leader), lasts)))
-        else:
-            yield picker.own_fault(kind, at, lasts)
+        yield one_fault(picker, kinds, service, at, min(chaos.longest, injector.until - at))
         at += picker.exponential(chaos.gap)
+
+
+def one_fault(picker: Picker, kinds: tuple[str, ...], service: str, at: int, longest: int) -> Line:
+    """A random fault with its end. A fault that aims at a leader takes that of `service`."""
+    kind, leader = picker.any(kinds), (InRole("leader", service),)
+    lasts = picker.between(min(50 * MS, longest), longest)
+    if kind not in KINDS:
+        return picker.own_fault(kind, at, lasts)
+    return Line(0, At(at, _with_its_end(KINDS[kind], _command(KINDS[kind], picker, leader), lasts)))
 
 
 def _with_its_end(kind: Kind, command: Command, lasts: int) -> StepActions:

@@ -1,0 +1,44 @@
+"""What earlier releases offered for users' programs and nodes, made from today's functions. `moved` points here."""
+
+from __future__ import annotations
+
+from nodes.world import World
+from playground.checks.verdict import CheckResult
+from playground.io.keywords import old_keywords
+from playground.runs.result import RunResult
+from playground.runs.run import Run
+from playground.runs.scenario import Expectations
+from playground.search import causes
+from playground.session.plugin.registry import system_of
+from playground.session.recording import Recording
+from playground.testing.programs import failure as today
+from playground.testing.programs.transcript import Printed
+
+
+@old_keywords(wanted="role")
+def in_role(world: World, service: str, role: str) -> tuple[str, ...]:
+    return system_of("maelstrom").inspection.in_role(world, service, role)
+
+
+def failed_checks(result: RunResult) -> list[CheckResult]:
+    return causes.failed_checks(result.checks)
+
+
+class Failure(today.Failure):
+    """A failure that is not given its result, and so plays the run again."""
+
+    def __new__(cls, run: Recording, expect: Expectations, check: CheckResult, lines: list[Printed]) -> Failure:
+        with Run.guarded(run, settle=expect.settle) as running:
+            running.play().finish()
+            return super().__new__(cls, run, expect, check, lines, running.result())
+
+
+class ProgramShrinker:
+    """The function `shrunk` as an object."""
+
+    def __init__(self, failure: today.Failure, least_time: int, seconds: float) -> None:
+        self.best, self._least_time, self._seconds = failure, least_time, seconds
+
+    def shrink(self) -> today.Failure:
+        self.best = today.shrunk(self.best, self._least_time, self._seconds)
+        return self.best
