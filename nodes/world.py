@@ -93,6 +93,8 @@ class World(Traffic):
         self.drop_notes = False
         self._awaited: dict[When, int] = {}
         """Faults that wait for a point, each with the instant at which it was last reached; -1 if it never was."""
+        self.firing: When | None = None
+        """The trigger whose faults are being carried out, for observers that ask who caused a fault."""
         self._recent: deque[Entry] = deque(maxlen=LAST_ITEMS)
         self._request_counts: dict[str, int] = {}
         """By service: the id of the latest request from outside."""
@@ -345,8 +347,10 @@ class World(Traffic):
                 self._awaited[when] = self.now
             else:
                 del self._awaited[when]
+            self.firing = when
             for fault in when.faults:
                 self.inject(fault)
+            self.firing = None
 
     def _report_turn(self, node: Node, service: str, event: Event, effects: Sequence[Effect]) -> None:
         if observers := self._audience.of_turns(node.name, service):

@@ -34,8 +34,8 @@ class ElectionNarrator(Narrator):
         """The terms that were campaigned for since the last leader was lost."""
         self._rivals: list[str] = []
         """The candidates of the last of them."""
-        self._deposed: list[str] = []
-        """The leaders that can commit nothing, and have not stepped down."""
+        self._deposed: dict[str, tuple[int, int]] = {}
+        """The leaders that can commit nothing, and have not stepped down: each one's term and time of boot."""
         self._away: dict[str, int | None] = {}
         """The voters that are missing (None), or back and to catch up to this much of `Voter.committed`."""
         self._is_hopeless_told = False
@@ -44,7 +44,7 @@ class ElectionNarrator(Narrator):
 
     def narrate(self, state: ElectionState, turn: Turn | None) -> None:
         everyone = state.everyone
-        self._tell_step_downs(state)
+        self._tell_step_downs(state, turn)
         if turn is not None:
             self.tell_turn(turn)
         if state.leader:
@@ -61,24 +61,32 @@ class ElectionNarrator(Narrator):
     def tell_turn(self, turn: Turn) -> None:
         """Say what else a turn with a cue did. It comes before the result, such as that the server has caught up."""
 
-    def _tell_step_downs(self, state: ElectionState) -> None:
-        everyone, leader = state.everyone, state.leader
-        for name in self._deposed:
-            if name in everyone and everyone[name].role != LEADER and self.servers.runs(name):
-                if leader and self.servers.talk(name, leader):
-                    why = f"learns that {leader} leads {state.term_noun} {everyone[leader].aim}"
-                else:
-                    why = f"has heard no {state.quorum_noun} for too long"
-                self.say(f"{name} {why} and steps down.", (name,), Health.DEGRADED)
-        self._deposed = [name for name, own in everyone.items() if own.role == LEADER and name != leader]
+    def _tell_step_downs(self, state: ElectionState, turn: Turn | None) -> None:
+        """The reason is what the server itself knows. One that has restarted has decided nothing."""
+        everyone, noun, node = state.everyone, state.term_noun, self.world.node
+        for name, (term, booted_at) in self._deposed.items():
+            own = everyone.get(name)
+            if own is None or own.role == LEADER or node(name).booted_at != booted_at:
+                continue
+            why = ""
+            if own.term > term and own.leader and own.leader != name:
+                why = f"learns that {own.leader} leads {noun} {own.term} and "
+            elif turn is not None and turn.node == name and type(turn.event) is TimerFired:
+                why = f"has heard no {state.quorum_noun} for too long and "
+            elif own.term > term:
+                why = f"learns of the newer {noun} {own.term} and "
+            self.say(f"{name} {why}steps down.", (name,), Health.DEGRADED)
+        leading = (name for name, own in everyone.items() if own.role == LEADER and name != state.leader)
+        self._deposed = {name: (everyone[name].aim, node(name).booted_at) for name in leading}
 
     def _tell_winner(self, state: ElectionState) -> None:
         everyone, leader = state.everyone, state.leader
         own = everyone[leader]
         if self._leader_told != (leader, own.aim):
             tally = f"{own.votes} of {len(own.voters)} {state.vote_noun}s"
-            rivals = [name for name in self._deposed if self.servers.runs(name)]
-            rest = f" {rivals[0]} still thinks that it leads." if rivals else ""
+            rest = ""
+            if old := next(iter(self._deposed), ""):
+                rest = f" {old} {'' if self.servers.runs(old) else 'is paused, and '}still thinks that it leads."
             self.say(f"{leader} wins {state.term_noun} {own.aim} with {tally}.{rest}", (leader,), is_outcome=True)
             self._away |= {name: None for name in own.voters if not self.servers.talk(leader, name)}
         elif not self._is_led:
@@ -108,7 +116,7 @@ class ElectionNarrator(Narrator):
         old, eligible = self._leader_told[0], state.eligible
         if self._has_quorum and not eligible:
             self.say(f"{state.shortage}, so nothing commits.", (), Health.DOWN)
-        elif self._is_led and old not in eligible:
+        elif self._is_led and old in state.voters and old not in eligible:
             trouble = self.servers.trouble(old)
             cause = f"is cut off from the {state.quorum_noun}" if trouble == "cut off" else f"is {trouble}"
             self.say(f"The leader {old} {cause}. Nothing commits until there is a new one.", (old,), Health.DOWN)
@@ -133,12 +141,14 @@ class ElectionNarrator(Narrator):
             elif type(turn.event) is TimerFired:
                 self.say(f"{name} {why} and calls an election.", (name,), Health.DOWN)
             else:
-                self.say(f"{name} calls an election without waiting for its timer.", (name,), Health.DEGRADED)
+                self.say(f"{name} calls an election.", (name,), Health.DEGRADED)
             self._rounds.append(own.aim)
         elif not leader and own.aim > self._rounds[-1] and len(self._rounds) < MOST_ROUNDS:
             again = f"{name} tries {state.term_noun} {own.aim}"
             what = f"{listed(self._rivals)} split the {state.vote_noun}s of" if self._rivals[1:] else "Nobody has won"
-            self.say(f"{what} {state.term_noun} {self._rounds[-1]}, so {again}.", (name,), Health.DOWN)
+            is_won = any(each.term == self._rounds[-1] for each in self.timeline.elected[-MOST_ROUNDS:])
+            text = f"{again}." if is_won else f"{what} {state.term_noun} {self._rounds[-1]}, so {again}."
+            self.say(text, (name,), Health.DOWN)
             self._rounds.append(own.aim)
 
     def _tell_members(self, state: ElectionState) -> None:

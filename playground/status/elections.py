@@ -187,7 +187,7 @@ class ElectionState(ServiceState):
             sentence = f"{old} still leads, but hears no {self.quorum_noun} and commits nothing."
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
         is_lost = old in self.voters and old not in self.eligible
-        cause = f"The leader {old} is {self.servers.trouble(old)}" if is_lost else "Nobody leads"
+        cause = f"The leader {self.servers.absence([old])}" if is_lost else "Nobody leads"
         wait = f"; {first} times out in {lasting(max(0, due - self.world.now))}" if first else ""
         if first and due - self.world.now > FAR_OFF:
             wait = ", and no timer runs out soon"
@@ -209,7 +209,9 @@ class ElectionState(ServiceState):
             return f"{name} asks whether the others have lost the leader too."
         if own.role == ELECTED:
             return f"{name} is elected, and brings its followers up to date."
-        lacks = max(needed for _, needed in own.to_win) - own.votes
+        if len(own.to_win) > 1:
+            return f"{name} needs a {self.quorum_noun} of the old {self.voters_noun}, and one of the new."
+        lacks = own.to_win[0][1] - own.votes
         if lacks <= 0:
             return f"{name} has enough {self.vote_noun}s and is about to lead."
         needs = f"{name} needs {'one' if lacks == 1 else lacks} more {self.vote_noun}{'s' if lacks > 1 else ''}"

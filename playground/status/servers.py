@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from algorithms.machine import counted
 from nodes.world import World
+from playground.status.values import HEADLINE
 from playground.status.words import listed, they
 
 SMALL = 32
 """In a cluster of more servers, it takes too long to examine every link at each look."""
+
+CUT_OFF, SPLIT = "cut off", "network is split"
 
 
 class Servers:
@@ -64,6 +68,18 @@ class Servers:
                 found.append(other)
         return found
 
+    def sides(self, among: Sequence[str]) -> list[list[str]]:
+        """The nodes of `among` that run, in groups that can `talk` directly or through each other; largest first."""
+        left, found = [name for name in among if self.runs(name)], []
+        while left:
+            side = [left.pop(0)]
+            for name in side:  # The list grows while it is walked.
+                if left and (near := self.reached(name, left)):
+                    side += near
+                    left = [each for each in left if each not in near]
+            found.append([name for name in among if name in side])
+        return sorted(found, key=len, reverse=True)
+
     def missing(self, among: Sequence[str]) -> list[str]:
         """The nodes of `among` that do not run, or that cannot talk to the one with the best connections."""
         running = [name for name in among if self.runs(name)]
@@ -102,21 +118,36 @@ class Servers:
     def trouble(self, name: str) -> str:
         """Why a server is missing: `down`, `paused` or `cut off`."""
         node = self.world.nodes.get(name)
-        return "down" if node is None or self.service not in node.machines else "paused" if node.paused else "cut off"
+        return "down" if node is None or self.service not in node.machines else "paused" if node.paused else CUT_OFF
 
     def absence(self, names: Sequence[str]) -> str:
-        """`n3 is down`, `n3 and n5 are cut off`, or `n3 and n5 are out of reach` if the causes differ."""
-        return f"{they(names, 'is', 'are', 3)} {self._common_trouble(names, 'out of reach')}"
+        """`n3 is down`, `n3 and n5 are cut off`, or `n3 and n5 are out of reach` if the causes differ.
+
+        Half of the servers or more are no more cut off than the rest: `n2 and n3 are cut off from n1`.
+        """
+        trouble, rest = self._common_trouble(names, "out of reach"), self._outnumbered(names)
+        whence = f" from {listed(rest, 3)}" if rest and trouble.endswith(CUT_OFF) else ""
+        return f"{they(names, 'is', 'are', 3)} {trouble}{whence}"
 
     def short_absence(self, names: Sequence[str]) -> str:
-        """For a headline: `n3 down`, `3 nodes cut off`."""
-        who = (
-            listed(names)
-            if len(listed(names)) <= len("n1 and n2")
-            else f"{len(names)} node{'s' if len(names) > 1 else ''}"
-        )
-        return f"{who} {self._common_trouble(names, 'missing')}"
+        """For a headline: `n3 down`, `2 nodes cut off`, or `network is split` if no side can speak for the others."""
+        if self._outnumbered(names):
+            return SPLIT if self.sides(self.names)[1:] else self.short_cuts(list(filter(self.runs, self.names)))
+        trouble = self._common_trouble(names, "missing")
+        if len(listed(names)) <= len("n1 and n2") and len(f"{listed(names)} {trouble}") <= HEADLINE:
+            return f"{listed(names)} {trouble}"
+        return f"{counted(len(names), 'node')} {trouble}"
+
+    def _outnumbered(self, names: Sequence[str]) -> list[str]:
+        """The other servers that run, if they are no more than those of `names` that run."""
+        running = list(filter(self.runs, self.names))
+        rest = [name for name in running if name not in names]
+        return rest if 2 * len(rest) <= len(running) else []
 
     def _common_trouble(self, names: Sequence[str], mixed: str) -> str:
         troubles = {self.trouble(name) for name in names}
-        return troubles.pop() if len(troubles) == 1 else mixed
+        if troubles != {CUT_OFF}:
+            return troubles.pop() if len(troubles) == 1 else mixed
+        largest = next(iter(self.sides(self.names)), [])
+        rest = self._outnumbered(names) or [name for name in largest if name not in names]
+        return f"partly {CUT_OFF}" if any(self.reached(name, rest) for name in names) else CUT_OFF

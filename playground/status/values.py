@@ -64,6 +64,8 @@ class Line(Record, frozen=True):
     """Its tone: good news, a warning or bad news."""
     is_outcome: bool = False
     """Whether it ends an episode, so that the picture is worth a longer look."""
+    actor: str = ""
+    """Who acted if no command did: a `trigger` that was set earlier, or a `machine` that has crashed."""
 
 
 class RequestCounts(Record, frozen=True, tag="Served"):

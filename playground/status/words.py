@@ -10,10 +10,11 @@ MOST_NAMES = 4
 
 
 def listed(names: Sequence[str], most: int = MOST_NAMES) -> str:
-    """`n1`, `n1 and n2`, `n1, n2 and n3`; of more than `most` names, `n1, n2, n3 and 4 more`."""
-    if len(names) > most:
-        names = [*names[: most - 1], f"{len(names) - most + 1} more"]
-    return wording.listed(names)
+    """`n1`, `n1 and n2`, `n1, n2 and n3`; of more than `most` names, `n1, n2, n3 and 4 more` if that is shorter."""
+    whole = wording.listed(names)
+    if len(names) <= most:
+        return whole
+    return min(whole, wording.listed([*names[: most - 1], f"{len(names) - most + 1} more"]), key=len)
 
 
 def they(names: Sequence[str], one: str, several: str, most: int = MOST_NAMES) -> str:

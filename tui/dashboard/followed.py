@@ -41,7 +41,7 @@ def _row(row: Canvas, step: Step, text: str, indent: int, is_first: bool, is_new
     if is_first and is_newest:
         row.sign(0, 0, row.look.glyphs.playing.strip(), colors.gold, "the newest step of the followed request")
     elif is_first:
-        row.text(0, 0, SIGNS[step.tone], tone_color(row, "good" if step.tone == "plain" else step.tone))
+        row.text(0, 0, "·" if step.tone == "plain" else SIGNS[step.tone], tone_color(row, step.tone))
     if is_first:
         row.text(2, 0, f"{step.at / 1e6:.3f} s")
     color = colors.vermilion if step.tone == "bad" else colors.bright if is_newest else colors.text
@@ -53,7 +53,7 @@ def _hints(picture: Picture, followed: Followed) -> list[str]:
     if not keys or run.is_held:
         return []
     if followed.is_over:
-        return [f"{keys['pause']}: go on", f"{keys['follow_read']}: follow a read", f"{keys['service']}: next system"]
+        return [f"{keys['pause']}: go on"]
     onward = [f"{keys['pause']}: next step"] if run.paused else []
     node = picture.view.node
     verb = "restart" if node in picture.machines and not picture.machines[node].up else "kill"

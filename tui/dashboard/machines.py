@@ -52,7 +52,7 @@ def _groups(picture: Picture) -> list[Group]:
     load = load_of(picture.run.session.world, picture.run.session.spec)
     note = "clients" if load == 1 or topology.is_split else f"clients, load {load:g}x"
     groups = [Group(side, label, note) for side, label in zip(topology.sides, labels, strict=True)]
-    groups.append(Group(Side((), topology.shared), note="reach both" if len(labels) == 2 else "in between"))
+    groups.append(Group(Side((), topology.shared), note="reach both" if len(labels) == 2 else "reach several"))
     groups.append(Group(Side((), topology.stranded), note="cut off"))
     return [group for group in groups if group.side.servers or group.side.clients]
 
@@ -152,7 +152,7 @@ def _remarks(canvas: Canvas, picture: Picture) -> None:
     remarks = [_cut(each) for each in picture.topology.cuts]
     links = (link for each in network.links_from.values() for link in each.values())
     if disturbed := sum(not link.plain and not link.blocked and link.latency is link.usual for link in links):
-        remarks.append(f"{disturbed} one-way link{' is' if disturbed == 1 else 's are'} slow or lossy")
+        remarks.append(f"{disturbed} one-way link{' is' if disturbed == 1 else 's are'} disturbed")
     if len(remarks) == 1 and len(picture.topology.sides) == 1 and not (disturbed or picture.topology.stranded):
         remarks[0] += ", other links work"
     if remarks:

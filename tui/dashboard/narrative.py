@@ -8,7 +8,11 @@ from heapq import merge
 from itertools import islice
 from operator import attrgetter
 
+from playground.runs.story.actions import action_lines
+from playground.session.language import parse
+from playground.session.language.faults import faults_of
 from playground.session.language.sockets import is_socket_line
+from playground.session.recording import Intervention
 from playground.status.values import Line
 from tui.live.live import LiveRun
 
@@ -55,11 +59,22 @@ def _sentence(command: str, client: str) -> str:
 
 
 def actor_of(run: LiveRun, line: Line) -> str:
-    """Who did what a line without a service tells of: "you", the "step" of a scenario or lesson, or "chaos"."""
+    """Who did what a line without a service tells of: its own actor, "you", a scenario's "step", or "chaos"."""
+    if line.actor:
+        return line.actor
     done, by_time = run.session.interventions, attrgetter("at")
     places = range(bisect_left(done, line.at, key=by_time), bisect_right(done, line.at, key=by_time))
-    if any(place in run.branches.current.typed for place in places):
+    others = [done[place] for place in places if place not in run.branches.current.typed]
+    if len(others) < len(places) and not any(line.text in _sentences(run, each) for each in others):
         return "you"
     if run.branches.scenario is not None or run.actor == "step":
         return "step"
-    return run.actor if run.actor and any(not done[place].is_request for place in places) else "you"
+    return run.actor if run.actor and any(not each.is_request for each in others) else "you"
+
+
+def _sentences(run: LiveRun, done: Intervention) -> list[str]:
+    """What the story says of a command. The user may act in the very instant at which a scenario has stopped."""
+    if done.is_request or is_socket_line(done.text):
+        return [_sentence(done.typed or done.text, done.text.rpartition(" on ")[2])]
+    servers = [name for name in run.session.world.names if name not in run.session.spec.clients]
+    return [each.text for each in action_lines(done.at, faults_of(parse(done.text)), servers)]

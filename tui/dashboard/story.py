@@ -7,7 +7,7 @@ from itertools import islice
 from playground.status.values import Line
 from tui.dashboard.about import wrapped
 from tui.dashboard.narrative import actor_of, is_request, lines_of
-from tui.dashboard.picture import Picture, Viewpoint, draw_box, health_color
+from tui.dashboard.picture import Picture, Viewpoint, draw_box, draw_hint, health_color
 from tui.drawing.canvas import Canvas
 
 NEW = 1.5
@@ -24,7 +24,8 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
     inner = canvas.part(1, 0, canvas.width - 2, canvas.height - taken)
     if is_boxed:
         draw_box(canvas, "what happened", is_selected=view.focus == "story")
-        canvas.part(0, 0, canvas.width - 2, 1).right(0, _hint(view))
+        if view.keys and view.line is not None:
+            draw_hint(canvas, 0, "Enter: go there", "Esc: leave", after=17)
         inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 1 - max(1, taken))
     lines = _window(picture, inner.height)
     who = max(3, *map(len, (*map(picture.called, view.tiles), *(_subject(picture, line) for line in lines))))
@@ -52,18 +53,9 @@ def _message(canvas: Canvas, view: Viewpoint) -> list[str]:
     return wrapped(view.message, canvas.width - 2, 2 if canvas.height == 2 else 1)
 
 
-def _hint(view: Viewpoint) -> str:
-    keys = view.keys
-    if not keys:
-        return ""
-    if view.line is not None:
-        return f" Up, Down: select  Enter: go there  {keys['why']}: why  Esc: leave "
-    return f" {keys['next_pane']}: select a line  {keys['events']}: all events "
-
-
 def _window(picture: Picture, rows: int) -> list[Line]:
     """The lines around the selected one. Otherwise the latest, but first what one needs to understand the picture: the
-    latest thing that was done, each service's latest outcome since then, its latest reaction, and the other outcomes.
+    actions that the services react to, each one's latest outcome since, its latest reaction, and the other outcomes.
     """
     view = picture.view
     latest = list(islice(lines_of(picture.run, view.tiles), 200 if view.line is None else None))
@@ -73,19 +65,28 @@ def _window(picture: Picture, rows: int) -> list[Line]:
     newest: dict[str, int] = {}
     outcomes: dict[str, int] = {}
     earlier: list[int] = []
+    actions: list[int] = []
+    since = 0
     for place, line in enumerate(latest):
-        if is_request(line):
-            continue
-        newest.setdefault(line.service, place)
+        if line.at < since:
+            break
+        if line.service:
+            newest.setdefault(line.service, place)
+        elif not is_request(line):
+            actions.append(place)
+            since = since or _unrest_since(picture, line.at)
         if line.is_outcome:
             outcomes.setdefault(line.service, place)
             earlier.append(place)
-        if not line.service:
-            break
-    action = [newest[""]] if "" in newest and rows > 1 else []
-    last = [*newest.values()][:1]
-    wanted = dict.fromkeys((*action, *last, *outcomes.values(), *newest.values(), *earlier, *range(len(latest))))
+    causes, last = actions[: max(rows // 2, min(2, rows - 1))], [*newest.values()][:1]
+    wanted = dict.fromkeys((*causes, *last, *outcomes.values(), *newest.values(), *earlier, *range(len(latest))))
     return [latest[place] for place in sorted(islice(wanted, rows), reverse=True)]
+
+
+def _unrest_since(picture: Picture, at: int) -> int:
+    """When the episodes began that were under way at this instant. Their outcomes belong to what was done then."""
+    episodes = (each for name in picture.view.tiles for each in picture.run.session.timelines[name].episodes)
+    return min((began for began, ended in episodes if began <= at and (ended is None or ended > at)), default=at)
 
 
 def _subject(picture: Picture, line: Line) -> str:

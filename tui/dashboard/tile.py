@@ -36,8 +36,7 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
     rows = 1 if inner.width >= 72 or inner.height < 9 else 2 if inner.width >= 34 else 3
     sentence, ink = status.sentence, canvas.colors.text if status.health is Health.OK else canvas.colors.bright
-    if picture.followed is not None and picture.followed.service == service:
-        step = picture.followed.steps[-1]
+    if picture.followed is not None and picture.followed.service == service and (step := picture.followed.latest):
         sentence, ink = step.text, canvas.colors.vermilion if step.tone == "bad" else canvas.colors.bright
     for y, text in enumerate(wrapped(sentence, inner.width, rows), inner.height - rows):
         inner.text(0, y, text, ink, bold=True)

@@ -74,6 +74,11 @@ def refusing(member: Member, refusals: Mapping[str, Refusal]) -> Member:
     return member._replace(remark=f"no: {brief}" if brief else "no", tone="bad")
 
 
+def voting(member: Member, words: str, tally: Tally) -> Member:
+    """The member with its vote, once the candidate has counted it. Any sooner, the picture would have two counts."""
+    return member._replace(remark=words, tone="good") if member.name in tally.granted else member
+
+
 def tell_election(flow: Flow, campaigns: Sequence[Campaign], refusals: Mapping[str, Refusal]) -> None:
     """A sentence for each campaign, then one for each reason for a refusal."""
     colors = flow.canvas.colors

@@ -10,12 +10,11 @@ from rich.cells import cell_len
 
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Dots, Point, dotted
-from tui.drawing.paper import clip
 from tui.drawing.theme import mix
 from tui.frame.scene import Scene
 from tui.tiles.clients import clients_of
 from tui.tiles.links import draw_faults
-from tui.tiles.member import Member, draw_chip, draw_tally, draw_timer, wall_column, with_remarks
+from tui.tiles.member import Member, draw_chip, draw_tally, draw_timer, fitting, wall_column, with_remarks
 from tui.tiles.places import Places, arrange
 from tui.tiles.traffic import Cell, Traffic, Wording, draw_lane, usual_words
 
@@ -133,7 +132,7 @@ def _card(canvas: Canvas, member: Member, point: Point, places: Places, taken: s
     spans = [draw_chip(canvas, middle, y, member, member.badge if is_tall else "")]
 
     def write(text: str, color: str, is_bold: bool) -> None:
-        text = clip(text if cell_len(text) <= width else text.partition(", ")[0], width)
+        text = fitting(text, width)
         text = "" if text == "…" else text
         x = canvas.start_of(middle, cell_len(text))
         canvas.text(x - 1, y + len(spans), f" {text} " if cell_len(text) + 2 < width else "")

@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
+from rich.cells import cell_len
+
 from playground.session.plugin.followed import Tone
 from playground.status.state import ServiceState
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
+from tui.drawing.paper import clip
 from tui.drawing.theme import mix
 from tui.frame.moment import timer_of
 from tui.frame.scene import Scene
@@ -18,6 +21,8 @@ WALL = "a partition: no message between servers crosses it"
 NEARLY_OUT = 0.2
 """Below this share, a timer is drawn as a warning."""
 
+SHORTER = (("pre-votes", "agree"), ("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"))
+
 
 class Tally(NamedTuple):
     """The votes of an election so far. `needed` of the `voters` decide it."""
@@ -26,6 +31,10 @@ class Tally(NamedTuple):
     refused: tuple[str, ...]
     voters: int
     needed: int
+
+    def words(self, noun: str) -> str:
+        """`2 of 5 votes`."""
+        return f"{len(self.granted)} of {self.voters} {noun}"
 
 
 class Member(NamedTuple):
@@ -98,6 +107,14 @@ def with_remarks(scene: Scene, members: Sequence[Member]) -> Sequence[Member]:
         each._replace(remark=remarks[each.name].text, tone=remarks[each.name].tone) if each.name in remarks else each
         for each in members
     ]
+
+
+def fitting(text: str, width: int) -> str:
+    """A caption or a remark in its longest wording that fits. Only one that has no shorter wording loses letters."""
+    tight = text.partition(", ")[0].replace(" of ", "/")
+    wordings = (text, text.partition(", ")[0], tight, *(tight.replace(*each) for each in SHORTER))
+    wordings += (tight.split()[0],) if tight[:1].isdigit() and "/" in tight else ()
+    return next((each for each in wordings if cell_len(each) <= width), clip(text, width))
 
 
 def draw_chip(canvas: Canvas, middle: int, y: int, member: Member, badge: str) -> tuple[int, int]:
@@ -178,7 +195,7 @@ def draw_rows(canvas: Canvas, scene: Scene, draw: Callable[[Canvas, str], None])
         else:
             wall_row(canvas, y, "cut off")
     if len(shown) < len(servers):
-        canvas.text(0, len(shown), f"and {len(servers) - len(shown)} more")
+        canvas.text(0, len(shown), f"and {len(servers) - len(shown)} more" if shown else f"{len(servers)} servers")
 
 
 def draw_state(row: Canvas, member: Member) -> None:
@@ -191,5 +208,4 @@ def draw_state(row: Canvas, member: Member) -> None:
         draw_timer(row, 0, 0, min(8, row.width - 1), member)
     else:
         x = row.sign(0, 0, member.sign, row.color_of(member.name), member.meaning) if member.sign else 0
-        caption = member.caption if x + len(member.caption) < row.width else member.caption.rpartition(" ")[0]
-        row.part(0, 0, row.width - 1, 1).fitted(x, 0, caption or member.caption, member.color(row), member.loud)
+        row.text(x, 0, fitting(member.caption, row.width - 1 - x), member.color(row), member.loud)

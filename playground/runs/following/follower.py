@@ -8,12 +8,14 @@ from __future__ import annotations
 
 from importlib import import_module
 
-from algorithms.machine import Asked, Failed, Ok, Record, Unknown
-from nodes.faults import Fault
+from msgspec.structs import replace
+
+from algorithms.machine import Asked, Failed, Ok, Received, Record, Unknown
+from nodes.faults import Fault, When
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.io.errors import BadInput
 from playground.runs.following.messages import MessageTracer
-from playground.runs.story.actions import action_lines
+from playground.runs.story.actions import action_lines, fired
 from playground.session.language import Ask, write
 from playground.session.language.requests import verb_of
 from playground.session.plugin.followed import Carrier, Followed, Remark, Step, Tone
@@ -68,7 +70,15 @@ class Follower:
         self._tracer = self._by_messages()
         self._has_begun = False
         self._answer = Remark(ask.client, "waiting", "waiting")
+        self._answer_step: Step | None = None
         self._faults: list[Fault] = []
+        self._trigger: When | None = None
+        self._awaited = ""
+        """What the story has last said that it waits for."""
+        self._sender = ""
+        """The node whose message the client has taken last, if it was down by then."""
+        self._ended = (0, 0)
+        """The time and the number of commands when the story was over."""
         self._losses: list[Lost] = []
         """The packets of the latest step that tells a loss, and the number and the label of that step."""
         self._loss_step = (-1, "")
@@ -90,7 +100,7 @@ class Follower:
     @property
     def is_resting(self) -> bool:
         """Whether the story has said what it waits for, which may never come."""
-        return self._trail.has_told("unfinished")
+        return bool(self._awaited)
 
     def observe(self, observation: Observation) -> None:
         """Take one observation of the world."""
@@ -100,6 +110,7 @@ class Follower:
             self._look_for_outcome()
         if type(observation) is Injected:
             self._faults.append(observation.fault)
+            self._trigger = self._session.world.firing
             return
         self._tell_faults()
         if type(observation) is Crashed:
@@ -114,8 +125,15 @@ class Follower:
         if type(event) is Asked and event.request_id == self.request_id:
             trail.client, trail.command, self._has_begun = turn.node, event.command, True
             self._tracer = following_of(self._system).tracer(trail) or self._tracer
-        if self._has_begun:
-            self._tracer.take(turn)
+        if not self._has_begun:
+            return
+        told = len(trail.steps)
+        self._tracer.take(turn)
+        dead = event.source if type(event) is Received and not trail.world.node(event.source).up else ""
+        if turn.node == trail.client:
+            self._sender = dead
+        if dead and len(trail.steps) > told:
+            trail.steps[told] = replace(trail.steps[told], text=trail.steps[told].text + _posthumous(dead))
 
     def _look_for_outcome(self) -> None:
         """The world knows it, not the client's turn: an answer can wait for the client's disk, and die with it."""
@@ -133,9 +151,26 @@ class Follower:
         self._end_faults()
         if trail.outcome is None:
             return
-        if session.world.now - trail.steps[-1].at >= PATIENCE and (unfinished := self._tracer.unfinished()):
-            trail.tell_once("unfinished", unfinished, tone="waiting")
-        self.is_over = not self.carriers() and not self._tracer.unfinished()
+        if self._answer.tone != "bad" and self._tracer.is_write and (loss := self._tracer.loss()):
+            self._retract(loss)
+            self.is_over = True
+        else:
+            unfinished = self._tracer.unfinished()
+            if session.world.now - trail.steps[-1].at >= PATIENCE and unfinished not in ("", self._awaited):
+                self._awaited = unfinished
+                trail.tell(unfinished, tone="waiting")
+            self.is_over = not unfinished and not self.carriers()
+        self._ended = session.world.now, len(session.interventions)
+
+    def _retract(self, loss: str) -> None:
+        """No step keeps its tick for a write that is gone."""
+        trail, client = self._trail, self._trail.client
+        for place, step in enumerate(trail.steps):
+            if step.tone == "good" or step is self._answer_step:
+                trail.steps[place] = replace(step, tone="bad")
+        told = "takes the write for sent, and it" if self._answer.text == "sent" else "was told ok, and the write"
+        trail.tell(f"{client} {told} is lost: {loss}.", client, tone="bad")
+        self._answer = Remark(client, "lost", "bad")
 
     # ------------------------------------------------------------ what all systems share
 
@@ -145,8 +180,10 @@ class Follower:
 
     def _tell_faults(self) -> None:
         faults, self._faults = self._faults, []
-        for line in action_lines(self._session.world.now, faults, self._session.spec.nodes):
-            self._trail.tell(line.text, *line.nodes, tone="waiting")
+        world, clients = self._session.world, self._session.spec.clients
+        servers = [name for name in world.names if name not in clients] if faults else []
+        for line in action_lines(world.now, faults, servers):
+            self._trail.tell(fired(line, self._trigger).text, *line.nodes, tone="waiting")
 
     def _tell_loss(self, lost: Lost) -> None:
         """Copies of a message that are lost one after the other share a step, and a link's losses are told once."""
@@ -179,10 +216,14 @@ class Follower:
         else:
             answer, meaning = self._tracer.success(outcome)
             answer = answer or self._plain_answer(outcome)
-            tone = "bad" if trail.steps and trail.steps[-1].tone == "bad" else "good"
-            text = f"{client} gets its answer{after}: {answer}. {meaning}".rstrip()
+            if self._tracer.is_write:
+                tone = self._tracer.assurance()
+            elif not any(each.tone == "bad" for each in trail.steps):
+                tone = "good"
+            text = f"{client} gets its answer{after}: {answer}. {meaning}".rstrip() + _posthumous(self._sender)
         self._answer = Remark(client, answer, tone)
-        trail.steps.append(Step(at, text, tone, (client,)))
+        self._answer_step = Step(at, text, tone, (client,))
+        trail.steps.append(self._answer_step)
 
     def _plain_answer(self, outcome: Record) -> str:
         is_empty = isinstance(outcome, Ok) and outcome.value is None
@@ -209,6 +250,14 @@ class Follower:
                     found.append(Carrier(packet.number, fitted(label, LONGEST_LABEL)))
         return tuple(found)
 
+    def _latest(self) -> Step | None:
+        steps, session = self._trail.steps, self._session
+        if not steps or (self.is_over and self._ended != (session.world.now, len(session.interventions))):
+            return None
+        if steps[-1].text == self._awaited and (unfinished := self._tracer.unfinished()) != self._awaited:
+            return replace(steps[-1], text=unfinished) if unfinished else None
+        return steps[-1] if steps[-1].text == self._awaited or session.world.now - steps[-1].at <= PATIENCE else None
+
     def followed(self, steps: int | None = None) -> Followed:
         """The request now, with only its first `steps` steps if that is given, and no packet of a later step."""
         trail, tracer = self._trail, self._tracer
@@ -223,7 +272,8 @@ class Follower:
             label=tracer.label,
             is_write=tracer.is_write,
             steps=told,
-            ahead=() if self.is_over or self.is_resting else tuple(tracer.ahead()),
+            latest=self._latest() if is_whole else told[-1] if told else None,
+            ahead=() if self.is_over or self.is_resting or self._answer.tone == "bad" else tuple(tracer.ahead()),
             remarks=tuple(_fitting(each, tracer.label) for each in remarks),
             carriers=self.carriers(None if is_whole else trail.steps[len(told)].at),
             holders=tracer.holders(),
@@ -236,6 +286,11 @@ class Follower:
             position=tracer.position,
             replicas=tracer.replicas,
         )
+
+
+def _posthumous(sender: str) -> str:
+    """Without this, a step would seem to say that a dead node acts."""
+    return f" That message had left {sender} before it went down." if sender else ""
 
 
 def _fitting(remark: Remark, label: str) -> Remark:

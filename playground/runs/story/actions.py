@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from nodes import faults
 from nodes.faults import Fault, LinkFault
 from playground.session.events.faults import fault_line, latency_words
@@ -13,6 +15,8 @@ from playground.status.words import lasting, listed
 
 LONGEST_SIDE = 6
 """The most machines that a sentence names on one side of a partition."""
+
+TRIGGERS = {"receives": "received", "sends": "sent", "saves": "saved", "syncs": "synced"}
 
 OF_A_NODE: dict[type, str] = {
     faults.Kill: "Killed {node}.",
@@ -57,6 +61,14 @@ def _is_plain(fault: Fault) -> bool:
     return OF_A_NODE[type(fault)].endswith("{node}.")
 
 
+def fired(line: Line, trigger: faults.When | None) -> Line:
+    """The line for faults that this trigger has fired, if there is one."""
+    if trigger is None:
+        return line
+    text = f"{trigger.node} {TRIGGERS[trigger.trigger]} {trigger.what}, so the trigger {line.text[0].lower()}"
+    return replace(line, text=text + line.text[1:], actor="trigger")
+
+
 def action_lines(at: int, done: Sequence[Fault], servers: Sequence[str]) -> list[Line]:
     """The lines for all faults of one instant."""
     groups: list[list[Fault]] = []
@@ -74,7 +86,7 @@ def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
     tone = Health.OK if fault_line(first)[0] in (Sort.UP, Sort.HEALED) else Health.DEGRADED
     if isinstance(first, LinkFault):
         ways = [(each.source, each.target) for each in done if isinstance(each, LinkFault)]
-        text = _cut(ways) if isinstance(first, faults.Cut) else _link_sentence(first).format(_links(ways))
+        text = _cut(ways, servers) if isinstance(first, faults.Cut) else _link_sentence(first).format(_links(ways))
         return Line(at, "", text, (), tone)
     if isinstance(first, faults.Partition):
         return Line(at, "", _partition(first.groups, servers), (), tone)
@@ -97,11 +109,12 @@ def _sentence(fault: Fault) -> str:
 
 def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
     if len(groups) != 2:
-        return f"Split the network into {len(groups)} sides: {'; '.join(listed(each) for each in groups)}."
+        return f"Split the network into {len(groups)} sides: {'; '.join(_side(each, servers) for each in groups)}."
     few, many = sorted(groups, key=lambda group: sum(name in servers for name in group))
     if bridges := [name for name in few if name in many]:
         one, other = ([name for name in group if name not in bridges] for group in (few, many))
-        return f"Cut {listed(one)} off from {listed(other)}, with {listed(bridges)} as a bridge between them."
+        one_side, other_side, bridge = (_side(each, servers) for each in (one, other, bridges))
+        return f"Cut {one_side} off from {other_side}, with {bridge} as a bridge between them."
     is_whole = all(name in few or name in many for name in servers)
     others = "servers" if all(name in servers for name in many) else "machines"
     rest = f"the other {others}" if is_whole else _side(many, servers)
@@ -111,9 +124,12 @@ def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> s
 def _side(names: Sequence[str], servers: Sequence[str]) -> str:
     """Many clients are not named, since most of them are spare ones that the screen does not show."""
     own = [name for name in names if name in servers]
-    if len(names) <= LONGEST_SIDE or not 0 < len(own) < min(LONGEST_SIDE, len(names) - 1):
-        return listed(names, LONGEST_SIDE)
-    return listed([*own, "their clients" if own[1:] else "its clients"], LONGEST_SIDE)
+    if len(names) <= LONGEST_SIDE or len(names) - len(own) < 2:
+        return listed(names, LONGEST_SIDE + 1)
+    if not own:
+        return f"{len(names)} clients"
+    named = own if len(own) <= LONGEST_SIDE else [f"{len(own)} servers"]
+    return listed([*named, "their clients" if own[1:] else "its clients"], LONGEST_SIDE + 1)
 
 
 def _link_sentence(fault: LinkFault) -> str:
@@ -143,9 +159,9 @@ def _link_sentence(fault: LinkFault) -> str:
             return "Restored {}."
 
 
-def _cut(ways: Sequence[tuple[str, str]]) -> str:
+def _cut(ways: Sequence[tuple[str, str]], servers: Sequence[str]) -> str:
     if (sides := _sides(ways)) and len(ways) > 2:
-        return f"Cut {listed(sides[0])} off from {listed(sides[1])}."
+        return f"Cut {_side(sides[0], servers)} off from {_side(sides[1], servers)}."
     known = dict.fromkeys(ways)
     return f"Cut {_links(ways)}{'' if any(way[::-1] in known for way in known) else ', one way only'}."
 

@@ -13,11 +13,11 @@ from msgspec.structs import replace
 
 from algorithms.machine import Note, SetTimer, TimerFired
 from nodes.agenda import Arrival
-from nodes.faults import Fault, Kill, PowerLoss, Restart, StopService
+from nodes.faults import Fault, Kill, PowerLoss, Restart, StopService, When
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
-from playground.runs.story.actions import action_line, continues
+from playground.runs.story.actions import action_line, continues, fired
 from playground.runs.story.losses import Losses
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
@@ -54,7 +54,8 @@ class Monitor:
         self.told = 0
         """How many lines the story has had, including those that it has dropped."""
         self._faults: list[Fault] = []
-        """The faults of the story's last line."""
+        self._trigger: When | None = None
+        """The faults of the story's last line, and what has fired them."""
         harms = {
             each.name: getattr(watcher, "harm", None) for each, watcher in zip(spec.services, watchers, strict=False)
         }
@@ -124,7 +125,8 @@ class Monitor:
         if type(seen) is Injected:
             self._tell_of(seen.at, seen.fault)
         elif type(seen) is Crashed:
-            self.tell(Line(seen.at, "", f"{seen.node} crashed: {seen.reason}.", (seen.node,), Health.DOWN))
+            text = f"{seen.node} crashed: {seen.reason}."
+            self.tell(Line(seen.at, "", text, (seen.node,), Health.DOWN, actor="machine"))
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
             self.tell(Line(seen.at, "", f"Added the machine {seen.node}.", (seen.node,)))
 
@@ -136,15 +138,15 @@ class Monitor:
             self.tell(Line(self._world.now, "", f"{verb} the load to {level}."))
 
     def _tell_of(self, at: int, fault: Fault) -> None:
-        done = self._faults
-        if done and self._lines[-1].at == at and continues(done[-1], fault):
+        done, trigger = self._faults, self._world.firing
+        if done and (self._lines[-1].at, self._trigger) == (at, trigger) and continues(done[-1], fault):
             self._lines.pop()
             self.told -= 1
         else:
             done = []
         servers = [name for name in self._world.names if name not in self._clients]
-        self.tell(action_line(at, [*done, fault], servers))
-        self._faults = [*done, fault]
+        self.tell(fired(action_line(at, [*done, fault], servers), trigger))
+        self._faults, self._trigger = [*done, fault], trigger
 
 
 class ServiceMonitor:
@@ -270,7 +272,8 @@ class ServiceMonitor:
             return status
         if waiting := requests.waiting(now):
             stuck = sorted(waiting)
-            sentence = f"{they(stuck, 'has', 'have')} waited {lasting(max(waiting.values()))} for an answer."
+            longest = f"{'up to ' if stuck[1:] else ''}{lasting(max(waiting.values()))}"
+            sentence = f"{they(stuck, 'has', 'have')} waited {longest} for an answer."
             who = f"{stuck[0]} is" if len(stuck) == 1 else f"{len(stuck)} clients are"
             return replace(status, health=Health.DEGRADED, headline=f"{who} stuck", sentence=sentence)
         if failing := requests.failing(now):

@@ -44,6 +44,8 @@ class Followed(Record, frozen=True, kw_only=True):
     """Its name in a packet or in a cell of a log: "x=5"."""
     is_write: bool = True
     steps: tuple[Step, ...] = ()
+    latest: Step | None = None
+    """What holds now: the newest step, or what a resting request still waits for. None once that is outdated."""
     ahead: tuple[str, ...] = ()
     """What comes next if nothing goes wrong."""
     remarks: tuple[Remark, ...] = ()

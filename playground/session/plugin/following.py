@@ -17,6 +17,7 @@ from playground.io.escaping import brief
 from playground.io.wording import value_words
 from playground.session.plugin.followed import Remark, Step, Tone
 from playground.session.workload import Workload
+from playground.status.servers import Servers
 
 M = TypeVar("M", bound=Record)
 
@@ -58,6 +59,10 @@ class Trail:
         """The node's machine of this service, without a workload around it; None while it is down."""
         machine = self.world.machine(node, self.service)
         return machine.client if isinstance(machine, Workload) else machine
+
+    def can_talk(self, one: str, other: str) -> bool:
+        """Whether both nodes run, and messages pass between them in both directions."""
+        return Servers(self.world, self.service, ()).talk(one, other)
 
     def running(self, kind: type) -> list[str]:
         """The nodes that run a machine of this class."""
@@ -101,6 +106,14 @@ class Tracer:
     def success(self, outcome: Record) -> tuple[str, str]:
         """For an outcome that is neither `Failed` nor `Unknown`: the answer in a word or two, and what it means."""
         return "", ""
+
+    def assurance(self) -> Tone:
+        """For a write that has succeeded: `good` if it outlives its server, `waiting` if a fault can still undo it."""
+        return "plain"
+
+    def loss(self) -> str:
+        """Why the write is gone, as a clause; empty unless it is. A client that was told ok is then corrected."""
+        return ""
 
     def holders(self) -> tuple[str, ...]:
         """The servers that store the write."""

@@ -42,6 +42,8 @@ class BalancerNarrator(Narrator):
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
         self._out: list[str] = []
+        self._router = ("", 0)
+        """The balancer whose rotation that is, and when it booted. Another one has taken no worker back."""
         self._is_overloaded = False
 
     def narrate(self, state: BalancerState, turn: Turn | None) -> None:
@@ -52,10 +54,17 @@ class BalancerNarrator(Narrator):
         name, balancer = found
         if turn is not None and turn.node == name and cites(turn, rules.POOL):
             self.say(f"{name} now sends jobs to {listed(list(balancer.pool), 7)}.", (name,), is_outcome=True)
-        out = state.out_of_rotation(balancer)
+        out, router = state.out_of_rotation(balancer), (name, self.world.node(name).booted_at)
+        if router != self._router:
+            self._router, self._out, self._is_overloaded = router, out, False
         if new := [each for each in out if each not in self._out]:
             missed = f"{they(new, 'has', 'have')} missed {counted(self.settings.unhealthy_after, 'probe')}"
-            self.say(f"{missed}, so {name} sends no more jobs there.", (name, *new), Health.DEGRADED, is_outcome=True)
+            self.say(
+                f"{missed}, and {name} takes {'it' if len(new) == 1 else 'them'} out of rotation.",
+                (name, *new),
+                Health.DEGRADED,
+                is_outcome=True,
+            )
         if back := [each for each in self._out if each in balancer.pool and each not in out]:
             self.say(f"{name} takes {listed(back)} back into rotation.", (name, *back), is_outcome=True)
         self._out = out
@@ -69,5 +78,5 @@ class BalancerNarrator(Narrator):
             self.say(f"Requests arrive faster than the workers finish them: {pending} wait.", (name,), Health.DEGRADED)
             self._is_overloaded = True
         elif self._is_overloaded and pending <= workers:
-            self.say("The workers have worked off the backlog.", (name,), is_outcome=True)
+            self.say("The backlog is gone.", (name,), is_outcome=True)
             self._is_overloaded = False

@@ -23,7 +23,7 @@ from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import Answer, Append, Asked, Received, Record, Started, counted
 from nodes.observation import Turn
 from nodes.world import World
-from playground.session.plugin.followed import Remark
+from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.words import listed, they
 
@@ -34,6 +34,14 @@ SAMPLE_KEY = "x"
 def named(partition: TopicPartition) -> str:
     """`orders/2`, as commands name it."""
     return f"{shown(partition.topic)}/{partition.partition}"
+
+
+def _leader(trail: Trail, name: str, partition: TopicPartition) -> str:
+    """`n3, the leader of orders/2`. A client's metadata can be out of date."""
+    machine = trail.machine(name)
+    replica = machine.state.replicas.get(partition) if isinstance(machine, BrokerMachine) else None
+    leads = replica is not None and replica.leading is not None
+    return f"{name}, {'' if leads else 'which it takes for '}the leader of {named(partition)}"
 
 
 class Copies:
@@ -50,7 +58,9 @@ class Copies:
         self.is_committed = False
         self.synced: dict[str, bool] = {}
         """By broker: whether it has waited for its disk when it appended the record."""
-        self._epoch = max((each.leader_epoch for each in self._replicas() if each.leading is not None), default=-1)
+        leading = ((each.leader_epoch, each.leader) for each in self._replicas() if each.leading is not None)
+        self._epoch, self.newest = max(leading, default=(-1, ""))
+        """The leader of the newest epoch."""
 
     def replica(self, node: str) -> Replica | None:
         """The broker's replica of the partition; None if it is down or has none."""
@@ -70,7 +80,7 @@ class Copies:
         if replica is None:
             return
         if replica.leading is not None and replica.leader_epoch > self._epoch:
-            self._epoch = replica.leader_epoch
+            self._epoch, self.newest = replica.leader_epoch, node
             self._takes_over(node, replica.leading.in_sync_replicas)
         written = [each for each in turn.effects if type(each) is Append and each.journal == replica.log.journal]
         if type(turn.event) is Started or written:
@@ -83,15 +93,14 @@ class Copies:
     def _takes_over(self, node: str, in_sync: tuple[str, ...]) -> None:
         if node == self.leader:
             return
-        text, is_lost = f"The controller makes {node} the leader of {named(self.partition)}.", False
+        text = f"The controller makes {node} the leader of {named(self.partition)}."
         if node in self.offsets:
             self.leader, self.in_sync, self.offset = node, in_sync, self.offsets[node][0]
-            text += " It has the record, so the record survives."
+            text += " It has the record."
         elif self.offsets:
-            is_lost = isinstance(self._trail.outcome, Produced)
             self.leader, self.is_committed = "", False
-            text += f" It never got the record{', so the acknowledged record is lost' if is_lost else ''}."
-        self._trail.tell(text, node, tone="bad" if is_lost else "plain")
+            text += " It does not have the record."
+        self._trail.tell(text, node)
 
     def _look_at_log(self, turn: Turn, replica: Replica) -> None:
         node, before = turn.node, self.offsets.get(turn.node, ())
@@ -105,13 +114,12 @@ class Copies:
             del self.offsets[node]
             why = "its disk had not kept it" if type(turn.event) is Started else "the leader's log does not have it"
             gone = "" if self.offsets else " No broker has it now."
-            is_lost = bool(gone) and isinstance(self._trail.outcome, Produced)
-            self._trail.tell(f"{node} drops the record: {why}.{gone}", node, tone="bad" if is_lost else "waiting")
+            self._trail.tell(f"{node} drops the record: {why}.{gone}", node, tone="waiting")
 
     def _gained(self, node: str, replica: Replica, offsets: tuple[int, ...]) -> None:
         if replica.leading is None:
             if len(offsets) == 1:
-                text = f"Follower {node} fetches the record from {replica.leader}, and appends it to its log."
+                text = f"Follower {node} gets the record that it has fetched from {replica.leader}, and appends it."
                 self._trail.tell(text + self._still_awaited(node), node, replica.leader)
         elif len(offsets) > 1:
             text = f"{node} appends the retry as well, at offset {offsets[-1]}: without idempotence, it is a duplicate."
@@ -121,11 +129,16 @@ class Copies:
             self._trail.tell(f"{node} appends the record at offset {self.offset}. {self._promise(node)}", node)
 
     def _still_awaited(self, follower: str) -> str:
-        if self.is_committed or follower not in self.in_sync:
+        """A leader that is gone waits for nothing, and is told nothing."""
+        if self.is_committed or follower not in self.in_sync or not self._is_led_to(follower):
             return ""
         if lacking := [each for each in self.in_sync if each not in self.offsets]:
             return f" The {'leader' if self._acks == ALL else 'high watermark'} still waits for {listed(lacking)}."
         return " Its next fetch tells the leader so."
+
+    def _is_led_to(self, follower: str) -> bool:
+        replica = self.replica(self.leader) if self.leader else None
+        return replica is not None and replica.leading is not None and self._trail.can_talk(self.leader, follower)
 
     def _promise(self, node: str) -> str:
         followers = [each for each in self.in_sync if each != node]
@@ -220,6 +233,7 @@ class ProduceTracer(Tracer):
         self._tries: set[int] = set()
         """The correlation ids of the requests with the record."""
         self._target = ""
+        self._acks: str = command.acks or trail.machine(trail.client).session.settings.acks
 
     def take(self, turn: Turn) -> None:
         machine, copies = self.trail.machine(turn.node), self._copies
@@ -251,7 +265,9 @@ class ProduceTracer(Tracer):
         if self._copies is not None:
             if self._copies.is_in([each.batch for each in request.batches]):
                 self._tries.add(request.correlation_id)
-                whom = f"{target} again" if target == self._target else f"the new leader, {target}"
+                whom = (
+                    f"{target} again" if target == self._target else _leader(self.trail, target, self._copies.partition)
+                )
                 text = f"{client} has no acknowledgement, so it sends the record to {whom}."
                 self.trail.tell_once(("retry", target), text, client, target, tone="waiting")
                 self._target = target
@@ -275,10 +291,9 @@ class ProduceTracer(Tracer):
             where = f"partition {partition.partition} of the {count} in {shown(command.topic)}"
             text = f"{client} hashes the key {shown(command.key)}, which puts the record into {where}."
             self.trail.tell(text, client, target)
-        acks = "all" if request.acks == ALL else request.acks
-        self.trail.tell(
-            f"{client} sends it to {target}, the leader of {named(partition)}, with acks={acks}.", client, target
-        )
+        self._acks = "all" if request.acks == ALL else str(request.acks)
+        text = f"{client} sends it to {_leader(self.trail, target, partition)}, with acks={self._acks}."
+        self.trail.tell(text, client, target)
 
     def _is_response(self, target: str, message: Record) -> bool:
         is_ours = isinstance(message, ProduceResponse) and message.correlation_id in self._tries
@@ -314,12 +329,25 @@ class ProduceTracer(Tracer):
         copies = self._copies
         if not isinstance(outcome, Produced) or copies is None or outcome.offset < 0:
             return "sent", "With acks=0 it waits for nothing, and will never hear of a loss."
-        having = [name for name in copies.in_sync if name in copies.offsets]
-        if len(having) > 1 and len(having) == len(copies.in_sync):
-            synced = [name for name in having if copies.synced[name]]
-            disks = f"{len(synced)} synced to disk" if synced else "but no broker waited for its disk"
-            return f"offset {outcome.offset}", f"It is safe in {len(having)} copies, {disks}."
-        return f"offset {outcome.offset}", f"If {copies.leader or self._target} fails now, the record may be lost."
+        if self.assurance() == "good":
+            having = len(copies.in_sync)
+            synced = sum(copies.synced[name] for name in copies.in_sync)
+            disks = f"{synced} synced to disk" if synced else "but no broker waited for its disk"
+            return f"offset {outcome.offset}", f"It is in {having} copies, {disks}."
+        leads = copies.leader == copies.newest and self.trail.machine(copies.leader) is not None
+        risk = f"If {copies.leader} fails now, the record" if leads else "The record"
+        return f"offset {outcome.offset}", f"{risk} may be lost."
+
+    def assurance(self) -> Tone:
+        copies = self._copies
+        is_copied = copies is not None and all(name in copies.offsets for name in (*copies.in_sync, copies.newest))
+        return "good" if copies is not None and is_copied and len(copies.in_sync) > 1 else "waiting"
+
+    def loss(self) -> str:
+        copies = self._copies
+        if copies is None or copies.offset is None or copies.newest in copies.offsets:
+            return ""
+        return f"the leader {copies.newest} does not have it" if copies.offsets else "no broker has it"
 
     def holders(self) -> tuple[str, ...]:
         return tuple(self._copies.offsets) if self._copies is not None else ()
@@ -339,13 +367,11 @@ class ProduceTracer(Tracer):
 
     def ahead(self) -> Sequence[str]:
         copies, is_read = self._copies, bool(self._readers.expected())
+        answer = self.trail.outcome is None and self._acks != "0", f"{self.trail.client} gets its acknowledgement."
+        watermark = copies is None or not copies.is_committed, "The high watermark moves once all in sync have it."
         stages = (
             (copies is None or copies.offset is None, "The leader appends the record to the partition's log."),
-            (
-                copies is None or not copies.is_committed,
-                "The high watermark moves once all in sync have it.",
-            ),
-            (self.trail.outcome is None, f"{self.trail.client} gets its acknowledgement."),
+            *((watermark, answer) if self._acks == "all" else (answer, watermark)),
             (is_read, "A consumer fetches the record."),
             (is_read or bool(self._readers.uncommitted()), "The consumer commits its group's position."),
         )
@@ -390,7 +416,7 @@ class ReadTracer(Tracer):
             if turn.node == client and not request.max_wait and request.partitions[0].partition == partition:
                 self._fetches.add(request.correlation_id)
                 self.index = request.partitions[0].fetch_offset
-                text = f"{client} asks {target}, the leader of {named(partition)}, for offset {self.index} onward."
+                text = f"{client} asks {_leader(self.trail, target, partition)}, for offset {self.index} onward."
                 self.trail.tell_once(("asks", target), text, client, target)
         for target, response in sends(turn, FetchResponse):
             if self.carried(turn.node, target, response):

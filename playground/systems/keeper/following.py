@@ -17,7 +17,7 @@ from algorithms.keeper.zxid import zxid_of
 from algorithms.machine import Ok, Received, Record, Send
 from nodes.observation import Turn
 from nodes.world import World
-from playground.session.plugin.followed import Remark
+from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, shown
 from playground.systems.keeper.lookup import carried
 from playground.systems.replicated.quorum_write import Logs, QuorumWrite
@@ -176,6 +176,12 @@ class WriteTracer(Tracer):
 
     def success(self, outcome: Record) -> tuple[str, str]:
         return "ok", self._write.guarantee()
+
+    def assurance(self) -> Tone:
+        return "good" if self._write.guarantee() else "plain"
+
+    def loss(self) -> str:
+        return self._write.loss()
 
     def holders(self) -> tuple[str, ...]:
         return self._write.holders()

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from algorithms import kv
-from algorithms.machine import Ok, Received, Record
+from algorithms.machine import Ok, Received, Record, Started
 from algorithms.primary_backup.machine import PrimaryBackupMachine
 from algorithms.primary_backup.messages import StateUpdate
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.session.plugin.followed import Remark
+from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.words import listed, they
 from playground.systems.replicated.following import Tries, effect_of, holds, label_of
@@ -27,8 +27,11 @@ class PrimaryTracer(Tracer):
         self._holders: dict[str, None] = {}
         self._backups: list[str] = []
         """The holders that have got the write from a primary. A former primary is no reason to answer."""
+        self._order = (0, "", 0)
+        """That of the newest state with the write. A primary with a smaller one will give way to it."""
         self._primaries = set(self._leading())
-        self._servers = trail.running(PrimaryBackupMachine)
+        running = [trail.machine(name) for name in trail.running(PrimaryBackupMachine)]
+        self._servers = next((sorted((each.name, *each.others)) for each in running if each.patience), [])
 
     def _leading(self) -> list[str]:
         return [name for name in self.trail.running(PrimaryBackupMachine) if self.trail.machine(name).is_primary]
@@ -64,6 +67,8 @@ class PrimaryTracer(Tracer):
 
     def _look_at_state(self, turn: Turn, machine: PrimaryBackupMachine) -> None:
         node, has_it = turn.node, self._has_it(machine.state)
+        if has_it:
+            self._order = max(self._order, machine.state.order)
         if has_it and node not in self._holders:
             self._holders[node] = None
             self.trail.note_write(turn)
@@ -75,7 +80,10 @@ class PrimaryTracer(Tracer):
         elif node in self._holders and not has_it:
             del self._holders[node]
             lost = "" if self._holders else " No server has it now."
-            self.trail.tell(f"{node} takes over the new primary's state, and drops the write.{lost}", node, tone="bad")
+            text = f"{node} takes over the new primary's state, and drops the write."
+            if type(turn.event) is Started:
+                text = f"{node} is back without the write: its disk has not kept it."
+            self.trail.tell(text + lost, node, tone="bad")
 
     def _answers(self, node: str, response: ClientResponse) -> None:
         backups = [each for each in self._holders if each != node and each in self._backups]
@@ -98,7 +106,25 @@ class PrimaryTracer(Tracer):
         value = outcome.value if isinstance(outcome, Ok) else None
         if not self.is_write:
             return shown(value), ""
-        return "no match" if value is False else "ok", ""
+        if value is False:
+            return "no match", ""
+        if lacking := self._lacking():
+            return "ok", f"If {listed(lacking, 3).replace(' and ', ' or ')} takes over now, the write is lost."
+        return "ok", "Every server has the write."
+
+    def _lacking(self) -> list[str]:
+        return [name for name in self._servers if name not in self._holders]
+
+    def assurance(self) -> Tone:
+        return "waiting" if self._lacking() else "good"
+
+    def loss(self) -> str:
+        """A primary that is cut off or paused still has the write until it gives way."""
+        primaries = {name: self.trail.machine(name).state for name in self._leading()}
+        if not primaries or any(map(self._has_it, primaries.values())):
+            return ""
+        name = max(primaries, key=lambda each: primaries[each].order)
+        return f"the primary {name} does not have it" if primaries[name].order > self._order else ""
 
     def holders(self) -> tuple[str, ...]:
         return tuple(self._holders)
@@ -107,8 +133,8 @@ class PrimaryTracer(Tracer):
         return [Remark(name, f"has {self.label}", "good") for name in self._holders if self.trail.machine(name)]
 
     def unfinished(self) -> str:
-        lacking = [name for name in self._servers if name not in self._holders]
-        return f"The write has not reached {listed(lacking)}." if self._holders and lacking else ""
+        lacking = self._lacking()
+        return f"{they(lacking, 'lacks', 'lack')} the write." if self._holders and lacking else ""
 
 
 class PrimaryFollowing(Following):

@@ -82,7 +82,8 @@ class PrimaryBackupState(ServiceState):
             sentence = wait if heir else f"{primary} is the primary; {self.servers.absence(missing)}."
             headline = self.servers.short_absence(missing)
             return Status(Health.DEGRADED, headline, sentence, "fail-over" if heir else "", due=due)
-        return Status(Health.OK, "healthy", f"{primary} is the primary and copies its state to the backups.")
+        rest = " and copies its state to the backups" if members[primary].others else ", without backups"
+        return Status(Health.OK, "healthy", f"{primary} is the primary{rest}.")
 
 
 class Settling:

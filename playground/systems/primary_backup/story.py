@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
+from algorithms.machine import Note
 from algorithms.primary_backup import rules
 from nodes.observation import Turn
 from playground.session.events.chapter import Chapter, rules_in
@@ -36,14 +37,13 @@ class PrimaryBackupNarrator(Narrator):
         super().__init__(*given)
         self._primary = ""
         """The newest one, until its loss has been told."""
-        self._given_up: list[str] = []
+        self._has_begun = False
 
     def narrate(self, state: PrimaryBackupState, turn: Turn | None) -> None:
         if self._primary and not self.servers.runs(self._primary) and not state.primaries:
-            text = f"The primary {self.servers.absence([self._primary])}. The backups wait for its heartbeats."
-            self.say(text, (self._primary,), Health.DOWN)
+            rest = " The backups wait for its heartbeats." if any(map(self.servers.runs, state.machines)) else ""
+            self.say(f"The primary {self.servers.absence([self._primary])}.{rest}", (self._primary,), Health.DOWN)
             self._primary = ""
-        self._given_up = [name for name in self._given_up if not self.servers.talk(self._primary, name)]
         if turn is not None:
             self._tell_turn(state, turn)
 
@@ -53,16 +53,17 @@ class PrimaryBackupNarrator(Narrator):
             rivals = [each for each in state.primaries if each != name]
             rest = f" {they(rivals, 'is', 'are')} primary too: the brain is split." if rivals else ""
             text = f"{name} has heard no primary for {lasting(machine.patience)} and takes over.{rest}"
-            if machine.state.epoch == 1 and not rivals:
+            if machine.state.epoch == 1 and not self._has_begun:
                 text = f"{name} becomes the first primary."
             self.say(text, (name, *rivals), Health.DOWN if rivals else Health.OK, is_outcome=True)
-            self._primary = name
+            self._primary, self._has_begun = name, True
         elif cites(turn, rules.GIVE_WAY):
             self._primary = machine.state.primary
-            text = f"{name} gives way to {self._primary} and drops the writes that only it had."
+            text = f"{name} gives way to {self._primary} and drops any writes that only it had."
             self.say(text, (name, self._primary), Health.DEGRADED, is_outcome=True)
-        elif new := [each.name for each in machine.view().backups if each.given_up and each.name not in self._given_up]:
-            self._given_up += new
+        else:
+            notes = (each.words for each in turn.effects if type(each) is Note and each.words is not None)
+            new = [each.values["backup"] for each in notes if each.rule is rules.GIVE_UP]
             self.say(
-                f"{name} stops waiting for {listed(new)} and answers clients again.", (name, *new), Health.DEGRADED
+                f"{name} has not heard {listed(new)} for too long, and stops waiting.", (name, *new), Health.DEGRADED
             )

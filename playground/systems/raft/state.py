@@ -12,6 +12,17 @@ from playground.systems.replicated.lookup import log_state
 from playground.systems.replicated.state import LogSettling
 
 
+def backers(state: State) -> tuple[str, ...]:
+    """The voters whose yes this server has counted.
+
+    A candidate's own vote waits for its disk. It counts at once, unless it would be the deciding one.
+    """
+    halves = state.configuration.voters, state.configuration.old_voters
+    needed = max(len(half) // 2 + 1 for half in halves)
+    own = {state.name: True} if state.role == "candidate" and sum(state.votes.values()) + 1 < needed else {}
+    return tuple(name for name, vote in (own | state.votes).items() if vote and any(name in half for half in halves))
+
+
 class RaftState(ElectionState):
     title = "Raft"
     lists_leaders = True
@@ -38,7 +49,7 @@ class RaftState(ElectionState):
             term=state.current_term,
             aim=state.current_term + is_asking,
             leader=state.leader,
-            votes=sum({state.name: state.role == "candidate", **state.votes}.values()),
+            votes=len(backers(state)),
             committed=state.commit_index,
             to_win=quorums,
             to_commit=quorums,

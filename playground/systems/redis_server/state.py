@@ -57,13 +57,13 @@ class RedisState(ServiceState):
     def status(self) -> Status:
         servers, primary = self.servers, self.leader
         if len(primaries := [each.node for each in self.leaders if each.works]) > 1:
-            sentence = f"{listed(sorted(primaries), 3)} each take writes; only {primary}'s will survive."
+            sentence = f"{listed(sorted(primaries), 3)} each act as primary; only {primary}'s data will survive."
             return Status(Health.DEGRADED, "two primaries", sentence)
         orphans = [name for name in self.members if servers.runs(name) and not servers.hears(name, primary)]
         due, heir = servers.first_timer(DOWN, orphans)
         wait = f"{heir} hears no primary and tries to take over in {lasting(max(0, due - self.world.now))}."
         if not primary:
-            idle = "The primary is out, and no replica replaces it." if orphans else "No server is running."
+            idle = "No server acts as the primary, and no replica takes over." if orphans else "No server is running."
             return Status(Health.DOWN, "no primary", wait if heir else idle, "fail-over" if heir else "", due=due)
         if missing := [name for name in servers.names if name != primary and not servers.talk(primary, name)]:
             sentence = wait if heir else f"{primary} is the primary; {servers.absence(missing)}."

@@ -39,16 +39,17 @@ class RedisNarrator(Narrator):
         """The newest one, until its loss has been told."""
 
     def narrate(self, state: RedisState, turn: Turn | None) -> None:
-        if self._primary and not state.leader:
-            rest = "The replicas wait for its heartbeats." if state.settings.failover else "Nothing replaces it."
-            self.say(f"The primary {self.servers.absence([self._primary])}. {rest}", (self._primary,), Health.DOWN)
+        if self._primary and not state.leader and not self.servers.runs(self._primary):
+            rest = " The replicas wait for its heartbeats." if any(map(self.servers.runs, state.members)) else ""
+            rest = rest if state.settings.failover else " Nothing replaces it."
+            self.say(f"The primary {self.servers.absence([self._primary])}.{rest}", (self._primary,), Health.DOWN)
         self._primary = state.leader
         if turn is None:
             return
         name = turn.node
         if cites(turn, rules.PROMOTE):
             rivals = [each.node for each in state.leaders if each.works and each.node != name]
-            rest = f" {they(rivals, 'does', 'do')} not know, and still takes writes." if rivals else ""
+            rest = f" {they(rivals, 'does', 'do')} not know, and can still take writes." if rivals else ""
             health = Health.DEGRADED if rivals else Health.OK
             self.say(f"The replicas promote {name} to primary.{rest}", (name, *rivals), health, is_outcome=True)
         if cites(turn, rules.DEMOTE):

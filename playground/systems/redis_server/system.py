@@ -110,4 +110,5 @@ SYSTEM = System(
     checking=RedisChecking(),
     fault_model=RedisFaultModel(),
     adapter="playground.systems.redis_server.gateway",
+    following="playground.systems.redis_server.following",
 )

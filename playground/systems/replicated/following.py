@@ -12,7 +12,7 @@ from algorithms.replicated import rules
 from algorithms.replicated.client_request import Identity
 from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse
 from nodes.observation import Turn
-from playground.session.plugin.followed import Remark
+from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.words import lasting
 from playground.systems.replicated.quorum_write import Logs, QuorumWrite
@@ -169,6 +169,12 @@ class WriteTracer(Tracer):
         if value is False:
             return "no match", f"{shown(self.key)} had another value, and keeps it."
         return "ok", self._write.guarantee()
+
+    def assurance(self) -> Tone:
+        return "good" if self._write.guarantee() else "plain"
+
+    def loss(self) -> str:
+        return self._write.loss()
 
     def holders(self) -> tuple[str, ...]:
         return self._write.holders()

@@ -95,7 +95,8 @@ class QuorumWrite:
         text = f"{node} wins the election, and leads in {now}."
         if node in self._places:
             self.leader, self.place, self._confirmed = node, self._places[node][0], ()
-            text += f" It has {self._logs.name(self.place)}, so the write survives."
+            fate = "so the write survives" if self.is_committed else "and can still commit it"
+            text += f" It has {self._logs.name(self.place)}, {fate}."
         elif self._places:
             text += " Its log does not have the write."
         self._trail.tell(text, node)
@@ -211,16 +212,20 @@ class QuorumWrite:
             return ""
         return f"The write survives the loss of any {spare} of the {len(self._voters)} servers."
 
+    def loss(self) -> str:
+        """See `Tracer`."""
+        return "no server has it" if self.place is not None and not self._places else ""
+
     def remarks(self) -> list[Remark]:
         """See `Tracer`."""
         return [self._remark(name) for name in self._trail.running(self._logs.machine) if self.place is not None]
 
     def _remark(self, node: str) -> Remark:
         is_counting = not self.is_committed or self._trail.outcome is None
-        if node == self.leader and self._leaders.get(node) and self._confirmed and is_counting:
+        if node == self.leader and self._logs.leadership(node) and self._confirmed and is_counting:
             words = f"{len(self._confirmed)} of {len(self._voters)} confirmed"
             return Remark(node, words, "good" if self.is_committed else "waiting")
-        if node in self._applied:
+        if node in self._applied and self._logs.committed(node) >= (self.place or 0):
             return Remark(node, f"applied {self._label}", "good")
         if node not in self._places:
             return Remark(node, "not yet")

@@ -11,7 +11,7 @@ from algorithms.ring.messages import Fetch, Fetched, ReadRequest, RingResponse, 
 from algorithms.ring.state import State
 from algorithms.ring.versions import Versions, covers, live_values
 from nodes.observation import Turn
-from playground.session.plugin.followed import Remark
+from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.words import lasting, listed, they
 
@@ -37,6 +37,8 @@ class RingTracer(Tracer):
         self._wanted = 0
         """R or W."""
         self._heard: dict[str, None] = {}
+        self._earlier: dict[tuple[str, int], dict[str, None]] = {}
+        """Who has answered each operation. The coordinator of an earlier try may still succeed."""
         self._is_answered = False
         self._sent_at = 0
 
@@ -54,6 +56,7 @@ class RingTracer(Tracer):
             self._at_client(turn)
         elif isinstance(self.trail.machine(turn.node), RingMachine):
             self._look_for_operation(turn.node)
+            self._return_to_earlier(turn)
             self._at_server(turn)
             for _, response in sends(turn, RingResponse):
                 if self._is_response(response):
@@ -78,12 +81,26 @@ class RingTracer(Tracer):
         if operation is None or self.trail.has_told(("operation", node, operation.number)):
             return
         self._operation, self._wanted = (node, operation.number), operation.wanted
-        self._heard, self._is_answered = {}, False
+        self._heard, self._is_answered = self._earlier.setdefault(self._operation, {}), False
         self._place(node, state, operation.owners)
         letter, asked = "W" if self.is_write else "R", listed(list(operation.asked), 5)
         action = f"sends the write to {asked}" if self.is_write else f"asks {asked}"
         text = f"{node} {action}, and waits for {letter}={operation.wanted} of them to answer."
         self.trail.tell_once(("operation", node, operation.number), text, node)
+
+    def _return_to_earlier(self, turn: Turn) -> None:
+        """The story goes on with whichever coordinator acts, so that it never counts the answers to another one."""
+        message = turn.event.message if type(turn.event) is Received else None
+        own = [each for each in self._earlier if each[0] == turn.node][-1:]
+        is_reply = isinstance(message, Stored | Fetched) and own == [(turn.node, message.operation)]
+        if own and (is_reply or any(self._is_response(each) for _, each in sends(turn, RingResponse))):
+            self._operation, self._heard = own[0], self._earlier[own[0]]
+
+    def _is_waiting(self) -> bool:
+        """Whether the coordinator still needs answers before it can give its own."""
+        node, number = self._operation
+        operation = self._state(node).operations.get(number) if node and self.trail.machine(node) else None
+        return operation is not None and operation.request == self._request and not operation.answered
 
     def _place(self, node: str, state: State, owners: tuple[str, ...]) -> None:
         key, ring = shown(self.key), state.hash_ring
@@ -170,7 +187,7 @@ class WriteTracer(RingTracer):
         if reply is None or reply[0] in self._heard:
             return
         self._heard[reply[0]] = None
-        if not self._is_answered and not any(self._is_response(each) for _, each in sends(turn, RingResponse)):
+        if self._is_waiting():
             what = "the hint" if reply[0] in self._hints and reply[0] not in self._holders else self.label
             text = f"{reply[0]} confirms that {what} is on its disk. That is {len(self._heard)} of W={self._wanted}."
             self.trail.tell(text, reply[0], turn.node)
@@ -201,11 +218,10 @@ class WriteTracer(RingTracer):
             text = f"{node} has a version that the writer had not seen, and keeps both: {values_of(versions)}."
             self.trail.tell_once("siblings", text, node, tone="waiting")
         if node in self._hints.get(source, ()) and isinstance(message, Store):
-            self.trail.tell(f"{node} answers again, so {source} delivers its hint: {node} has the write.", node, source)
+            self.trail.tell(f"{source} delivers its hint, so {node} has the write.", node, source)
         elif not isinstance(message, Store):
-            self.trail.tell(
-                f"{node} compares its keys with {source}, and copies the write (anti-entropy).", node, source
-            )
+            how = "takes over keys from" if self._state(node).moving is not None else "compares its keys with"
+            self.trail.tell(f"{node} {how} {source}, and copies the write.", node, source)
         elif self._is_answered and node in self.replicas:
             is_own = (source, message.operation) == self._operation
             self.trail.tell(
@@ -219,7 +235,9 @@ class WriteTracer(RingTracer):
         for target in targets:
             if target not in self._hints.get(node, ()):
                 self.trail.note_write(turn)
-                text = f"{target} does not answer, so {node} keeps the write for it as a hint."
+                text = f"{target} lacks the write, so {node} keeps it for {target} as a hint."
+                if target in self._holders:
+                    text = f"{node} keeps a hint for {target}, and does not know that {target} has the write."
                 self.trail.tell_once(("hint", node, target), text, node, tone="waiting")
         if targets:
             self._hints[node] = targets
@@ -239,9 +257,17 @@ class WriteTracer(RingTracer):
         return super().carried(source, target, message)
 
     def success(self, outcome: Record) -> tuple[str, str]:
+        if self.trail.has_told("loses"):
+            return "ok", "Readers will not see it: another version wins."
         if self._wanted < 2:
             return "ok", "Only one disk is known to have the write."
         return "ok", f"The write is on {self._wanted} disks or more, so it survives the loss of {self._wanted - 1}."
+
+    def assurance(self) -> Tone:
+        return "waiting" if self._wanted < 2 or self.trail.has_told("loses") else "good"
+
+    def loss(self) -> str:
+        return "" if self._holders or self._hints else "no node has it"
 
     def holders(self) -> tuple[str, ...]:
         return tuple(self._holders)
@@ -259,17 +285,17 @@ class WriteTracer(RingTracer):
             return Remark(node, f"hint for {listed(self._hints[node])}", "waiting")
         if node in self.replicas:
             return Remark(node, "replica")
-        if self._is_answered:
-            return Remark(node, "has answered", "good")
-        return Remark(node, f"{len(self._heard)} of {self._wanted} confirmed", "waiting")
+        if self._is_waiting():
+            return Remark(node, f"{len(self._heard)} of {self._wanted} confirmed", "waiting")
+        return Remark(node, "has answered" if self._is_answered else "has given up")
 
     def unfinished(self) -> str:
         lacking = [name for name in self.replicas if name not in self._holders]
         if not lacking or not (self._holders or self._hints):
             return ""
         keepers = [name for name, targets in self._hints.items() if set(targets) & set(lacking)]
-        how = f"{they(keepers, 'keeps', 'keep')} a hint" if keepers else "Repair will bring it"
-        return f"{they(lacking, 'lacks', 'lack')} the write. {how}, for when the machine can be reached."
+        how = f"{they(keepers, 'keeps', 'keep')} a hint" if keepers else "Only a repair can bring it"
+        return f"{they(lacking, 'lacks', 'lack')} the write. {how}."
 
 
 class ReadTracer(RingTracer):
@@ -288,7 +314,7 @@ class ReadTracer(RingTracer):
         reply = self._reply(turn)
         if reply is not None and isinstance(reply[1], Fetched) and reply[0] not in self._heard:
             self._heard[reply[0]] = None
-            if not self._is_answered:
+            if self._is_waiting() or any(self._is_response(each) for _, each in sends(turn, RingResponse)):
                 text = f"{reply[0]} has {values_of(reply[1].versions)}. That is {len(self._heard)} of R={self._wanted}."
                 self.trail.tell(text, reply[0], turn.node)
         elif reply is not None and isinstance(reply[1], Stored):
@@ -340,7 +366,8 @@ class ReadTracer(RingTracer):
         is_open = bool(node) and self.trail.machine(node) is not None and number in self._state(node).operations
         if self._repairing:
             return f"The repair has not reached {listed(list(self._repairing))}."
-        return f"{node} still waits for the last replica, to repair it if it is behind." if is_open else ""
+        silent = self._state(node).operations[number].silent if is_open else []
+        return f"{node} still waits for {listed(silent)}, to repair what is behind." if silent else ""
 
 
 class RingFollowing(Following):

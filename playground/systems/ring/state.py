@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from functools import cached_property
+from itertools import permutations
 from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import Ok, counted
@@ -16,9 +18,10 @@ from algorithms.ring.versions import Versions
 from algorithms.ring.view import RingClientView
 from nodes.world import World
 from playground.session.probe import Probe
+from playground.status.servers import SPLIT
 from playground.status.state import Member, ServiceState
 from playground.status.timeline import Timeline
-from playground.status.values import Health, Status
+from playground.status.values import SENTENCE, Health, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.lookup import servers, table
 from playground.systems.ring.movement import Change, movement
@@ -26,11 +29,15 @@ from playground.systems.ring.movement import Change, movement
 if TYPE_CHECKING:
     from playground.session.plugin.running import Running
 
+KEY_CELL = "key/"
+"""The prefix of the cells with keys (algorithms/ring/state.py)."""
+
 
 class RingState(ServiceState):
-    """The ring as the nodes see it that can talk to each other.
+    """It is degraded while a node is missing, lacks writes, or takes over keys.
 
-    It is degraded while a node is missing, lacks writes, or takes over ranges.
+    In a partition no side is the ring, so what is said then holds for each of the `sides`. The sentences do not speak
+    of a ring or of ranges, since they also serve for hash mod n.
     """
 
     title = "the ring"
@@ -44,14 +51,16 @@ class RingState(ServiceState):
         everyone = self.ring.everyone
         self.missing = self.servers.missing(everyone)
         self.present = [name for name in everyone if name not in self.missing]
+        self.sides = self.servers.sides(everyone)
+        """The members that run, grouped by who can talk."""
         self.suspected: dict[str, str] = {}
         self.dead: dict[str, str] = {}
-        """By node: the first of the present nodes that thinks so."""
-        self.hints: Counter[str] = Counter()
-        """By the node that they are kept for."""
-        self.holders: list[str] = []
-        for name in self.present:
-            self._add(self.states[name], everyone)
+        """By node: the first of the running members that thinks so."""
+        self.hints: Counter[tuple[str, str]] = Counter()
+        """By the running member that keeps them, and the one that they are for."""
+        for side in self.sides:
+            for name in side:
+                self._add(self.states[name], everyone)
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
@@ -61,20 +70,40 @@ class RingState(ServiceState):
         for name, known in state.membership.standing.items():
             if known.status in (SUSPECTED, DEAD) and name in everyone:
                 (self.dead if known.status == DEAD else self.suspected).setdefault(name, state.name)
-        if counts := state.hints.counts():
-            self.hints.update(dict(counts))
-            self.holders.append(state.name)
+        self.hints.update({(state.name, target): count for target, count in state.hints.counts()})
 
     @property
-    def owed(self) -> list[str]:
-        """The present nodes for which others keep hints."""
-        return [name for name in self.present if self.hints[name]]
+    def is_split(self) -> bool:
+        """Whether members run that cannot talk, not even through others."""
+        return len(self.sides) > 1
 
-    def moved(self) -> tuple[list[str], int, int]:
-        """The nodes that fetch ranges, and how many of how many ranges they have."""
-        moves = {name: state.moving for name, state in self.states.items() if state.moving is not None}
-        held = [each for moving in moves.values() for each in moving.held]
-        return list(moves), sum(held), len(held)
+    @property
+    def is_estranged(self) -> bool:
+        """Whether each side has declared every node of the other sides dead."""
+        return self.is_split and all(
+            any(self.states[watcher].membership.status(name) == DEAD for watcher in side)
+            for side, other in permutations(self.sides, 2)
+            for name in other
+        )
+
+    @cached_property
+    def owed(self) -> Counter[tuple[str, str]]:
+        """The `hints` that can be handed over now."""
+        return Counter({pair: count for pair, count in self.hints.items() if self.servers.talk(*pair)})
+
+    @property
+    def copies(self) -> tuple[int, int]:
+        """How many of the copies that the latest change moves have arrived, and how many those are."""
+        change = self.timeline.memory
+        if not isinstance(change, Change) or change.after != self.ring.goal:
+            return 0, 0
+        moves = change.movement.moves
+        return sum(self._has(name, key) for key, name in moves) if self.ring.coming else len(moves), len(moves)
+
+    def _has(self, name: str, key: str) -> bool:
+        if name in self.states:
+            return key in self.states[name].storage.keys
+        return name in self.world.nodes and (self.service, KEY_CELL + key) in self.world.node(name).disk.durable.cells
 
     def change(self) -> Change:
         """What the coming members lack of the present keys. It hashes every key."""
@@ -89,7 +118,9 @@ class RingState(ServiceState):
     @property
     def status(self) -> Status:
         if not self.present:
-            return Status(Health.DOWN, "no node runs", "No node of the ring is running.")
+            return Status(Health.DOWN, "no node runs", "No node is running.")
+        if self.is_split:
+            return self._split()
         if self.ring.coming and not self.missing:
             return self._rebalance()
         if undecided := [name for name in self.missing if name not in self.dead]:
@@ -104,7 +135,7 @@ class RingState(ServiceState):
             sentence = f"{they(doubted, 'runs', 'run')}, but not every node knows that yet."
             return Status(Health.DEGRADED, "catching up", sentence, "hand-off")
         if any(state.proposal is not None for state in self.states.values()):
-            return Status(Health.OK, "changing members", "The nodes agree on the ring's new members.", "rebalance")
+            return Status(Health.OK, "changing members", "The nodes are agreeing on a change of members.", "rebalance")
         if transfer := self._transfer():
             return transfer
         copies = min(self.settings.n, len(self.present))
@@ -123,50 +154,76 @@ class RingState(ServiceState):
                 return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")
         return None
 
+    def _next_verdict(self, names: list[str]) -> tuple[int, str]:
+        """When the first suspicion of one of these nodes ends, and of which; (0, "") if there is none."""
+        watchers = [name for side in self.sides for name in side]
+        timers = ((self.world.timer(each, self.service, f"suspicion {it}"), it) for it in names for each in watchers)
+        return min(((timer.due, name) for timer, name in timers if timer is not None), default=(0, ""))
+
+    def _split(self) -> Status:
+        if len(self.sides[0]) < self.settings.w:
+            return Status(Health.DEGRADED, SPLIT, f"No side has the {self.settings.w} nodes that a write needs.")
+        if not self.is_estranged:
+            due, _ = self._next_verdict([name for side in self.sides for name in side])
+            sentence = "Not every side has declared the others dead yet."
+            return Status(Health.DEGRADED, SPLIT, sentence, "failure detection", due=due)
+        if not self.hints:
+            return Status(Health.DEGRADED, SPLIT, "Each side takes the others for dead.")
+        kept = [sum(count for (holder, _), count in self.hints.items() if holder in side) for side in self.sides]
+        shares = ", ".join(f"{count} on {'+'.join(side)}" for count, side in zip(kept, self.sides, strict=True))
+        sentence = f"Each side keeps its own hints: {shares}."
+        if len(sentence) > SENTENCE:
+            sentence = f"Each side keeps its own hints: {sum(kept)} in all."
+        return Status(Health.DEGRADED, SPLIT, sentence)
+
     def _detection(self, undecided: list[str]) -> Status:
-        headline = self.servers.short_absence(self.missing)
-        timers = (
-            (self.world.timer(watcher, self.service, f"suspicion {name}"), name)
-            for name in undecided
-            for watcher in self.present
-        )
-        due, name = min(((timer.due, name) for timer, name in timers if timer is not None), default=(0, ""))
-        if name:
-            sentence = f"{name} is suspected, and counts as dead in {lasting(max(0, due - self.world.now))}."
+        due, name = self._next_verdict(undecided)
+        if name and due > self.world.now:
+            sentence = f"{name} is suspected, and counts as dead in {lasting(due - self.world.now)}."
+        elif any(map(self.servers.runs, undecided)):
+            return self._absence()  # Other nodes vouch for it, so it may never count as dead.
         else:
-            sentence = f"{self.servers.absence(undecided)}; no probe has noticed that yet."
-        return Status(Health.DEGRADED, headline, sentence, "failure detection", due=due)
+            is_noticed = any(name in self.suspected for name in undecided)
+            sentence = f"{self.servers.absence(undecided)}{'' if is_noticed else '; no probe has noticed that yet'}."
+        return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, "failure detection", due=due)
 
     def _absence(self) -> Status:
         if len(self.present) < self.settings.w:
             sentence = f"A write needs {self.settings.w} nodes, and only {len(self.present)} can work together."
             return Status(Health.DEGRADED, "no write quorum", sentence)
-        if hints := sum(self.hints[name] for name in self.missing):
-            awaited = [name for name in self.missing if self.hints[name]]
+        kept = Counter({pair: count for pair, count in self.hints.items() if pair[1] in self.missing})
+        sentence = f"{self.servers.absence(self.missing)}."
+        if hints := kept.total():
             what = "a write" if hints == 1 else "writes"
-            sentence = f"The others keep {counted(hints, 'hint')}: {what} for {listed(awaited, 3)}."
-        else:
-            sentence = f"{self.servers.absence(self.missing)}, so some keys have fewer copies."
+            sentence = f"The others keep {counted(hints, 'hint')}: {what} for {listed(self.targets(kept), 3)}."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence)
 
+    def holders(self, hints: Iterable[tuple[str, str]]) -> list[str]:
+        """The nodes that keep these hints."""
+        names = {holder for holder, _ in hints}
+        return [name for name in self.world.nodes if name in names]
+
+    def targets(self, hints: Iterable[tuple[str, str]]) -> list[str]:
+        """The nodes that these hints are for."""
+        return self.holders((target, holder) for holder, target in hints)
+
     def _hand_off(self) -> Status:
-        count = sum(self.hints[name] for name in self.owed)
-        timers = (self.world.timer(name, self.service, "hints") for name in self.holders)
+        timers = (self.world.timer(name, self.service, "hints") for name in self.holders(self.owed))
         due = max((timer.due for timer in timers if timer is not None), default=0)
-        sentence = f"The ring still has to hand {counted(count, 'hint')} to {listed(self.owed, 3)}."
-        return Status(Health.DEGRADED, "handing back hints", sentence, "hand-off", due=due)
+        hints, targets = counted(self.owed.total(), "hint"), listed(self.targets(self.owed))
+        return Status(
+            Health.DEGRADED, "handing back hints", f"{hints} must still go to {targets}.", "hand-off", due=due
+        )
 
     def _rebalance(self) -> Status:
         if absent := [name for name in self.missing if name not in self.ring.names]:
             return Status(Health.DEGRADED, "rebalance is stuck", f"{self.servers.absence(absent)} and cannot join.")
-        takers, done, ranges = self.moved()
-        if ranges and done == ranges:
-            sentence = "All copies have arrived; the nodes agree on the new ring."
-            return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance")
-        sentence = "The nodes learn of the new ring."
-        if takers:
-            sentence = f"{they(takers, 'has', 'have', 3)} fetched the keys of {done} of {counted(ranges, 'range')}."
-        return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=done / max(1, ranges))
+        arrived, total = self.copies
+        if arrived == total:
+            done = f"All {total:,} copies have arrived; the" if total > 1 else "The"
+            return Status(Health.DEGRADED, "rebalancing", f"{done} nodes complete the change.", "rebalance")
+        sentence = f"{arrived:,} of {total:,} copies {'has' if arrived == 1 else 'have'} arrived."
+        return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=arrived / total)
 
 
 # ---------------------------------------------------------------- calm

@@ -29,9 +29,10 @@ from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import GATEWAYS
 from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceNotes
-from playground.status.story import Narrator
+from playground.status.story import Narrator, cites
 from playground.status.values import Health
 from playground.status.words import lasting, listed, they
+from playground.systems.ring.state import KEY_CELL as KEY_CELL
 from playground.systems.ring.state import RingState
 
 RING = Chapter(
@@ -65,9 +66,6 @@ RING = Chapter(
 MAX_WRITES = 300
 MAX_KEYS = 200
 MAX_TABLES = 4
-
-KEY_CELL = "key/"
-"""The prefix of the cells with keys (algorithms/ring/state.py)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,8 +144,11 @@ class RingNarrator(Narrator):
         self._dead: list[str] = []
         self._hinted: list[str] = []
         """The nodes that have missed writes, until they have them."""
-        self._owed = 0
-        """How many hints there were when these nodes came back."""
+        self._has_delivered = False
+        """Whether hints have been handed over since the last line about a return."""
+        self._sides: list[list[str]] = []
+        """The sides of a partition, until they have found each other again."""
+        self._is_estranged = False
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
         """A hint travels like any other write, but under the number of its parcel."""
@@ -159,8 +160,16 @@ class RingNarrator(Narrator):
 
     def narrate(self, state: RingState, turn: Turn | None) -> None:
         self._tell_epoch(state, turn)
-        self._tell_beliefs(state)
+        self._has_delivered |= turn is not None and cites(turn, rules.HINTS_DELIVERED)
+        self._tell_suspicion(state)
         self._tell_hints(state)
+        if state.is_split:
+            self._tell_split(state)
+        elif self._sides:
+            self._tell_reunion(state)
+        else:
+            self._tell_deaths(state)
+            self._tell_returns(state)
 
     def _tell_epoch(self, state: RingState, turn: Turn | None) -> None:
         before, ring = self._ring, state.ring
@@ -171,58 +180,87 @@ class RingNarrator(Narrator):
             change = self.timeline.memory = state.change()  # The picture must show the same figures.
             self._copies, total = change.movement.moved, change.movement.copies
             moves = f", so {self._copies:,} of the {total:,} copies of keys must move" if total > 1 else ""
-            self.say(f"{_change(ring)}{moves}.", by, Health.DEGRADED)
+            self.say(f"{_change(ring, self.settings.placement == 'modulo')}{moves}.", by, Health.DEGRADED)
         elif before.coming and ring.members == before.members:
-            self.say("The change of members is taken back, and the ring stays as it was.", by, is_outcome=True)
+            self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming:
             moved = "1 copy has" if self._copies == 1 else f"{self._copies:,} copies have"
             self.say(f"The keys are on {counted(len(ring.members), 'node')} now; {moved} moved.", by, is_outcome=True)
         self._ring = ring
 
-    def _tell_beliefs(self, state: RingState) -> None:
+    def _tell_suspicion(self, state: RingState) -> None:
         """Nodes that go missing together share their lines."""
         for name, watcher in state.suspected.items():
             if name not in (*self._suspected, *self._dead) and (name in state.missing or not self._hinted):
-                if not self._suspected:
+                if not self._suspected and not self._is_estranged:
                     self.say(f"{name} answers no probe, so {watcher} suspects it.", (watcher, name), Health.DEGRADED)
                 self._suspected.append(name)
-        dead = [name for name in state.ring.everyone if name in self._suspected and name in state.dead]
-        if dead and len(dead) == len(self._suspected):
-            silent = f"{they(dead, 'has', 'have')} not answered for {lasting(self.settings.suspicion_time)}"
-            text = f"{silent}, so the ring declares {'it' if len(dead) == 1 else 'them'} dead."
-            self.say(text, (state.dead[self._suspected[-1]], *dead), Health.DEGRADED, is_outcome=True)
-            self._suspected, self._dead = [], [*self._dead, *dead]
-        doubted = (*state.missing, *state.suspected, *state.dead)
-        if back := [name for name in state.present if name in self._dead and name not in (*doubted, *self._hinted)]:
-            self.say(f"{they(back, 'answers', 'answer')} again, and the whole ring knows it.", back, is_outcome=True)
-        self._suspected = [name for name in self._suspected if name in doubted]
-        self._dead = [name for name in self._dead if name in doubted]
 
     def _tell_hints(self, state: RingState) -> None:
-        hinted = [name for name in state.missing if state.hints[name]]
-        if hinted and not self._hinted:
-            stand_ins = f"{they(state.holders, 'stands', 'stand', 3)} in for {listed(state.missing, 3)}"
-            text = f"Writes go on: {stand_ins}, and the missed writes are kept as hints."
-            self.say(text, (*state.holders, *state.missing), Health.DEGRADED)
-        self._hinted = [name for name in state.ring.everyone if name in (*self._hinted, *hinted)]
-        back = [name for name in self._hinted if name in state.present]
-        self._owed = max(self._owed, sum(state.hints[name] for name in state.owed)) if back else 0
-        if back and not state.owed:
-            text = f"{they(back, 'is', 'are')} back, and the ring has handed over {counted(self._owed, 'hint')}."
+        stuck = state.hints - state.owed
+        if stuck and not self._hinted:
+            holders, targets = state.holders(stuck), state.targets(stuck)
+            text = f"{they(holders, 'stands', 'stand')} in for {listed(targets)}: the missed writes are kept as hints."
+            if state.is_split:
+                text = "A side keeps the writes that it cannot deliver to another side as hints."
+            self.say(text, (*holders, *targets), Health.DEGRADED)
+            self._has_delivered = False
+        self._hinted = [name for name in state.ring.everyone if name in (*self._hinted, *state.targets(stuck))]
+
+    def _tell_split(self, state: RingState) -> None:
+        self._sides = state.sides
+        if not self._is_estranged and state.is_estranged:
+            text = "The sides get no answers from each other, so each side takes the others for dead."
+            self.say(text, [name for side in state.sides for name in side], Health.DEGRADED, is_outcome=True)
+            self._is_estranged = True
+
+    def _tell_reunion(self, state: RingState) -> None:
+        (running,) = state.sides or [[]]
+        if sum(any(name in running for name in side) for side in self._sides) > 1:
+            if state.owed or any(name in (*state.suspected, *state.dead) for name in running):
+                return
+            if self._is_estranged or self._has_delivered:
+                hints = ", and have handed over their hints" if self._has_delivered else ""
+                self.say(f"The sides have found each other again{hints}.", running, is_outcome=True)
+        self._dead = [name for name in state.dead if name not in running]
+        self._hinted = state.targets(state.hints - state.owed)
+        self._suspected = [name for name in self._suspected if name not in self._dead]
+        self._sides, self._is_estranged, self._has_delivered = [], False, False
+
+    def _tell_deaths(self, state: RingState) -> None:
+        self._suspected = [name for name in self._suspected if name in (*state.missing, *state.suspected, *state.dead)]
+        dead = [name for name in state.ring.everyone if name in self._suspected and name in state.dead]
+        if dead and len(dead) == len(self._suspected):
+            doubt = f"{they(dead, 'has', 'have')} been suspected for {lasting(self.settings.suspicion_time)}"
+            text = f"{doubt}, and {'is' if len(dead) == 1 else 'are'} declared dead."
+            self.say(text, (state.dead[self._suspected[-1]], *dead), Health.DEGRADED, is_outcome=True)
+            self._suspected, self._dead = [], [*self._dead, *dead]
+
+    def _tell_returns(self, state: RingState) -> None:
+        doubted, awaited = (*state.missing, *state.suspected, *state.dead), state.targets(state.hints)
+        back = [name for name in self._hinted if name in state.present and name not in awaited]
+        if back and self._has_delivered:
+            text = f"{they(back, 'is', 'are')} back, and the running nodes have handed over their hints."
             self.say(text, back, is_outcome=True)
-            self._hinted = [name for name in self._hinted if name not in back]
             self._dead = [name for name in self._dead if name not in back]
+        self._hinted = [name for name in self._hinted if name not in back]
+        if back := [name for name in state.present if name in self._dead and name not in (*doubted, *self._hinted)]:
+            self.say(
+                f"{they(back, 'answers', 'answer')} again, and every running node knows it.", back, is_outcome=True
+            )
+        self._dead = [name for name in self._dead if name in doubted]
 
 
-def _change(ring: Ring) -> str:
-    """What a ring with coming members is about to do."""
+def _change(ring: Ring, is_modulo: bool) -> str:
+    """What a ring with coming members is about to do. With hash mod n there is no ring to join."""
     coming = [member.name for member in ring.coming]
     joining = [name for name in coming if name not in ring.names]
     leaving = [name for name in ring.names if name not in coming]
-    if joining and leaving:
-        return f"{they(joining, 'joins', 'join')} the ring and {they(leaving, 'leaves', 'leave')} it"
-    if joining:
-        return f"{they(joining, 'joins', 'join')} the ring"
-    if leaving:
-        return f"{they(leaving, 'leaves', 'leave')} the ring"
-    return "The weights of the nodes change"
+    changes = [they(joining, "joins", "join")] if joining else []
+    changes += [they(leaving, "leaves", "leave")] if leaving else []
+    if not changes:
+        return "The weights of the nodes change"
+    if not is_modulo:
+        return f"{' and '.join(changes)} the ring"
+    divisor = f": hash mod {len(ring.names)} becomes hash mod {len(coming)}" if len(coming) != len(ring.names) else ""
+    return " and ".join(changes) + divisor

@@ -78,10 +78,13 @@ class SynodState(ServiceState):
 
     @cached_property
     def chosen(self) -> tuple[str, ...]:
-        """The values that a server has learned, or that a quorum has accepted in one ballot. Two are a violation."""
+        """The values that a server has learned, or that a quorum has accepted in one ballot. Two are a violation.
+
+        A value stays chosen when its learners go down, so the narrator keeps it in the timeline's memory.
+        """
         learned = (view.chosen for view in self.views.values() if view.chosen is not None)
         accepted = (value for (_, value), names in self.votes.items() if len(names) >= self.quorums.phase_2)
-        return tuple(dict.fromkeys((*learned, *accepted)))
+        return tuple(dict.fromkeys((*(self.timeline.memory or ()), *learned, *accepted)))
 
     def has_quorum(self, names: Collection[str]) -> bool:
         running = sum(name in names and self.servers.runs(name) for name in self.voters)
@@ -109,7 +112,7 @@ class SynodState(ServiceState):
             return f"The value {brief(self.chosen[0], LONGEST_VALUE)} is chosen"
         if proposers := [name for name, view in self.views.items() if view.phase != "idle"]:
             return f"{they(proposers, 'tries', 'try', 3)} to get a value chosen"
-        return "No value has reached a quorum" if self.votes else "No value is chosen yet"
+        return "No value has a quorum" if self.votes else "No value is chosen yet"
 
 
 class SynodSettling:

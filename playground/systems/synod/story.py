@@ -67,7 +67,7 @@ class SynodNarrator(Narrator):
             self._tell_proposer(turn, view)
         for value in (each for each in state.chosen if each not in self._chosen):
             self._tell_choice(state, value)
-            self._chosen += (value,)
+            self.timeline.memory = self._chosen = (*self._chosen, value)
 
     def _tell_proposer(self, turn: Turn, view: SynodView) -> None:
         name = turn.node

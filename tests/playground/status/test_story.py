@@ -60,16 +60,16 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
         f"{session.leader('raft')} wins term 2 with 3 of 5 votes.",
     )
     assert_told(
-        sorted(told["ring"]),
-        rf"Writes go on: .* in for {old}, and the missed writes are kept as hints.",
+        sorted(told["ring"], key=lambda line: "hints" not in line),
+        rf".* in for {old}: the missed writes are kept as hints.",
         rf"{old} answers no probe, so n\d suspects it.",
-        f"{old} has not answered for 800 ms, so the ring declares it dead.",
+        f"{old} has been suspected for 800 ms, and is declared dead.",
     )
-    assert told["broker"][0].startswith(f"{old} led p")
+    assert told["broker"][0].startswith(f"{old} is down, so nothing commits in ")
     assert told["broker"][-1].endswith("so every partition is led.")
     told = after(session, monitor, f"restart {old}")
     assert_told(told["raft"], f"{old} follows {session.leader('raft')} and has caught up.")
-    assert_told(told["ring"], rf"{old} is back, and the ring has handed over \d+ hints.")
+    assert_told(told["ring"], rf"{old} is back, and the running nodes have handed over their hints.")
     assert f"{old} has caught up, so all replicas are in sync again." in told["broker"]
 
 
@@ -204,7 +204,7 @@ def test_the_next_step_is_the_next_command_with_its_time():
 
 def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     session, monitor = watched(showcase())
-    assert "cannot keep up" in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
+    assert "is falling behind" in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
     assert monitor.status("broker").headline == "consumers lag"
     assert after(session, monitor, "load 1", 4 * SECOND)["broker"] == ["The group billing has caught up."]
     assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]

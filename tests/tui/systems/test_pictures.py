@@ -173,8 +173,10 @@ def test_each_voter_shows_its_term_and_its_vote(board):
     )
     winner = next(name for name in running if raft(board, name).role == "candidate")
     text = text_of(board, "raft")
-    assert f"votes for {winner}" in text
+    assert f"votes for {winner}" not in text  # The candidate has not counted it yet.
     assert f"{winner} asks for votes in term 2, and needs 3 of 5." in text
+    step_until(board, lambda: any(name != winner for name in raft(board, winner).votes))
+    assert text_of(board, "raft").count(f"votes for {winner}") == 1
     step_until(board, lambda: raft(board, winner).role == "leader")
     assert "won: 3 of 5" in text_of(board, "raft")
     assert "■ ■ ■ │ □ □" in text_of(board, "raft")
@@ -244,7 +246,7 @@ def test_a_topic_is_still_shown_while_the_brokers_restart(board):
     board.do("restart all", then=5 * MS)
     assert text_of(board, "broker", TILE).count("no leader") == 6
     assert all(word not in text_of(board, "broker") for word in ("♛", "leads p"))
-    assert "6 of 6 leaderless" in board.text("broker")
+    assert "6 of 6 cannot commit" in board.text("broker")
     assert " served" not in board.text("broker")
 
 

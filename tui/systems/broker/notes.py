@@ -41,7 +41,7 @@ def draw_notes(
         flow.line().say(f"{names} {why if len(names + why) < canvas.width else why.partition(':')[0]}", colors.gold)
     named = [each for each in groups if each.name]
     for group in named[:1]:
-        _group(flow.line(), group)
+        _group(flow.line(), group, is_starved=all(each.trouble for each in partitions))
         draw_members(flow, group, min(rows_of_members(group, canvas.width), flow.rows_left))
     if not named and (acknowledged := sum(each.produced_records for each in clients_of(scene).values())):
         stored = sum(each.log.log.end_offset for each in partitions if each.log is not None)
@@ -60,12 +60,15 @@ def draw_notes(
         flow.line().say(f"controller {state.leaders[0].node}, {state.leaders[0].title}")
 
 
-def _group(flow: Flow, group: Group, unread: int = 0) -> None:
-    """One row. It counts the consumers that the coordinator counts, and `unread` partitions that no table shows."""
+def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False) -> None:
+    """One row. It counts the consumers that the coordinator counts, and `unread` partitions that no table shows.
+
+    A group `is_starved` if no partition takes writes. Its lag of 0 is then no good news.
+    """
     row, colors = flow.canvas.part(0, flow.y, flow.canvas.width, 1), flow.canvas.colors
     is_calm = group.state is not None and not group.is_rebalancing
     words = "rebalancing" if group.is_rebalancing else "no coordinator"
-    x = row.fitted(0, 0, f"group {group.name}: " if row.width > 34 else f"{group.name}: ")
+    x = row.fitted(0, 0, f"group {group.name}: " if row.width > 34 + 3 * is_starved else f"{group.name}: ")
     x = row.fitted(
         x, 0, counted(len(group.readers), "consumer") if is_calm else words, colors.text if is_calm else colors.gold
     )
@@ -74,7 +77,8 @@ def _group(flow: Flow, group: Group, unread: int = 0) -> None:
     if group.state is not None:
         known = group.state
         count = f"{'generation' if known.group.consumer is None else 'epoch'} {known.group.generation}"
-        for fact in (f"lag {known.lag:,}", count, f"coordinator {known.coordinator}"):
+        lag = "no input" if is_starved and not known.lag else f"lag {known.lag:,}"
+        for fact in (lag, count, f"coordinator {known.coordinator}"):
             if x + len(fact) + 2 > row.width:
                 break
             x = row.text(x, 0, f", {fact}")

@@ -59,8 +59,10 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
     is_led = state.acts_as_leader(record)
     if not is_led:
         trouble = ("no leader", "stuck")
-    elif leader in state.gone:
-        trouble = ("leader cut off", "cut off", "stuck") if state.servers.runs(leader) else ("leader paused", "stuck")
+    elif not state.servers.runs(leader):
+        trouble = ("leader paused", "paused", "stuck")
+    elif awaited := " ".join(state.awaited(record)):
+        trouble = (f"writes wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
     elif len(record.in_sync_replicas) < needs:
         trouble = ("too few replicas in sync", "unwritable", "too few", "stuck")
     return Partition(record, log, needs, trouble, is_led)

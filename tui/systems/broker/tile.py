@@ -159,7 +159,8 @@ def _in_full(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> 
     if wanted in named or not (needs_one or followed):
         return named.get(wanted)
     ailing = [name for name, each in named.items() if len(each.record.in_sync_replicas) < len(each.record.replicas)]
-    candidates = [name for name, each in named.items() if each.trouble] or ailing or [*named]
+    troubled = [name for name, each in named.items() if each.trouble]
+    candidates = [name for name in troubled if not named[name].is_led] or troubled or ailing or [*named]
     if scene.memory.item not in candidates:
         scene.memory.item = candidates[0]
     return named[scene.memory.item]

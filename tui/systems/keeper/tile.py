@@ -16,6 +16,7 @@ from tui.systems.keeper.ensemble import UNAWARE, Ensemble, Queue, Session, take_
 from tui.systems.keeper.transactions import MOST_SERVERS, draw_transactions
 from tui.systems.keeper.words import zxid_words
 from tui.systems.keeper.znodes import draw_tree, tell_stat
+from tui.tiles.election import voting
 from tui.tiles.graph import Graph, Spoke, draw_strip
 from tui.tiles.member import Member, Tally, candidate, leaders
 from tui.tiles.replicas import draw_with_graph
@@ -82,14 +83,13 @@ def _clients(canvas: Canvas, ensemble: Ensemble) -> list[Member]:
 
 def _looking(canvas: Canvas, scene: Scene, view: KeeperView) -> Member:
     """Every server votes for the best candidate that it has heard of, at first for itself."""
-    if view.vote != view.name:
-        remark = f"votes for {view.vote}" if view.vote else ""
-        return Member(view.name, "looking", remark=remark, tone="good")
-    machine = scene.world.machine(view.name, scene.spec.name)
+    machine = scene.world.machine(view.vote, scene.spec.name) if view.vote else None
     received = machine.state.zab.state.electing.received if isinstance(machine, KeeperMachine) else {}
-    backers = tuple(name for name, vote in received.items() if vote.leader == view.name)
+    backers = tuple(name for name, vote in received.items() if vote.leader == view.vote)
     tally = Tally(backers, (), len(view.voters), len(view.voters) // 2 + 1)
-    return candidate(canvas, view.name, f"{len(backers)} of {tally.voters} votes", tally)
+    if view.vote == view.name:
+        return candidate(canvas, view.name, tally.words("votes"), tally)
+    return voting(Member(view.name, "looking"), f"votes for {view.vote}", tally)
 
 
 def _following(ensemble: Ensemble, view: KeeperView) -> Member:

@@ -14,7 +14,7 @@ from tui.frame.moment import timer_of
 from tui.frame.scene import Flight, Scene
 from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words
 from tui.systems.paxos.logs import columns_of, logs_of
-from tui.tiles.election import Campaign, Reasons, refusals_of, refusing
+from tui.tiles.election import Campaign, Reasons, refusals_of, refusing, voting
 from tui.tiles.graph import Graph, Spoke
 from tui.tiles.member import Member, Tally, candidate, leaders
 
@@ -86,11 +86,11 @@ def _member(
     elif _is_preparing(state):
         tally = _tally(state)
         noun = "agree" if state.preparation is None else "promises"
-        member = candidate(canvas, name, f"{len(tally.granted)}/{tally.voters} {noun}", tally)
+        member = candidate(canvas, name, tally.words(noun), tally)
     elif timer is None or not state.may_count():
         member = Member(name, "acceptor" if state.may_count() else "no vote")
     elif (asker := states.get(promised.proposer)) and _is_preparing(asker) and asker.preparation is not None:
-        member = Member(name, timer=timer.fraction, remark=f"promised {asker.name}", tone="good")
+        member = voting(Member(name, timer=timer.fraction), f"promised {asker.name}", _tally(asker))
     else:
         member = Member(name, timer=timer.fraction)
     return member._replace(badge=f"ballot {promised.round}" if promised != NO_BALLOT else "")

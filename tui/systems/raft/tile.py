@@ -9,12 +9,13 @@ from algorithms.raft import rules
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import AppendEntries, RequestVote, RequestVoteResponse
 from algorithms.raft.state import State
+from playground.systems.raft.state import backers
 from tui.drawing.canvas import Canvas
 from tui.frame.moment import timer_of
 from tui.frame.scene import Flight, Scene
 from tui.systems.log_picture import Consensus, client_words, draw_consensus, payload_words
 from tui.systems.raft.logs import columns_of, logs_of
-from tui.tiles.election import LINGERS, Campaign, Reasons, refusals_of, refusing
+from tui.tiles.election import LINGERS, Campaign, Reasons, refusals_of, refusing, voting
 from tui.tiles.graph import Graph, Spoke
 from tui.tiles.member import Member, Tally, candidate, leaders
 
@@ -61,13 +62,10 @@ def _voters(state: State) -> set[str]:
 
 
 def _tally(state: State) -> Tally:
-    """A candidate's own vote waits for its disk. It is shown at once, unless it would be the deciding one."""
     voters = _voters(state)
     needed = max(len(half) // 2 + 1 for half in (state.configuration.voters, state.configuration.old_voters))
-    own = {state.name: True} if sum(state.votes.values()) + 1 < needed else {}
-    votes = {name: vote for name, vote in (own | state.votes).items() if name in voters}
-    granted, refused = (tuple(name for name, vote in votes.items() if vote is wanted) for wanted in (True, False))
-    return Tally(granted, refused, len(voters), needed)
+    refused = tuple(name for name, vote in state.votes.items() if not vote and name in voters)
+    return Tally(backers(state), refused, len(voters), needed)
 
 
 def _campaign(scene: Scene, state: State) -> Campaign:
@@ -89,8 +87,7 @@ def _member(
         member = _follower(scene, states, state)
     else:
         tally = _tally(state)
-        count = f"{len(tally.granted)} of {tally.voters} votes" if state.role == "candidate" else ""
-        member = candidate(canvas, name, count or f"{len(tally.granted)}/{tally.voters} pre-votes", tally)
+        member = candidate(canvas, name, tally.words("votes" if state.role == "candidate" else "pre-votes"), tally)
     return member._replace(badge=f"term {state.current_term}")
 
 
@@ -112,8 +109,8 @@ def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member
         return Member(name, "follower" if name in _voters(state) else "no vote")
     # A vote stays on the disk after its election is over.
     chosen = states.get(state.voted_for or name, state)
-    if state.leader is None and chosen.role in ("candidate", "leader") and chosen.current_term == state.current_term:
-        return Member(name, timer=timer.fraction, remark=f"votes for {state.voted_for}", tone="good")
+    if state.leader is None and chosen.current_term == state.current_term and chosen.role in ("candidate", "leader"):
+        return voting(Member(name, timer=timer.fraction), f"votes for {chosen.name}", _tally(chosen))
     if any(each.role == "pre_candidate" and each.votes.get(name) for each in states.values()):
         return Member(name, timer=timer.fraction, remark="would vote")
     return Member(name, timer=timer.fraction)

@@ -77,11 +77,13 @@ class BrokerState(ServiceState):
 
     @cached_property
     def gone(self) -> list[str]:
-        """The registered brokers that the controller cannot talk to."""
+        """The registered brokers that the controller cannot talk to. If none can be elected, no side is the cluster."""
         names = [name for name in self.world.nodes if name in self.image.brokers]
         if self.leader:
             return [name for name in names if not self.servers.talk(self.leader, name)]
-        return self.servers.missing(names)
+        if any(map(self.reaches_majority, self.states)):
+            return self.servers.missing(names)
+        return [name for name in names if not self.servers.runs(name)]
 
     @property
     def unfenced(self) -> list[str]:
@@ -90,7 +92,8 @@ class BrokerState(ServiceState):
 
     @property
     def shard_leaders(self) -> dict[TopicPartition, str]:
-        return {each.partition: "" if each.leader in self.gone else each.leader for each in self.partitions}
+        gone = self.gone if self.leader else self.servers.missing(list(self.image.brokers))
+        return {each.partition: "" if each.leader in gone else each.leader for each in self.partitions}
 
     @property
     def voters(self) -> tuple[str, ...]:
@@ -155,8 +158,19 @@ class BrokerState(ServiceState):
         return sorted({each.leader: None for each in named if not self.acts_as_leader(each)})
 
     def leaderless(self) -> list[PartitionRecord]:
-        """The partitions that have no leader, or one that is gone or has restarted."""
-        return [each for each in self.partitions if each.leader in ("", *self.gone, *self.restarting)]
+        """The partitions that have no leader, or one that does not run or has restarted."""
+        return [
+            each for each in self.partitions if not self.servers.runs(each.leader) or each.leader in self.restarting
+        ]
+
+    def awaited(self, record: PartitionRecord) -> list[str]:
+        """The in-sync replicas that the partition's leader cannot talk to. Nothing commits until they are dropped."""
+        return [name for name in record.in_sync_replicas if not self.servers.talk(record.leader, name)]
+
+    def blocked(self) -> list[PartitionRecord]:
+        """The partitions that are leaderless, or wait for a replica that is out of reach."""
+        leaderless = self.leaderless()
+        return [each for each in self.partitions if each in leaderless or self.awaited(each)]
 
     def under_replicated(self) -> list[PartitionRecord]:
         """The partitions that lack an in-sync replica, apart from those that a reassignment adds."""
@@ -217,27 +231,34 @@ class BrokerState(ServiceState):
     def _fail_over(self) -> Status | None:
         if self.leader and not self.unfenced:
             return None
-        lost, total = self.leaderless(), len(self.partitions)
-        health = Health.DOWN if lost and len(lost) == total else Health.DEGRADED
-        headline = f"{len(lost)} of {total} leaderless" if lost else ""
+        blocked, total = self.blocked(), len(self.partitions)
+        health = Health.DOWN if blocked and len(blocked) == total else Health.DEGRADED
+        headline = f"{len(blocked)} of {total} cannot commit" if blocked else "no controller"
         if self.leader:
-            state = self.states[self.leader]
-            heard = min(state.active.contact.get(name, state.now) for name in self.unfenced)
-            # The controller's clock stands between its turns, so its timer says what time it is there.
-            tick = self.world.timer(self.leader, self.service, "controller")
-            left = heard + self.settings.broker_session_timeout - state.now
-            due = self._fence_time(tick.due, left) if tick is not None and left >= 0 else 0
-            when = f" in {lasting(due - self.world.now)}" if due > self.world.now else " now"
-            sentence = f"The controller declares {listed(self.unfenced, 3)} dead{when}."
-            return Status(health, headline or self.servers.short_absence(self.gone), sentence, "fail-over", due=due)
+            headline = headline if blocked else self.servers.short_absence(self.gone)
+            silent = [name for name in self.unfenced if not self.servers.hears(self.leader, name)]
+            if not silent:
+                return Status(health, headline, f"The controller {self.leader} cannot reach {listed(self.unfenced)}.")
+            due = self._fence_due(silent)
+            when = f"in {lasting(due - self.world.now)}" if due > self.world.now else "soon"
+            return Status(
+                health, headline, f"The controller declares {listed(silent, 3)} dead {when}.", "fail-over", due=due
+            )
         eligible = [name for name in self.states if self.reaches_majority(name)]
         if not eligible:
-            return Status(
-                health, headline or "no controller", "No controller has a majority, so no leader is replaced."
-            )
+            what = "leader is replaced" if self.leaderless() or not blocked else "missing replica is dropped"
+            return Status(health, headline, f"No controller has a majority, so no {what}.")
         due, _ = self.servers.first_timer("metadata election", eligible)
-        sentence = "The brokers must first elect a new controller."
-        return Status(health, headline or "no controller", sentence, "fail-over", due=due)
+        return Status(health, headline, "The brokers must first elect a new controller.", "fail-over", due=due)
+
+    def _fence_due(self, silent: list[str]) -> int:
+        """When the controller fences the first of these brokers; 0 if it is about to."""
+        state = self.states[self.leader]
+        heard = min(state.active.contact.get(name, state.now) for name in silent)
+        # The controller's clock stands between its turns, so its timer says what time it is there.
+        tick = self.world.timer(self.leader, self.service, "controller")
+        left = heard + self.settings.broker_session_timeout - state.now
+        return self._fence_time(tick.due, left) if tick is not None and left >= 0 else 0
 
     def _fence_time(self, tick: int, left: int) -> int:
         """The first tick of the controller, from the one at `tick` on, after `left` more microseconds."""
@@ -253,6 +274,12 @@ class BrokerState(ServiceState):
                 sentence, episode = f"{who} restarted, and must register before leading.", "fail-over"
             health = Health.DOWN if len(lost) == total else Health.DEGRADED
             return Status(health, f"{len(lost)} of {total} leaderless", sentence, episode)
+        if blocked := self.blocked():
+            first = blocked[0]
+            sentence = (
+                f"{first.leader} cannot reach {listed(self.awaited(first))}, so writes to {self.listed([first])} wait."
+            )
+            return Status(Health.DEGRADED, f"{len(blocked)} of {total} cannot commit", sentence, "repair")
         thin = self.under_replicated()
         if short := [each for each in thin if len(each.in_sync_replicas) < state.min_in_sync(each.partition.topic)]:
             sentence = f"Too few replicas of {self.listed(short)} are in sync for acks=all."
@@ -297,10 +324,6 @@ class BrokerState(ServiceState):
             return Status(Health.DEGRADED, headline, f"Every partition has a leader, but {absence}.")
         if self.gone:
             return Status(Health.DEGRADED, self.servers.short_absence(self.gone), f"{self.servers.absence(self.gone)}.")
-        for each in self.partitions:
-            if unreached := [name for name in each.in_sync_replicas if not self.servers.talk(each.leader, name)]:
-                sentence = f"{each.leader} cannot reach {listed(unreached)}, so writes to {self.listed([each])} wait."
-                return Status(Health.DEGRADED, "a replica is cut off", sentence, "repair")
         return None
 
     def _calm(self) -> str:

@@ -69,7 +69,7 @@ class GroupNarrator:
             return
         known.is_behind = not known.is_behind
         if known.is_behind:
-            text = f"The group {group.name} cannot keep up with the producers: {group.lag:,} records are unread."
+            text = f"The group {group.name} is falling behind: {group.lag:,} records are unread."
             self._say(text, group.members, Health.DEGRADED)
         else:
             self._say(f"The group {group.name} has caught up.", group.members)
@@ -77,7 +77,8 @@ class GroupNarrator:
     def _tell_absent(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         absent = state.groups[group.name].absent if known.coordinator not in state.gone else []
         if new := [name for name in absent if name not in known.absent]:
-            theirs = [key for each in group.members.values() if each.client in new for key in each.assignment]
+            idle = [name for name in new if not self._servers.reached(name, self._servers.names)]
+            theirs = [key for each in group.members.values() if each.client in idle for key in each.assignment]
             effect = f", so nobody reads {state.names(theirs)}" if theirs else ""
             text = f"{self._servers.absence(new)}{effect}. The group {group.name} does not know yet."
             self._say(text, new, Health.DEGRADED)

@@ -81,14 +81,11 @@ class BrokerNarrator(Narrator):
         self._groups.narrate(state, turn)
 
     def _tell_losses(self, state: BrokerState) -> None:
-        if (new := [name for name in state.unfenced if name not in self._gone]) and state.partitions:
-            led = [each for each in state.partitions if each.leader in new]
-            what = f"{listed(new)} led {state.listed(led)}" if led else f"{they(new, 'holds', 'hold')} replicas"
-            if self._controller in new:
-                who = "it" if len(new) == 1 else self._controller
-                text = f"{what}, and {who} was the controller. Nothing commits there until a new one acts."
-            else:
-                text = f"{what}. Nothing commits there until the controller misses the heartbeats."
+        new = [name for name in state.unfenced if name not in self._gone]
+        stuck = [each for each in state.blocked() if any(name in each.in_sync_replicas for name in new)] if new else []
+        if stuck and any(map(state.reaches_majority, state.states)):
+            until = "the controller acts" if state.leader else "a new controller acts"
+            text = f"{self.servers.absence(new)}, so nothing commits in {state.listed(stuck)} until {until}."
             self.say(text, new, Health.DEGRADED)
         self._gone = state.gone
 
@@ -97,7 +94,9 @@ class BrokerNarrator(Narrator):
             self.say(f"The brokers elect {state.leader} as their new controller.", (state.leader,))
         is_frozen = not state.leader and not any(map(state.reaches_majority, state.states))
         if is_frozen and not self._is_frozen:
-            self.say("No controller can get a majority, so no lost leader is replaced.", (), Health.DOWN)
+            self.say(
+                "No controller can get a majority, so no leader is replaced and no replica is dropped.", (), Health.DOWN
+            )
         self._controller, self._is_frozen = state.leader or self._controller, is_frozen
         self._fencing = self._fencing and bool(state.leader and state.states[state.leader].active.deciding)
 

@@ -78,7 +78,7 @@ def test_a_write_that_followers_have_survives_its_leader(kind):
     follower = follow(session, "put x 5", "to its disk")
     session.do("kill leader")
     run_to(session, follower)
-    assert_told(follower, "Killed", "does not reach", "so the write survives", "Now the write is safe", "ok")
+    assert_told(follower, "Killed", "does not reach", "can still commit it", "Now the write is safe", "ok")
 
 
 def test_a_write_that_only_a_deposed_leader_has_is_dropped():
@@ -165,11 +165,9 @@ def test_a_record_that_only_its_leader_has_acknowledged_is_told_as_lost():
     session = started("broker")
     leader = follow(session, "produce orders x 1").followed().replicas[0]
     session.do(f"isolate {leader}")
-    follower = follow(session, "produce orders x 2 --acks 1", "the acknowledged record is lost")
-    assert follower.steps[-1].tone == "bad"
-    session.do("heal")
-    run_to(session, follower, "No broker has it now")
-    assert_told(follower, "answers at once", "may be lost", "is lost", f"{leader} drops the record")
+    follower = follow(session, "produce orders x 2 --acks 1", "was told ok, and the write is lost")
+    assert_told(follower, "answers at once", "may be lost", "does not have the record", "is lost")
+    assert [each.tone for each in follower.steps if "app1 gets" in each.text or "is lost" in each.text] == ["bad"] * 2
 
 
 def test_a_primary_says_that_it_answers_alone():
