@@ -28,6 +28,12 @@ def state_of(system: System) -> type[ServiceState]:
     return adapted_state(system)
 
 
+def title_of(spec: Spec, service: str) -> str:
+    """What sentences call a service: "Raft", "the ring", or the name that the user gave it."""
+    system = system_of(next(each.kind for each in spec.services if each.name == service))
+    return (state_of(system).title if service == system.name else "") or service
+
+
 def timelines_of(world: World, spec: Spec) -> dict[str, Timeline]:
     """A timeline for each service, from the present state on. The caller attaches them."""
     found, patience = {}, patience_on(spec.network.latency)

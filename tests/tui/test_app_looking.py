@@ -28,7 +28,7 @@ async def test_a_mistake_in_the_console_is_shown_in_the_console() -> None:
     async with opened() as (app, pilot):
         await pilot.press("colon", *"kil n3", "enter")
         await pilot.pause()
-        assert 'did you mean "kill"' in app.main.console.plain
+        assert "Did you mean `kill n3`?" in app.main.console.plain
         assert app.main.run.session.interventions == []
         assert app.main.console.widget.prompt.has_focus
 
@@ -36,16 +36,16 @@ async def test_a_mistake_in_the_console_is_shown_in_the_console() -> None:
 async def test_a_result_is_shown_when_it_arrives() -> None:
     async with opened() as (app, pilot):
         await pilot.press("colon", *"get x", "enter")
-        assert "get x on c1: null" not in app.main.console.plain
+        assert 'Raft answers "get x": null' not in app.main.console.plain
         app.main.run.run_to(SECOND + 200_000)
         await pilot.press(*"put x 41", "enter")
         app.main.run.run_to(SECOND + 500_000)
         await pilot.press(*"get x", "enter")
         app.main.run.run_to(2 * SECOND)
         app.main.paint()
-        assert "get x on c1: null" in app.main.console.plain
-        assert "put x 41 on c1: ok" in app.main.console.plain
-        assert "get x on c1: 41" in app.main.console.plain
+        assert 'Raft answers "get x": null' in app.main.console.plain
+        assert 'Raft answers "put x 41": ok' in app.main.console.plain
+        assert 'Raft answers "get x": 41' in app.main.console.plain
 
 
 async def test_fast_typing_is_understood() -> None:

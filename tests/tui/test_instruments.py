@@ -51,9 +51,9 @@ async def test_what_was_saved_is_loaded_into_the_screen_of_another_cluster(name:
 
 async def test_help_explains_a_command_in_the_console_and_themes_go_round() -> None:
     async with opened() as (app, pilot):
-        assert answer(app, "help drop") == 'drop #N: lose message number N, as in "drop #48"'
-        assert 'did you mean "partition"' in answer(app, "help partiton")
-        assert {"kill", "go", "break"} <= set(answer(app, "help").split())
+        assert answer(app, "help drop") == "drop #N: lose message number N"
+        assert "Did you mean `help partition`?" in answer(app, "help partiton")
+        assert {"kill", "go", "break"} <= set(answer(app, "help all").split())
         for theme in ("playground-light", "playground-contrast", "playground"):
             await pilot.press("T")
             assert app.theme == theme
@@ -105,6 +105,6 @@ async def test_every_key_changes_what_is_on_the_screen() -> None:
 async def test_the_console_leaves_the_program(verb: str) -> None:
     async with opened() as (app, _):
         assert "kill n1" in answer(app, f"{verb} n1")
-        assert (app.return_value, verb in answer(app, "help").split()) == (None, True)
+        assert (app.return_value, verb in answer(app, "help all").split()) == (None, True)
         answer(app, verb)
     assert app.return_value == 0

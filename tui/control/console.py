@@ -2,23 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import cached_property
 from typing import TYPE_CHECKING
 
 from textual.dom import DOMNode
 
-from playground.io.errors import BadInput, nearest
+from playground.io.errors import BadInput
 from playground.io.folders import state_folder
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.view import Mounts
 from tui.control.voice import Voice
-from tui.input.actions import in_view
+from tui.input.actions import idle_clients
 from tui.input.history import TypedLines
 from tui.input.transcript import Transcript
 
 if TYPE_CHECKING:
+    from playground.runs.console.situation import Situation
     from tui.widgets.console import Console
 
 Reader = Callable[[str], str | None]
@@ -39,11 +40,12 @@ class ConsoleControl:
         playback: Playback,
         selection: Selection,
         voice: Voice,
+        keys: Mapping[str, str],
         refocus: Callable[[], None],
     ) -> None:
         self._screen, self._mounts, self._playback, self._voice = screen, mounts, playback, voice
-        self._selection, self.transcript, self._refocus = selection, transcript, refocus
-        self.readers: list[Reader] = [verbs(help=_explain, status=self._status)]
+        self._selection, self.transcript, self._keys, self._refocus = selection, transcript, keys, refocus
+        self.readers: list[Reader] = [verbs(help=self._help, status=self._status)]
 
     @cached_property
     def widget(self) -> Console:
@@ -64,6 +66,21 @@ class ConsoleControl:
         spec, world = run.session.spec, run.session.world
         own = travel_completions(text, run.branches) + instrument_completions(text, spec, world)
         return completions(text, spec, world) + own
+
+    def _situation(self) -> Situation:
+        from playground.runs.console.situation import Situation
+        from tui.input.completion import INSTRUMENTS, TRAVEL
+
+        run = self._playback.run
+        run.settle()
+        machines = [name for name in run.session.world.names if name not in idle_clients(run.session)]
+        forms = [each for each in (*TRAVEL, *INSTRUMENTS) if run.can_go_back or each.verb != "go"]
+        return Situation(run.session, self._selection.service, machines, run.watched, forms, self._keys)
+
+    def _help(self, word: str) -> str:
+        from playground.runs.console.manual import explain
+
+        return explain(self._situation(), word)
 
     def _status(self, rest: str) -> str | None:
         monitor = self._playback.run.monitor
@@ -93,15 +110,19 @@ class ConsoleControl:
         try:
             self.transcript.reply(self.answer(text))
         except BadInput as mistake:
-            self.transcript.complain(str(mistake))
+            from playground.runs.console.advice import advise
+
+            self.transcript.complain(advise(self._situation(), text, mistake))
 
     def answer(self, text: str) -> str:
         """Carry out a line, and return the answer. Raises BadInput."""
+        from playground.runs.console.answers import carry_out
+
         for read in self.readers:
             if (answer := read(text)) is not None:
                 return answer
         run = self._playback.run
-        return f"{run.now / 1e6:.3f} s  {run.do(in_view(run.session, text, self._selection.service)).text}"
+        return f"{run.now / 1e6:.3f} s  {carry_out(self._situation(), text, run.do)}"
 
 
 def verbs(**table: Reader) -> Reader:
@@ -112,16 +133,3 @@ def verbs(**table: Reader) -> Reader:
         return table[verb](rest.strip()) if verb in table else None
 
     return read
-
-
-def _explain(verb: str) -> str:
-    from tui.input.completion import console_forms
-
-    known = list(dict.fromkeys(form.verb for form in console_forms()))
-    if not verb:
-        return f"help COMMAND explains one of these: {' '.join(sorted(known))}"
-    if verb not in known:
-        raise BadInput(f'there is no command "{verb}"{nearest(verb, known)}')
-    return "\n".join(
-        f'{form.form}: {form.help}, as in "{form.example}"' for form in console_forms() if form.verb == verb
-    )

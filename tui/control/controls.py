@@ -50,7 +50,7 @@ class Controls:
         self.selection = selection = Selection(playback, voice)
         self.jobs = Jobs(screen, playback, voice)
         self.console = console = ConsoleControl(
-            screen, self.mounts, transcript, playback, selection, voice, lambda: self.view.take_focus()
+            screen, self.mounts, transcript, playback, selection, voice, self.key_names, lambda: self.view.take_focus()
         )
         self.touring = Touring(screen, playback, selection, voice, self.key_names)
         self.faults = Faults(playback, selection, voice, self.menus)

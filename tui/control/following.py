@@ -5,11 +5,11 @@ from __future__ import annotations
 from textual.actions import SkipAction
 
 from playground.io.errors import BadInput
+from playground.runs.console.aiming import in_view
 from playground.session.language import Ask, parse
 from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
-from tui.input.actions import in_view
 from tui.live.following import FIRST_VALUE, Following
 
 

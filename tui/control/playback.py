@@ -105,7 +105,10 @@ class Playback:
         if run.failure is not None:
             raise run.failure
         for text, outcome in run.answers():
-            self._voice.tell(*self._in_words(text, outcome))
+            from playground.runs.console.answers import answered
+
+            words, is_good = self._in_words(text, outcome)
+            self._voice.tell(answered(run.session, words, is_good), is_good)
         if run.hit:
             self._voice.tell(f"paused at {run.now / 1e6:.6f} s by {run.hit}", False)
             run.hit = ""

@@ -49,9 +49,12 @@ class Voice:
         self.say(text, "$text-warning")
 
     def tell(self, text: str, good: bool) -> None:
-        """Report the end of a request in the console and in the status line, since the console may be closed."""
+        """Report the end of a request in the console and in the status line, since the console may be closed.
+
+        A mere "ok" is no news there: the story tells what the request has done.
+        """
         self._transcript.tell(text, good)
-        self.say(text, "$text-success" if good else "$text-warning")
+        self.say("" if good and text.endswith(": ok") else text, "$text-success" if good else "$text-warning")
 
     def attempt(self, action: Callable[[], object]) -> None:
         """Call `action`, and paint. If it is impossible now, say why."""

@@ -8,18 +8,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from msgspec.structs import replace
-
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
-from playground.session.language import Command, parse, resolve, write
+from playground.session.language import parse, resolve, write
 from playground.session.language.names import next_name
-from playground.session.language.requests import request_of
-from playground.session.language.resolve import bind
-from playground.session.language.table import language
-from playground.session.language.values import Ask, Group, InRole, SetLoad
+from playground.session.language.values import SetLoad
 from playground.session.load import busy_clients, load_of
-from playground.session.own_code import is_hosted
 from playground.session.plugin.inspection import Consumer
 from playground.session.plugin.registry import system_of
 from playground.session.session import Session
@@ -96,50 +90,6 @@ def change_load(session: Session, up: bool) -> str:
     if not further:
         raise CannotNow(f'The load is at its {"highest" if up else "lowest"} step; "load FACTOR" sets any other.')
     return write(SetLoad(further[0]))
-
-
-def in_view(session: Session, line: str, service: str) -> str:
-    """A typed line in which a bare role, as in `kill leader`, means that of `service` if it has such a role.
-
-    A request that names no client goes to one that runs. Any other line comes back unchanged, also one with a
-    mistake, which `Session.do` then explains.
-    """
-    roles = (
-        each
-        for each in session.system(service).inspection.roles
-        if each in language().roles and each not in session.world.names
-    )
-    meanings: dict[str, Group] = {role: (InRole(role, service),) for role in roles}
-    try:
-        command = parse(line)
-    except BadInput:
-        return line
-    bound: Command = bind(command, meanings)
-    if isinstance(bound, Ask) and bound.client is None:
-        bound = _from_a_live_client(session, bound)
-    return line if bound == command else write(bound)
-
-
-def _from_a_live_client(session: Session, ask: Ask) -> Ask:
-    """The request as it is, unless the first client cannot send it and another one can.
-
-    A client with a program or settings of its own is no substitute, and neither is a gateway.
-    """
-    world, spec, row = session.world, session.spec, request_of(type(ask.request))
-    if is_hosted(spec) or (row is not None and row.picks_client):
-        return ask
-    try:
-        usual = resolve(ask, world, spec, RandomStream(session.seed, "key"))
-    except BadInput:
-        return ask
-    if not isinstance(usual, Ask) or usual.client != spec.clients[0]:
-        return ask
-    service = next(each for each in spec.services if each.name == usual.service)
-    unlike = (*spec.gateways, *(each.client for each in service.special))
-    clients = (usual.client, *(name for name in spec.clients if name not in unlike))
-    live = (name for name in clients if world.machine(name, service.name) is not None and not world.node(name).paused)
-    client = next(live, usual.client)
-    return ask if client == usual.client else replace(ask, client=client)
 
 
 def _possible(session: Session, line: str) -> str:

@@ -11,7 +11,7 @@ from playground.io.escaping import visible
 MAX_LINES = 200
 """The most lines of answers kept."""
 
-WELCOME = "Type a command, such as kill leader(raft), cut n1 -> n2 or put x 1. Tab completes; help explains."
+WELCOME = "Type a command, or help for some to try. Tab completes."
 
 
 class Transcript:
@@ -32,17 +32,23 @@ class Transcript:
 
     def reply(self, text: str) -> None:
         """Add the answer to a command."""
-        self._add(Content.styled("\n".join(f"  {visible(line)}" for line in text.split("\n")), "$text"))
+        self._add(_answer("  ", text, "$text"))
 
     def complain(self, text: str) -> None:
         """Add why a command was impossible."""
-        self._add(Content.assemble(("x ", "$error"), (visible(text), "$text-error")))
+        self._add(_answer("x ", text, "$text-error"))
 
     def tell(self, text: str, good: bool) -> None:
         """Add how a request ended."""
-        self._add(Content.styled(f"  {visible(text)}", "$text-success" if good else "$text-warning"))
+        self._add(_answer("  ", text, "$text-success" if good else "$text-warning"))
 
     def _add(self, line: Content) -> None:
         self._lines = [*self._lines, line][-MAX_LINES:]
         for listener in self.listeners:
             listener()
+
+
+def _answer(mark: str, text: str, style: str) -> Content:
+    """A line to type stands in backquotes, and is highlighted."""
+    lines = "\n  ".join(visible(line) for line in text.split("\n"))
+    return Content.styled(mark + lines, style).highlight_regex("`[^`]+`", style="bold $text-accent")

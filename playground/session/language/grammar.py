@@ -20,7 +20,7 @@ from playground.io.escaping import brief
 from playground.session.language.build import Builder
 from playground.session.language.conditions import Condition
 from playground.session.language.keywords import NAME, RESERVED, Reading, read
-from playground.session.language.names import IT, Names
+from playground.session.language.names import IT, Names, typo_hint
 from playground.session.language.parser_tables import load_parser
 from playground.session.language.steps import Step
 from playground.session.language.table import STEPS, language
@@ -282,7 +282,8 @@ def _unexpected(error: UnexpectedToken, reading: Reading, text: str, names: Name
         return blamed.column or 1, f'"{brief(blamed)}" does not fit here{nearest(blamed, words)}'
     if (early := token if token == "on" else _client_too_early(reading, names)) is not None:
         return early.column or 1, '"on CLIENT" comes last in a request, as in "put x 1 on c1"'
-    if ended and before is not None and before.type == "NAME" and names and before not in (*names.nodes, IT):
+    is_stranger = before is not None and before.type == "NAME" and names and before not in (*names.nodes, IT)
+    if ended and before is not None and is_stranger and "STRING" not in expected:  # Or else a value is missing.
         return before.column or 1, f'"{brief(before)}" does not fit here; expected {_listed(expected)}{_example(text)}'
     if ended:
         return len(text.rstrip()) + 1, f"something is missing here: {_listed(expected)}{_example(text)}"
@@ -370,7 +371,7 @@ def _no_verb(token: Token) -> str:
         return f'"{token}" follows the name of its service, as in "{simple.example}"'
     if token in words:
         return f'"{token}" is a step of scenarios, not a command'
-    return f'there is no command "{brief(token)}"{nearest(token, words) or "; see what there is under help"}'
+    return f'there is no command "{brief(token)}"{typo_hint(token, words) or "; see what there is under help"}'
 
 
 def _listed(expected: set[str]) -> str:

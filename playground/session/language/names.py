@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from algorithms.machine import Record
-from playground.io.errors import nearest
+from playground.io.errors import LONGEST, nearest
 from playground.io.escaping import brief
 
 if TYPE_CHECKING:
@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 
 IT = "it"
 """The word for the nodes of the previous command."""
+
+LONG_WORD = 8
+"""A word of this many letters may have two slips."""
 
 
 def _anything(saying: Saying) -> str:
@@ -50,6 +53,39 @@ def no_such(what: str, word: str, words: Iterable[str], known: Iterable[str]) ->
     """An error message that suggests the nearest of `words`, or else lists all `known` names."""
     hint = nearest(word, words) or f"; there are {', '.join(known)}"
     return f'there is no {what} "{brief(word)}"{hint}'
+
+
+def typo_hint(word: str, known: Iterable[str]) -> str:
+    """`; did you mean "..."?` with `typo_of` the word, or an empty text."""
+    return f'; did you mean "{meant}"?' if (meant := typo_of(word, known)) else ""
+
+
+def typo_of(word: str, known: Iterable[str]) -> str:
+    """The known word that a slip of the fingers has turned into `word`; empty if there is none.
+
+    Similarity is not enough: n9 is no slip for n5, and `unmute` is none for `mute`.
+    """
+    if not 2 < len(word) <= LONGEST:
+        return ""
+    slips = {each: _slips(word.lower(), each.lower()) for each in known if abs(len(each) - len(word)) <= 2}
+    best = min(slips, key=slips.__getitem__, default="")
+    if not best or slips[best] > (2 if len(word) >= LONG_WORD and word[0] == best[0] else 1):
+        return ""
+    differs_in_number = re.sub(r"\d", "", word) == re.sub(r"\d", "", best)
+    return "" if differs_in_number else best
+
+
+def _slips(word: str, other: str) -> int:
+    """How many letters are missing, extra, wrong or swapped with their neighbour (optimal string alignment)."""
+    rows = [list(range(len(other) + 1))]
+    for i, letter in enumerate(word, 1):
+        row = [i]
+        for j, wanted in enumerate(other, 1):
+            is_swap = i > 1 and j > 1 and word[i - 2 : i] == wanted + other[j - 2]
+            diagonal = rows[-2][j - 2] + 1 if is_swap and letter != wanted else rows[-1][j - 1] + (letter != wanted)
+            row.append(min(rows[-1][j] + 1, row[-1] + 1, diagonal))
+        rows.append(row)
+    return rows[-1][-1]
 
 
 def next_name(last: str, taken: tuple[str, ...]) -> str:

@@ -285,7 +285,7 @@ GUESSES = (
     Spelling(rf"({_LINK_VERBS}\s*\w+)\s+(?=\d)", r"\1 -- * "),
     Spelling(rf"(\b(?:create|exists|stat|ls|watch|lock|unlock)\s+)({NAME.pattern})", r"\1/\2"),
     Spelling(
-        r"(\b(?:put|append|set|create|produce\s+\S+)\s+\S+\s+)(?!on\s)(\S+(?:\s+(?!--|on\s|then\s|refused\b)\S+)+)",
+        r"(\b(?:put|append|set|create|produce\s+\S+)\s+\S+\s+)(?!on\s|--)(\S+(?:\s+(?!--|on\s|then\s|refused\b)\S+)+)",
         lambda found: None if found[1].split()[-1] == "on" or found[2][0] == '"' else found[1] + _quoted(found[2]),
     ),
 )

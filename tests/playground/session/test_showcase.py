@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from playground.io.errors import BadInput
+from playground.runs.console.aiming import in_view
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.runs.script import Line
@@ -188,10 +189,10 @@ def test_keys_without_a_meaning_say_why():
 
 def test_a_bare_role_is_that_of_the_service_in_view_or_else_of_the_first_that_has_it():
     session = started()
-    assert actions.in_view(session, "kill leader", "paxos") == "kill leader(paxos)"
-    assert actions.in_view(session, "put leader 1", "paxos") == "put leader 1"
+    assert in_view(session, "kill leader", "paxos") == "kill leader(paxos)"
+    assert in_view(session, "put leader 1", "paxos") == "paxos: put leader 1"
     leader = session.leader("raft")
-    assert session.do(actions.in_view(session, "kill leader", "ring")).text == f"kill {leader}"
+    assert session.do(in_view(session, "kill leader", "ring")).text == f"kill {leader}"
 
 
 def test_what_the_keys_did_is_replayed_from_a_saved_recording():

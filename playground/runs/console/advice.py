@@ -1,0 +1,253 @@
+"""Says why a typed line is refused, and what to type instead.
+
+A mended spelling keeps the verb and the things that the line names, so it keeps the intent. A word that only looks like
+another is never taken for it: `unpartition` is close to `partition`, and means the opposite.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+from playground.runs.console.intents import INTENTS, KEY, Intent
+from playground.runs.console.manual import synonym_of, usage
+from playground.runs.console.situation import Situation, sentence
+from playground.runs.console.wording import parts_of, tidied
+from playground.session.language.names import typo_of
+from playground.session.language.table import STEPS, language
+from playground.status.words import listed
+
+LONGEST = 200
+"""A longer line gets the parser's message as it is."""
+MOST_MENDED = 3
+MOST_OFFERS = 2
+MOST_LISTED = 20
+NOT_SO = "Nothing was done."
+HELP = "`help` shows what you can type."
+
+PLACE = re.compile(r"^console, line \d+(, column \d+)?: ")
+LINE_HINT = re.compile(r"; did you mean: (.*)$")
+WORD_HINT = re.compile(r'"([^"]+)"[^"]*; did you mean "([^"]+)"\?$')
+UNCHECKED = re.compile(r'; did you mean.*|, as in ".*|; see what there is under help')
+"""The parser's suggestions and examples, which know nothing of this cluster."""
+OF_SYNTAX = re.compile(r"something is missing here|.* does not fit here")
+
+
+def advise(situation: Situation, typed: str, mistake: BadInput) -> str:
+    """`mistake` is what the line has raised."""
+    told, verb = PLACE.sub("", str(mistake)), typed.partition(" ")[0]
+    if len(typed) > LONGEST or verb == "help":
+        return sentence(told)
+    if verb == "load":
+        return _by_intent(situation, typed, told) or sentence(told)
+    if verb == "follow" and (rest := typed[len(verb) :].strip()) and not _intent(situation, typed):
+        return sentence(told) if situation.accepts(rest) else _followed(advise(situation, rest, mistake))
+    if situation.is_the_screens(typed) and not re.search("no command|step of scenarios", told):
+        return _by_intent(situation, typed, told) or sentence(told)
+    if not (problem := _problem(situation, typed)):  # It was refused for a reason outside the language.
+        return sentence(told)
+    if said := _one_at_a_time(situation, typed):
+        return said
+    return _after_mending(situation, typed, problem)
+
+
+def _after_mending(situation: Situation, typed: str, problem: str) -> str:
+    """Takes one mistake after the other away, until the line is right or the next mistake has advice of its own."""
+    line, verb = tidied(situation, typed), ""
+    for _ in range(MOST_MENDED):
+        if line != typed:
+            if situation.is_the_screens(line):
+                return _meant_the_screens(situation, line)
+            if not (problem := _problem(situation, line)):
+                return _meant(situation, line)
+        if said := _unknown_machine(situation, problem) or _by_intent(situation, line, problem):
+            return said
+        if mended := _with_known_verb(situation, line):
+            verb = verb or _verb(line)
+        elif not (mended := _mended(line, problem)):
+            break
+        line = tidied(situation, mended)
+    if verb and not synonym_of(verb) and line != _verb(line):  # Nothing shows that it was a slip for that verb.
+        return f"{_no_command(verb)} {HELP}"
+    return _explained(situation, line, problem)
+
+
+def _verb(line: str) -> str:
+    return re.split(r"^(?:[\w-]+:\s*)?(\S*)", line)[1].lower()
+
+
+def _followed(advice: str) -> str:
+    return re.sub(r"`((?:\w+: )?(?:put|get|cas|append|delete|produce|create|set) [^`]*)`", r"`follow \1`", advice)
+
+
+def _problem(situation: Situation, line: str) -> str:
+    """Why the cluster refuses the line; empty if it does not."""
+    try:
+        situation.resolved(line)
+    except BadInput as mistake:
+        return PLACE.sub("", str(mistake))
+    return ""
+
+
+def _meant(situation: Situation, line: str) -> str:
+    why = situation.why_pointless(situation.resolved(line))
+    return f"{NOT_SO} Did you mean `{line}`?{f' ({sentence(why)})' if why else ''}"
+
+
+def _meant_the_screens(situation: Situation, line: str) -> str:
+    """The arguments of the screen's commands cannot be tried, so only a verb that needs none is suggested."""
+    verb = line.partition(" ")[0]
+    if line == verb and any(each.example == verb or "[" in each.form for each in situation.forms_of(verb)):
+        return f"{NOT_SO} Did you mean `{verb}`?"
+    return _by_intent(situation, line, "") or f'{NOT_SO} If you mean "{verb}": {usage(situation, verb)}'
+
+
+def _with_known_verb(situation: Situation, line: str) -> str:
+    """Empty if the verb is known already, or is neither another word nor a slip for a known one."""
+    verb, verbs = _verb(line), dict.fromkeys(each.verb for each in (*language().commands, *situation.forms))
+    meant = "" if verb in verbs else synonym_of(verb) or typo_of(verb, verbs)
+    return meant and re.sub(rf"(?i)(?<!\S){re.escape(verb)}", meant, line, count=1)
+
+
+def _mended(line: str, problem: str) -> str:
+    """The line as the parser's hint would have it; empty if there is none that keeps the intent."""
+    if found := LINE_HINT.search(problem):
+        return "" if re.search(r"\badd node [a-z]{2,}$", found[1]) else found[1]  # `add partition` names no machine.
+    if (found := WORD_HINT.search(problem)) and (typo_of(found[1], [found[2]]) or found[1] in found[2]):
+        return re.sub(rf"(?<![\w-]){re.escape(found[1])}(?![\w-])", lambda _: found[2], line, count=1)
+    return ""
+
+
+# ---------------------------------------------------------------- kinds of mistakes
+
+
+def _one_at_a_time(situation: Situation, line: str) -> str:
+    """For the parts of a scenario's step: several commands, a duration, or a time at which to begin."""
+    verbs = "|".join(re.escape(each.verb) for each in language().commands)
+    parts = re.split(rf"\s*(?:,?\s(?:and )?then\s|;|&&|(?:,|\sand)\s+(?=(?:{verbs})\b))\s*", line, flags=re.I)
+    time = r"(\d+(?:\.\d+)?) ?(ms|s|min)(?:ec(?:ond)?s?)?"
+    if len(parts) > 1 and not line.startswith("multi"):
+        why = 'The console takes one command at a time; "then" is for the steps of a scenario.'
+    elif found := re.fullmatch(rf"(kill|pause|isolate|partition|cut|mute|deafen)( .*) for {time}", line):
+        undo = {"kill": f"restart{found[2]}", "pause": f"resume{found[2]}"}.get(found[1], "heal")
+        why, parts = "A fault lasts until you end it.", [found[1] + found[2], f"go +{found[3]}{found[4]}", undo]
+    elif found := re.fullmatch(rf"(?:(at|after|in) {time},? )?(.+?)(?: (at|after|in) {time})?", line):
+        word, number, unit = found.group(1, 2, 3) if found[1] else found.group(5, 6, 7)
+        if not word or not situation.accepts(found[4]):
+            return ""
+        why, parts = "A command takes effect at once.", [f"go {'' if word == 'at' else '+'}{number}{unit}", found[4]]
+    else:
+        return ""
+    first, *later = (_without_commas(tidied(situation, each)) for each in parts if each)
+    if not situation.accepts(first):
+        return why
+    # What comes later may need the first command, so it cannot be tried now.
+    return f"{why}\nType `{first}` first{''.join(f', then {each}' for each in later)}."
+
+
+def _without_commas(line: str) -> str:
+    return line if '"' in line else " ".join(line.replace(",", " ").split())
+
+
+def _unknown_machine(situation: Situation, problem: str) -> str:
+    """A name like those of the machines. No other machine can be what was meant."""
+    found = re.match(r'there is no node "([a-zA-Z]+\d+)"', problem)
+    return _no_machine(situation, found[1]) if found else ""
+
+
+def _no_machine(situation: Situation, word: str) -> str:
+    return f'There is no machine "{word}". The machines are {listed(situation.machines, MOST_LISTED)}.'
+
+
+def _explained(situation: Situation, line: str, problem: str) -> str:
+    """The reason, without what the parser only guesses."""
+    verb = _verb(line)
+    if found := re.match(r'there is no node "([^"]*)"(?!; write)', problem):
+        return _no_machine(situation, found[1])
+    if found := re.match(r'there is no service "([^"]*)"', problem):
+        return f'There is no system "{found[1]}". The systems are {listed(situation.services, MOST_LISTED)}.'
+    if found := re.match(r'there is no client "([^"]*)"', problem):
+        clients = listed([name for name in situation.machines if name not in situation.servers], MOST_LISTED)
+        return f'"on" names the client that sends the request, and {found[1]} is none. The clients: {clients}.'
+    if (found := re.match(r'(\S+) has no (command "|\w+)', problem)) and found[1] in situation.services:
+        is_command, bare = found[2].startswith("command"), re.sub(r"^[\w-]+:\s*", "", line)
+        purpose = "To ask" if is_command else f"For the {found[2]} of"
+        lines = {
+            each: f"{each}: {bare}" if is_command else re.sub(rf"\b{found[2]}(\(\w+\))?", f"{found[2]}({each})", line)
+            for each in situation.services
+        }
+        ways = (
+            f"\n{purpose} {situation.title(each)}: `{new}`" for each, new in lines.items() if situation.accepts(new)
+        )
+        return sentence(situation.title(found[1]) + UNCHECKED.sub("", problem.removeprefix(found[1]))) + next(ways, "")
+    if OF_SYNTAX.match(problem) and situation.forms_of(verb):
+        word = re.match(r'"(.*?)" does not fit', problem)
+        why = f"{word[0]} here." if word else "Something is missing."
+        return f"{why} {usage(situation, verb, line)}"
+    if re.match("there is no command|.* is a step of scenarios", problem) or not verb.isascii():
+        return f"{_no_command(verb)} {HELP}"
+    return sentence(UNCHECKED.sub("", problem))
+
+
+def _no_command(verb: str) -> str:
+    if any(each.verb == verb for each in STEPS):
+        return f'"{verb}" is for the steps of a scenario, not for the console.'
+    return f'There is no command "{brief(verb)}".'
+
+
+# ---------------------------------------------------------------- what the user wants
+
+
+def _intent(situation: Situation, line: str) -> Intent | None:
+    def any_of(names: list[str]) -> str:
+        return f"(?:{'|'.join(re.escape(name.lower()) for name in names)})"
+
+    nodes, services = any_of(list(situation.session.world.names)), any_of(situation.services)
+    for intent in INTENTS:
+        if re.search(intent.pattern.replace("NODE", nodes).replace("SERVICE", services), line.lower()):
+            return intent
+    return None
+
+
+def _by_intent(situation: Situation, line: str, problem: str) -> str:
+    if (intent := _intent(situation, line)) is None:
+        return ""
+    choices = parts_of(situation, line)
+    obstacles: list[str] = []
+    offers = dict.fromkeys(each for offer in intent.offers for each in _offer(situation, offer, choices, obstacles))
+    if not offers and not obstacles and intent.offers:
+        return ""
+    why = f"{intent.why.format_map(choices[0])}." if intent.why else _why(situation, choices[0]["verb"], problem)
+    return "\n".join((why, *([*offers][:MOST_OFFERS] or map(sentence, obstacles[:1]))))
+
+
+def _offer(
+    situation: Situation, offer: tuple[str, str], choices: list[dict[str, str]], obstacles: list[str]
+) -> Iterator[str]:
+    """The offer for the first of the `choices` with which it works, if any. Why it is pointless goes to `obstacles`."""
+    for parts in choices:
+        try:
+            purpose, line = (each.format_map(parts) for each in offer)
+        except KeyError:
+            continue
+        if line.startswith(KEY):
+            if key := situation.keys.get(line.removeprefix(KEY)):
+                name = key if key.isalnum() else f'the key "{key}"'
+                yield f"To {purpose}: close the console with Esc, and press {name}"
+            return
+        if situation.accepts(line):
+            yield f"To {purpose}: `{line}`"
+            return
+        if not _problem(situation, line):
+            obstacles.append(situation.why_pointless(situation.resolved(line)))
+            return
+
+
+def _why(situation: Situation, verb: str, problem: str) -> str:
+    if not (forms := situation.forms_of(verb)):
+        return _no_command(verb) if re.match("there is no command|.* step of|.* means nothing", problem) else NOT_SO
+    if owners := situation.owners(forms):
+        return f'"{verb}" is a command of {listed([situation.title(each) for each in owners])}, and takes other words.'
+    return NOT_SO

@@ -1,0 +1,86 @@
+"""Fills in what a typed line leaves to the screen: the selected service, and a client that runs."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from nodes.random_streams import RandomStream
+from playground.io.errors import BadInput
+from playground.session.language import Ask, Command, Names, bind, parse, resolve, write
+from playground.session.language.requests import request_of
+from playground.session.language.table import language
+from playground.session.language.values import Group, InRole, OnNodes
+from playground.session.own_code import is_hosted
+from playground.session.session import Session
+
+
+def in_view(session: Session, line: str, service: str) -> str:
+    """The line, in which a request, a timer or a bare role (`kill leader`) is that of `service` if it has such a thing.
+
+    A request that names no client goes to one that runs. What is filled in is written out, so the line means the same
+    in a file. Any other line comes back unchanged, also one with a mistake.
+    """
+    roles = (
+        each
+        for each in session.system(service).inspection.roles
+        if each in language().roles and each not in session.world.names
+    )
+    meanings: dict[str, Group] = {role: (InRole(role, service),) for role in roles}
+    if (command := read(session, line)) is None:
+        return line
+    bound = _to_the_service(session, bind(command, meanings), service)
+    if isinstance(bound, Ask) and bound.client is None:
+        bound = _from_a_live_client(session, bound)
+    return line if bound == command and _parsed(line, None) is not None else write(bound)
+
+
+def read(session: Session, line: str) -> Command | None:
+    """The line as it reads once it is known that `from` or `the` is no machine; None if it is no command."""
+    names = Names(tuple(session.world.names), tuple(each.name for each in session.spec.services))
+    return _parsed(line, names) or _parsed(line, None)
+
+
+def _parsed(line: str, names: Names | None) -> Command | None:
+    try:
+        return parse(line, names=names)
+    except BadInput:
+        return None
+
+
+def _to_the_service(session: Session, command: Command, service: str) -> Command:
+    if service == session.spec.services[0].name:  # It has the first choice anyway.
+        return command
+    match command:
+        case Ask(service=None) if not session.system(service).refuses(command, service):
+            return replace(command, service=service)
+        case OnNodes("fire" | "postpone", _, (timer, None, *rest)):
+            aimed = replace(command, arguments=(timer, service, *rest))
+            return aimed if _resolved(session, aimed) else command
+        case _:
+            return command
+
+
+def _from_a_live_client(session: Session, ask: Ask) -> Ask:
+    """The request as it is, unless the first client cannot send it and another one can.
+
+    A client with a program or settings of its own is no substitute, and neither is a gateway.
+    """
+    world, spec, row = session.world, session.spec, request_of(type(ask.request))
+    if is_hosted(spec) or (row is not None and row.picks_client):
+        return ask
+    usual = _resolved(session, ask)
+    if not isinstance(usual, Ask) or usual.client != spec.clients[0]:
+        return ask
+    service = next(each for each in spec.services if each.name == usual.service)
+    unlike = (*spec.gateways, *(each.client for each in service.special))
+    clients = (usual.client, *(name for name in spec.clients if name not in unlike))
+    live = (name for name in clients if world.machine(name, service.name) is not None and not world.node(name).paused)
+    client = next(live, usual.client)
+    return ask if client == usual.client else replace(ask, client=client)
+
+
+def _resolved(session: Session, command: Command) -> Command | None:
+    try:
+        return resolve(command, session.world, session.spec, RandomStream(session.seed, "key"))
+    except BadInput:
+        return None

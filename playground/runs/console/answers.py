@@ -1,0 +1,180 @@
+"""Carries out a typed line, and says in English what happened.
+
+Some words mean something else here than people expect. Files depend on their meaning, so they keep it, and the answer
+adds how to get the other one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+
+from playground.runs.captions.commands import command_clause
+from playground.runs.captions.naming import Naming
+from playground.runs.console.aiming import in_view, read
+from playground.runs.console.situation import Situation, capital, sentence
+from playground.runs.story.actions import action_lines
+from playground.session.language import Ask, Command, concerned, faults_of, parse, write
+from playground.session.language.requests import done as no_value
+from playground.session.language.requests import nodes_of, request_of, verb_of
+from playground.session.language.values import (
+    Choice,
+    Group,
+    HealAll,
+    InRole,
+    Named,
+    OnLinks,
+    OnNodes,
+    OnPoint,
+    Partition,
+    SetLoad,
+    Some,
+)
+from playground.session.plugin.running import Done
+from playground.session.session import Session
+from playground.session.timelines import title_of
+from playground.status.words import listed, they
+
+ALL = 12
+"""The most names in one list."""
+OF_STORES = ("put", "get", "cas", "append", "delete", "get PATH", "set", "delete PATH")
+"""Requests whose words do not tell which system takes them."""
+
+
+def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str:
+    """`do` gives a line to the cluster. Raises its BadInput."""
+    session, aimed = situation.session, in_view(situation.session, line, situation.service)
+    before = {name: _condition(session, name) for name in session.world.names}
+    done = parse(do(aimed).text)
+    typed = read(session, aimed) or done
+    if isinstance(done, Ask):
+        return "\n".join((_request(situation, done), *_about_request(situation, done, before)))
+    return "\n".join((_fault(situation, typed, done, before), *_about_fault(situation, typed, done)))
+
+
+def answered(session: Session, text: str, is_good: bool) -> str:
+    """Turns `raft: get x on c1: 5` into `Raft answers "get x": 5`. Any other text stays as it is."""
+    for ask in reversed(session.answers.requests.values()):
+        if ask.service and text.startswith(start := f"{write(ask)}: "):
+            title, request = title_of(session.spec, ask.service), write(Ask(ask.request, reach=ask.reach))
+            result, row = text.removeprefix(start), request_of(type(ask.request))
+            if result == "0" and row is not None and row.answer is no_value:  # Such a request has no value to tell.
+                result = "ok"
+            request = '"{}"'.format(request.replace('"', "'"))
+            return f"{capital(title)} answers {request}: {result}" if is_good else f"{request} in {title}: {result}"
+    return text
+
+
+def offer(situation: Situation, purpose: str, line: str) -> str:
+    """`To heal the network: heal`, with a space before it; empty if the line would not work now."""
+    return f" To {purpose}: `{line}`" if situation.accepts(line) else ""
+
+
+def _condition(session: Session, name: str) -> str:
+    node = session.world.node(name)
+    return "down" if not node.up else "paused" if node.paused else "running"
+
+
+def _names(group: Group) -> list[str]:
+    return [who.name for who in group if isinstance(who, Named)]
+
+
+# ---------------------------------------------------------------- faults
+
+NEEDS = {"kill": ("running", "paused"), "pause": ("running",), "resume": ("paused",)}
+"""The conditions of a machine in which these faults change it."""
+
+
+def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str]) -> str:
+    if isinstance(done, OnNodes) and done.fault in NEEDS:
+        changed = tuple(Named(name) for name in _names(done.nodes) if before[name] in NEEDS[done.fault])
+        if not changed:
+            name = _names(done.nodes)[0]
+            way = offer(situation, "start it again", f"restart {name}")
+            return f"Nothing changed: {name} is {before[name]}.{way}"
+        done = OnNodes(done.fault, changed)
+    if isinstance(done, OnLinks):
+        names = _names(done.sources)
+        is_whole = {*names, *_names(done.targets)} == set(situation.session.world.names)
+        if done.fault == "heal" and done.both and not done.message and is_whole:
+            return f"Healed all links of {listed(names, ALL)}." if names[1:] else f"Healed all of {names[0]}'s links."
+        if not {*names, *_names(done.targets)} <= set(situation.machines):  # `*` includes spare clients.
+            return f"Done: {command_clause(typed, Naming(situation.services))}."
+    if isinstance(done, OnPoint | SetLoad):
+        return f"Done: {command_clause(done, Naming(situation.services))}."
+    text = " ".join(each.text for each in action_lines(0, faults_of(done), situation.servers))
+    is_restart = isinstance(done, OnNodes) and done.fault == "restart"
+    if is_restart and (up := [name for name in _names(concerned(done)) if before[name] != "down"]):
+        text += f" That killed {listed(up, ALL)} first, which {'were' if up[1:] else 'was'} up."
+    return text + _role(situation, typed, done)
+
+
+def _role(situation: Situation, typed: Command, done: Command) -> str:
+    """Which service's leader it was, if the line has asked for one."""
+    if not (isinstance(typed, OnNodes) and isinstance(done, OnNodes) and len(done.nodes) == 1):
+        return ""
+    who = next((each for each in typed.nodes if isinstance(each, InRole)), None)
+    if who is None and Named("leader") in typed.nodes and "leader" not in situation.machines:
+        having = (each.name for each in situation.session.spec.services)
+        service = next((each for each in having if "leader" in situation.session.system(each).inspection.roles), "")
+        who = InRole("leader", service) if service else None
+    return f" It was {Naming([who.service]).who(who)} of {situation.title(who.service)}." if who else ""
+
+
+def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterator[str]:
+    world, names = situation.session.world, _names(concerned(done))
+    fault = typed.fault if isinstance(typed, OnNodes) else ""
+    is_cut_off = fault == "isolate" or (isinstance(typed, Partition) and typed.groups[1:] == ((Some(Choice.REST),),))
+    is_a_pair = len(names) == 2 and set(names) == set(_names(concerned(typed)))
+    if is_cut_off and is_a_pair and not (world.network.blocked(*names) or world.network.blocked(*names[::-1])):
+        way = offer(situation, "cut the link between them", f"cut {' '.join(names)}")
+        yield f"{listed(names)} still reach each other.{way}"
+    down = [name for name in names or situation.machines if not world.node(name).up]
+    if down and (fault == "heal" or isinstance(done, HealAll)):
+        way = offer(situation, f"start {'them' if down[1:] else 'it'}", f"restart {' '.join(down)}")
+        yield f"Healing mends only links: {they(down, 'is', 'are', ALL)} still down.{way}"
+
+
+# ---------------------------------------------------------------- requests
+
+
+def _request(situation: Situation, done: Ask) -> str:
+    service = done.service or situation.service
+    clause = command_clause(done, Naming([service]))
+    return f"Sent to {situation.title(service)}: {clause}."
+
+
+def _about_request(situation: Situation, done: Ask, before: dict[str, str]) -> Iterator[str]:
+    service, verb = done.service or situation.service, verb_of(done.request)
+    title, nodes = situation.title(service), _names(nodes_of(done.request))
+    others = [situation.title(each) for each in situation.services if each != service]
+    where = "" if service in situation.tiles else ", whose tile is not on the screen"
+    if verb == "reconnect":
+        yield f"This is a command of {title}{where}; it mends no link.{offer(situation, 'restore all links', 'heal')}"
+    elif nodes and others and verb in ("add node", "remove node", "members", "shut down"):
+        yield _only_there(situation, verb, nodes[0], title + where, others, before)
+    elif service != situation.service and not _takes(situation, done) and (where or verb in OF_STORES):
+        yield sentence(f"{situation.title(situation.service)} takes no such request, so it went to {title}{where}")
+    elif where:
+        yield f"The tile of {title} is not on the screen."
+    key = getattr(done.request, "key", "")
+    if verb == "delete" and key in situation.servers:
+        yield f'"{key}" is taken for a key here.{offer(situation, "stop the machine", f"kill {key}")}'
+    if before.get(client := done.client or "") in ("down", "paused"):
+        yield f"{client} is {before[client]}, so it cannot send the request now."
+
+
+def _takes(situation: Situation, ask: Ask) -> bool:
+    return not situation.session.system(situation.service).refuses(ask, situation.service)
+
+
+def _only_there(
+    situation: Situation, verb: str, node: str, title: str, others: Sequence[str], before: dict[str, str]
+) -> str:
+    """A change of members concerns one service, although the machine runs all of them."""
+    if verb == "add node":
+        new = "" if node in before else f"{node} is a new machine. "
+        key = situation.keys.get("grow")
+        way = f" The key {key} adds a machine to every system that can give it a share." if key else ""
+        return f"{new}This changes only {title}. No data of {listed(others, ALL)} moves to {node}.{way}"
+    way = offer(situation, "stop the whole machine", f"kill {node}") if verb in ("remove node", "shut down") else ""
+    return f"This changes only {title}; {listed(others, ALL)} {'go' if others[1:] else 'goes'} on as before.{way}"

@@ -1,0 +1,125 @@
+"""The cluster as the user sees it while typing, and which lines it would accept now."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+
+from nodes.random_streams import RandomStream
+from playground.io.errors import BadInput
+from playground.runs.console.aiming import in_view
+from playground.session.language import Ask, Command, Form, names_of, parse, resolve
+from playground.session.language.faults import OF_NODES
+from playground.session.language.requests import nodes_of, verb_of
+from playground.session.language.table import language
+from playground.session.language.values import Named, OnNodes
+from playground.session.plugin.catalogue import system_called
+from playground.session.session import Session
+from playground.session.timelines import title_of
+
+
+@dataclass(frozen=True, slots=True)
+class Situation:
+    """`service` is the selected one."""
+
+    session: Session
+    service: str
+    machines: Sequence[str]
+    """The servers and clients on the screen."""
+    tiles: Sequence[str]
+    """The services on the screen."""
+    forms: Sequence[Form] = ()
+    """The screen's own commands that can be used now."""
+    keys: Mapping[str, str] = field(default_factory=dict)
+    """The name of each action's key."""
+
+    @property
+    def services(self) -> list[str]:
+        """The selected one first."""
+        return sorted((each.name for each in self.session.spec.services), key=lambda name: name != self.service)
+
+    @property
+    def servers(self) -> list[str]:
+        return [name for name in self.machines if name not in self.session.spec.clients]
+
+    def title(self, service: str) -> str:
+        """`Raft`, `the ring`."""
+        return title_of(self.session.spec, service)
+
+    def service_called(self, word: str) -> str:
+        """The service that a person means by its name, its kind or a product such as Kafka; empty if there is none."""
+        kinds = {each.name: each.kind for each in self.session.spec.services}
+        named = [name for name in self.services if name.casefold() == word.casefold()]
+        return next(iter(named or (name for name in self.services if kinds[name] == system_called(word))), "")
+
+    def forms_of(self, verb: str) -> list[Form]:
+        """The ways to write a command of the cluster or of the screen."""
+        return [each for each in (*language().commands, *self.forms) if each.verb == verb]
+
+    def owners(self, forms: Sequence[Form]) -> list[str]:
+        """The services that take a request of one of these forms."""
+        asks = [Ask(ask.request) for each in forms if isinstance(ask := example_of(each), Ask)]
+        system = self.session.system
+        return [name for name in self.services if any(not system(name).refuses(each, name) for each in asks)]
+
+    def is_the_screens(self, line: str) -> bool:
+        """Whether the line begins with a verb of the screen. `load` is the cluster's as well."""
+        return any(each.verb == line.partition(" ")[0] != "load" for each in self.forms)
+
+    def resolved(self, line: str) -> Command:
+        """What the line would do now. It draws from a random stream of its own. Raises BadInput."""
+        session = self.session
+        names = replace(names_of(session.spec), nodes=tuple(session.world.names))
+        command = parse(in_view(session, line, self.service), names=names)
+        return resolve(command, session.world, session.spec, RandomStream(session.seed, "key"))
+
+    def accepts(self, line: str) -> bool:
+        """Whether the line would be carried out and have a point. The screen's commands must be well formed."""
+        if line.startswith("follow "):
+            return self.is_the_screens(line) and self.accepts(line.removeprefix("follow "))
+        if self.is_the_screens(line):
+            return line != "go before" or any(each.at for each in self.session.interventions)
+        try:
+            return not self.why_pointless(self.resolved(line))
+        except BadInput:
+            return False
+
+    def why_pointless(self, command: Command) -> str:
+        """Why a resolved command would be taken, but would not do what it is for; empty if it would."""
+        world = self.session.world
+        if isinstance(command, OnNodes):
+            nodes = (world.node(who.name) for who in command.nodes if isinstance(who, Named))
+            odd = next((each for each in nodes if not OF_NODES[command.fault].suits(each)), None)
+            if odd is not None:
+                return f"{odd.name} is {'down' if not odd.up else 'paused' if odd.paused else 'running'}"
+        if isinstance(command, Ask) and command.service and verb_of(command.request) == "transfer":
+            for name in (who.name for who in nodes_of(command.request) if isinstance(who, Named)):
+                if not world.node(name).up:
+                    return f"{name} is down"
+                if name == self.session.leader(command.service):
+                    return f"{name} already leads {self.title(command.service)}"
+        return ""
+
+
+def example_of(form: Form) -> Command | None:
+    """None for a command of the screen, and for an example with placeholders."""
+    try:
+        return parse(form.example)
+    except BadInput:
+        return None
+
+
+def sentence(text: str) -> str:
+    """The text with `capital` and a full stop."""
+    return capital(text) + ("" if text.endswith((".", "?", "!", "`")) else ".")
+
+
+def capital(text: str) -> str:
+    """The text with a capital, unless it may begin with a name."""
+    return text[0].upper() + text[1:] if text.partition(" ")[0] in _OPENERS else text
+
+
+_OPENERS = ("the", "there", "this", "that", "a", "an", "no", "only", "one", "write", "something", "message", "replicas")
+"""A message may also begin with the name of a command, a machine or a service, which must keep its spelling."""

@@ -1,0 +1,166 @@
+"""The console answers in English, sends requests to the selected service, and suggests only what would work."""
+
+import re
+from functools import cache
+
+import pytest
+
+from algorithms.machine import Ok
+from playground.io.errors import BadInput
+from playground.runs.console.advice import advise
+from playground.runs.console.aiming import in_view
+from playground.runs.console.answers import answered, carry_out
+from playground.runs.console.manual import explain
+from playground.runs.console.situation import Situation
+from playground.runs.scenario import load
+from playground.session.default_cluster import showcase
+from playground.session.language import Form
+from playground.session.session import Session
+
+SCREEN = [Form(verb, verb, "", verb) for verb in ("status", "help", "quit")] + [Form("go", "go TIME", "", "go 1s")]
+
+
+@cache
+def started(name):
+    session = Session(load(name).spec if name else showcase(), 1)
+    session.run_until(1_400_000)
+    return session
+
+
+def console(selected="raft", scenario="", changes=True):
+    session = started(scenario).fork() if changes else started(scenario)
+    machines = [name for name in session.world.names if not re.fullmatch("c[3-7]", name)]
+    return Situation(session, selected, machines, ("ring", "raft", "broker"), SCREEN)
+
+
+def said(situation, line):
+    try:
+        return carry_out(situation, line, situation.session.do)
+    except BadInput as mistake:
+        return advise(situation, line, mistake)
+
+
+def offers(text):
+    return re.findall("`([^`]+)`", text)
+
+
+def recorded(situation):
+    return [each.text for each in situation.session.interventions]
+
+
+@pytest.mark.parametrize(
+    ("line", "command", "words", "others"),
+    [
+        ("disconnect n1 n2", "cut n1 n2 -- n3 n4 n5", "n1 and n2 still reach each other", ["cut n1 n2"]),
+        ("partition n1 n2", "partition n1 n2 | n3 n4 n5", "n1 and n2 still reach each other", ["cut n1 n2"]),
+        ("cut n1 from n2", "cut n1 -- n2", "Cut the link between n1 and n2.", []),
+        ("reconnect n2", "keeper: reconnect n2 on app1", "command of the keeper, whose tile is not", ["heal"]),
+        ("set x 1", "raft: put x 1 on app1", "Sent to Raft: app1 writes x = 1.", []),
+        ("delete x", "ring: delete x on app1", "Raft takes no such request, so it went to the ring.", []),
+        ("remove n3", "ring: remove node n3 on app1", "only the ring; Raft, the broker, Paxos and", ["kill n3"]),
+        ("add n6", "ring: add node n6 on app1", "No data of Raft, the broker, Paxos and the keeper moves", []),
+        ("get /a", "keeper: get /a on app1", "went to the keeper, whose tile is not on the screen", []),
+        ("resume n1", "resume n1", "Nothing changed: n1 is running.", []),
+    ],
+)
+def test_the_answer_tells_what_happened_and_how_to_get_the_other_meaning(line, command, words, others):
+    situation = console()
+    answer = said(situation, line)
+    assert (recorded(situation), words in answer, offers(answer)) == ([command], True, others)
+
+
+def test_healing_a_node_names_no_client_that_is_out_of_sight():
+    assert said(console(), "heal n1") == "Healed all of n1's links."
+
+
+def test_healing_says_that_it_revives_nobody():
+    situation = console()
+    said(situation, "kill n1")
+    assert offers(said(situation, "heal")) == ["restart n1"]
+
+
+@pytest.mark.parametrize("selected", ["ring", "raft", "paxos"])
+def test_a_request_goes_to_the_selected_service_and_means_the_same_in_a_file(selected):
+    situation, other = console(selected), console().session
+    said(situation, "put x 5")
+    [kept] = situation.session.interventions
+    assert kept.text == other.do(kept.typed or kept.text).text == f"{selected}: put x 5 on app1"
+
+
+def test_a_result_says_where_it_came_from():
+    situation = console()
+    said(situation, "get /a")
+    assert answered(situation.session, "keeper: get /a on app1: 5", True) == 'The keeper answers "get /a": 5'
+
+
+@pytest.mark.parametrize(
+    ("line", "words", "suggested"),
+    [
+        ("unpartition", 'no command "unpartition"', ["heal"]),
+        ("unmute n1", 'no command "unmute"', ["heal n1", "heal"]),
+        ("unkill n1", "n1 is running", []),
+        ("kill n9", "The machines are n1, n2, n3, n4, n5, app1, app2, c1 and c2.", []),
+        ("kil node 3", "Did you mean", ["kill n3"]),
+        ("kill all followers", "all but the leader", ["kill all but leader(raft)"]),
+        ("elect n2", "a command of the broker", ["raft: transfer n2"]),
+        ("kill leader of ring", "The ring has no leader", ["kill leader(raft)"]),
+        ("produce orders 5 --acks 1", "a key and a value", ["produce orders k 5 --acks 1"]),
+        ("kill n1, n2 then heal", "one command at a time", ["kill n1 n2"]),
+        ("kafka produce orders k v", "Did you mean", ["broker: produce orders k v"]),
+        ("put x 1 in ring", "Did you mean", ["ring: put x 1"]),
+        ("set x to 5", "Did you mean", ["set x 5"]),
+        ("put x", "Something is missing. Write put KEY VALUE", ["put x 1"]),
+        ("sleep 5", "let 5s pass", ["go +5s"]),
+        ("speed 2", 'no command "speed"', ["help"]),
+        ("add partition", '"partition" does not fit', ["add node n6", "add consumer"]),
+    ],
+)
+def test_a_wrong_line_gets_its_reason_and_a_line_with_the_same_intent(line, words, suggested):
+    situation = console(changes=False)
+    answer = said(situation, line)
+    assert (words in answer, offers(answer), recorded(situation)) == (True, suggested, []), answer
+
+
+WRONG = (
+    "kill|restart|kill 2|kill master|elect n2|election|new leader|rebalance|send hello|produce|add server|join n9|"
+    "slow n1|cut n1|partition|get|create a|ls|lose 5%|timeout n2|kill consumer|kill ring|revive|transfer|members"
+)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("scenario", "selected"), [("", "raft"), ("file-on-three-nodes", "ring")])
+def test_whatever_is_suggested_is_carried_out(scenario, selected):
+    situation = console(selected, scenario)
+    situation.session.do(f"kill {situation.servers[1]}")
+    answers = [said(situation, line) for line in WRONG.split("|")]
+    answers += [explain(situation, word) for word in ("", "kill", "put", "produce", "drop", "transfer")]
+    lines = {line for answer in answers for line in offers(answer) if not situation.is_the_screens(line)}
+    assert len(lines) > 10
+    for line in sorted(lines):
+        situation.session.fork().do(in_view(situation.session, line, selected))
+
+
+@pytest.mark.parametrize("fault", ["kill app1", "pause app1"])
+def test_the_next_client_takes_the_place_of_the_first(fault):
+    session = console().session
+    session.do(fault)
+    done = session.do(in_view(session, "raft: put x 1", "raft"))
+    session.run_until(session.world.now + 100_000)
+    assert done.text.endswith(" on app2")
+    assert isinstance(session.outcome(done.request_id), Ok)
+
+
+@pytest.mark.parametrize(
+    ("fault", "line"),
+    [
+        ("kill app2", "put x 1"),
+        ("kill app1", "put x 1 on app1"),
+        ("kill app1", "add consumer"),
+        ("kill app1", "nothing: put x 1"),
+        ("kill app1 app2 c1 c2 c3 c4 c5 c6 c7", "put x 1"),
+    ],
+)
+def test_any_other_line_stays_as_it_was_typed(fault, line):
+    session = console().session
+    session.do(fault)
+    assert in_view(session, line, "ring") == line
