@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from helpers.screen.piloting import opened, texts
+from helpers.screen.piloting import click_on, opened, texts
 from rich.style import Style
 from textual.events import Click, Key
 from textual.pilot import Pilot
@@ -132,9 +132,7 @@ async def test_the_mouse_selects_a_node_and_presses_a_key_of_the_footer() -> Non
         target = next(each for each in tile.marks.targets if each.value == "n3")
         await pilot.click(tile, offset=(target.x, target.y))
         assert app.main.selection.node == "n3"
-        place = next(columns[0] for columns, key in app.main.query_one("#keys")._places if key.action == "kill")  # type: ignore[attr-defined]
-        await pilot.click("#keys", offset=(place, 0))
-        await pilot.pause()
+        await click_on(pilot, "Kill")
         assert texts(app) == ["kill n3"]
 
 

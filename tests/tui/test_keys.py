@@ -6,8 +6,12 @@ from __future__ import annotations
 import re
 from collections import Counter
 
-from tui.input.keys import KEYS, footer_keys, for_pane, matching, rebound
-from tui.views.guidance import ABOUTS
+import pytest
+from helpers.screen.piloting import click_on, newcomer, opened, press, shown, texts
+from textual import events
+
+from tui.input.keys import KEYS, TWELVE, rebound, taught
+from tui.input.layouts import in_latin
 
 EATEN = re.compile(r"f\d+|(ctrl|alt)\+.*")
 
@@ -20,7 +24,7 @@ def test_no_key_does_two_things() -> None:
 def test_an_action_whose_only_key_the_user_takes_leaves_the_footer_and_stays_in_the_table() -> None:
     keys = rebound({"heal": "x"})
     assert [(key.keys, key.shown) for key in keys if key.action in ("kill", "heal")] == [("", "no key"), ("x", "x")]
-    assert "kill" not in {key.action for key in footer_keys(500, keys=keys)}
+    assert "kill" not in {key.action for key in taught(keys)}
 
 
 def test_every_key_has_a_sentence() -> None:
@@ -32,33 +36,38 @@ def test_all_but_the_palette_and_the_way_to_the_shell_can_be_had_without_functio
     assert {key.action for key in KEYS} - plain == {"palette", "app.suspend_process"}
 
 
-def test_every_pane_that_a_key_is_about_exists() -> None:
-    assert {pane for key in KEYS for pane in key.panes} <= {*ABOUTS, "tutor", "console"}
+@pytest.mark.parametrize("size", [(48, 44), (80, 24), (120, 36)])
+async def test_the_footer_and_help_teach_the_twelve_keys_and_a_click_presses_one(size):
+    app = newcomer()
+    async with app.run_test(size=size) as pilot:
+        await press(pilot, "f2")
+        footer = shown(app).splitlines()[-app.main.query_one("#keys").size.height :]
+        assert re.split(r"\s\s+", "  ".join(footer).strip()) == [
+            "arrows Select", "x Kill", "p Partition", "H Heal", "n Add node", "m Add consumer", "space Resume",
+            "< Back", "enter Zoom", "L Library", "f Follow write", "? Help",
+        ]  # fmt: skip
+        await click_on(pilot, "Kill")
+        assert texts(app) == ["kill n3"]
+        await click_on(pilot, "Help")
+        assert all(re.search(rf"{re.escape(key.shown)} +{key.label} ", shown(app)) for key in TWELVE)
+        await click_on(pilot, "Esc: close")
+        assert app.screen is app.main
 
 
-def test_a_narrow_footer_keeps_pause_help_and_quit() -> None:
-    kept = {key.action for key in footer_keys(40)}
-    assert {"pause", "help"} <= kept
-    assert len(kept) < len(footer_keys(200))
+@pytest.mark.parametrize(("typed", "meant"), zip("чЧРБЖχΗς：？ｘ３　《é", "xXH<:xHw:?x3 <é", strict=True))
+def test_a_key_of_another_layout_is_the_key_in_its_place(typed, meant):
+    assert in_latin(typed) == meant
 
 
-def test_a_key_that_is_called_otherwise_now_takes_the_room_of_its_name() -> None:
-    labels = {"kill": "Kill or restart this node again"}
-    for width in (40, 80, 120, 200):
-        shown = footer_keys(width, labels)
-        assert sum(len(key.shown) + len(labels.get(key.action, key.label)) + 3 for key in shown) <= width
-
-
-def test_a_footer_fits() -> None:
-    for width in (40, 80, 120, 200):
-        assert sum(len(key.shown) + len(key.label) + 3 for key in footer_keys(width)) <= width
-
-
-def test_help_shows_the_keys_of_its_pane_first() -> None:
-    assert for_pane("time")[0].panes == ("time",)
-    assert sorted(key.action for key in for_pane("time")) == sorted(key.action for key in KEYS)
-
-
-def test_help_is_searched_by_key_name_and_sentence() -> None:
-    assert [key.action for key in matching("kill node", KEYS)] == ["kill"]
-    assert matching("no such words at all", KEYS) == ()
+async def test_keys_work_in_any_layout_or_say_why_not_and_typed_text_stays_as_it_is():
+    async with opened() as (app, pilot):
+        for character in "XчЧχé":
+            app.post_message(events.Key(character, character))
+        await press(pilot, "f2")
+        assert texts(app) == ["kill n1", "restart n1", "kill n1", "restart n1"]
+        assert '"é" is no key here. Switch the keyboard' in shown(app)
+        await press(pilot, "U")
+        assert "no load to change" in shown(app), "A capital with a meaning of its own keeps it."
+        app.post_message(events.Key("fullwidth_colon", "："))
+        await press(pilot, "f2", "ч", "X")
+        assert app.main.console.widget.prompt.value == "чX"

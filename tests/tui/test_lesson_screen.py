@@ -11,6 +11,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from helpers.lesson_texts import AIM, ASK, ELECT, WRITE, source
+from helpers.screen.piloting import click_on
 from textual.pilot import Pilot
 
 from playground.teaching.lessons import Stage, names
@@ -90,6 +91,27 @@ async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> N
         await reader.press("[", "[")
         screen.tools.action_copy()
         assert screen.app.clipboard == tutor.plain != ""
+
+
+@pytest.mark.parametrize("size", [(48, 44), (120, 36)])
+async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
+    async with reading(Sitting(Course(None, "en"), "first-look"), size) as reader:
+        player = reader.screen.lesson.player
+
+        async def click(words):
+            await click_on(reader.pilot, words)
+            await reader.settle()
+
+        while player.goal is None:
+            if player.asked is not None and player.number not in player.bets:
+                await click(player.asked.options[1].text[:20])
+                assert player.bets[player.number] == "2"
+            await click(next(each for each in ("n more", "n run it", "n go on") if each in reader.sees))
+        await click("i hint")
+        page = player.number
+        assert player.hints == 1
+        await click("b back")
+        assert player.number == page - 1
 
 
 async def test_a_run_is_told_in_sentences_and_its_commands_are_a_key_away() -> None:

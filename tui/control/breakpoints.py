@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from playground.io.errors import BadInput
 from tui.control.console import ConsoleControl, verbs
 from tui.control.menus import Menus
@@ -19,10 +17,9 @@ class BreakpointControl:
 
     def __init__(
         self, playback: Playback, selection: Selection, voice: Voice, menus: Menus, console: ConsoleControl,
-        key_names: Mapping[str, str],
     ) -> None:  # fmt: skip
         self._playback, self._selection, self._voice = playback, selection, voice
-        self._menus, self._console, self._key_names = menus, console, key_names
+        self._menus, self._console = menus, console
         console.readers.append(verbs(**{"break": self._break, "unbreak": self._unbreak, "continue": self._continue}))
         playback.before_new_run.append(self._pass_on)
 
@@ -48,9 +45,7 @@ class BreakpointControl:
         if argument:
             raise BadInput("write continue, with nothing after it")
         if not run.breakpoints.all:
-            raise BadInput(
-                f'there is no breakpoint to run to: press {self._key_names["breakpoints"]}, or type "help break"'
-            )
+            raise BadInput('there is no breakpoint to run to: type "help break"')
         self._playback.refuse_if_held()
         run.paused, run.seeking = False, True
         self._playback.go_or_stand()

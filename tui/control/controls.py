@@ -58,7 +58,7 @@ class Controls:
         growth = Growth(playback, selection, voice)
         self.travel = Travel(playback, selection, voice, self.jobs, self.menus)
         console.readers.append(self.travel.read)
-        breakpoints = BreakpointControl(playback, selection, voice, self.menus, console, self.key_names)
+        breakpoints = BreakpointControl(playback, selection, voice, self.menus, console)
         self.following = FollowControl(playback, selection, voice)
         self.travel.verbs["follow"] = self.following.follow
         self.concluding = Concluding(screen, playback, voice)

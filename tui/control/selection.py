@@ -93,13 +93,17 @@ class Selection:
         self.look_at(service)
         self._voice.paint()
 
-    def action_service(self) -> None:
+    def action_previous_service(self) -> None:
+        """Select the previous service."""
+        self.action_service(-1)
+
+    def action_service(self, distance: int = 1) -> None:
         """Select the next service."""
         names = [each.name for each in self._playback.run.session.spec.services]
         if len(names) < 2:
             self._voice.warn(f"{names[0]} is the only service of this cluster")
         else:
-            self.pick_service(names[(names.index(self.service) + 1) % len(names)])
+            self.pick_service(names[(names.index(self.service) + distance) % len(names)])
 
     def action_routine(self) -> None:
         """Show or hide routine in the event log."""

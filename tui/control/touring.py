@@ -88,7 +88,8 @@ class Touring:
         if tour.is_over:
             self.end()
         else:
-            self.line.show(f"Tour {tour.progress}: {tour.text(run, self._selection.node)}")
+            text = tour.text(run, self._selection.node)
+            self.line.show(f"Tour {tour.progress}: {tour.explanations(text)}", text)
 
     def _went_elsewhere(self, run: LiveRun) -> None:
         self._commands = len(run.session.interventions)

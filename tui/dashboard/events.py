@@ -119,7 +119,7 @@ def draw_events(canvas: Canvas, picture: Picture) -> None:
         _draw_row(canvas.part(1, y, canvas.width - 3, 1), picture, row, _tag(row.line, has_tags))
     if shown.filter and not shown.lines:
         canvas.part(2, 1, canvas.width - 4, 1).fitted(0, 0, "No event has these words yet.")
-    if view.keys:
+    if view.keys and view.focus == "events":
         draw_hint(canvas, canvas.height - 1, *_hints(place, view.keys))
     color_names(
         canvas.page, tuple(name for name, each in picture.machines.items() if each.hue is not None), canvas.look

@@ -66,7 +66,7 @@ def _shortened(pace: str, room: int) -> str:
 
 
 def _failure(picture: Picture) -> str:
-    how = f" ({picture.view.keys['violation']} explains it)" if picture.view.keys else ""
+    how = f" ({picture.view.keys['help']} explains it)" if picture.view.keys else ""
     return f"{'As expected, a' if picture.run.expects_failure else 'A'} check failed{how}"
 
 

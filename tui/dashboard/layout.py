@@ -25,7 +25,7 @@ TWO_ROWS = 50
 """A board of this many rows has room for tiles above each other."""
 
 LOW = 28
-"""A board with fewer rows has the story without its border, and all lanes in one row."""
+"""A board with fewer rows has the story without its border."""
 
 
 def tile_id(place: int) -> str:

@@ -192,12 +192,19 @@ def draw_box(canvas: Canvas, title: str, color: str = "", is_selected: bool = Fa
 
 
 def draw_hint(canvas: Canvas, y: int, *hints: str, after: int = 12) -> None:
-    """Write as many of the hints as fit at the right end of a border, whose title ends at the column `after`."""
+    """Write as many of the hints as fit at the right end of a border, whose title ends at the column `after`.
+
+    A click on one of the form `key: words` presses that key.
+    """
     shown = list(hints)
     while shown and len("  ".join(shown)) > canvas.width - after - 4:
         shown.pop()
     if shown:
-        canvas.part(0, y, canvas.width - 2, 1).right(0, f" {'  '.join(shown)} ")
+        x = canvas.part(0, y, canvas.width - 2, 1).right(0, f" {'  '.join(shown)} ")
+        for hint in shown:
+            if ": " in hint:
+                canvas.target(x, y, len(hint) + 2, "key", hint.partition(": ")[0])
+            x += len(hint) + 2
 
 
 def draw_scrolled(canvas: Canvas, whole: Canvas, rows: int, view: Viewpoint, part: str) -> None:
@@ -208,5 +215,4 @@ def draw_scrolled(canvas: Canvas, whole: Canvas, rows: int, view: Viewpoint, par
     canvas.part(2, 1, canvas.width - 4, room).copy(whole, 0, first)
     if rows > room:
         below = rows - room - first
-        keys = "PgUp, PgDn" if view.focus == part else view.keys.get("previous_pane", "")
-        draw_hint(canvas, canvas.height - 1, f"{keys}: {counted(below, 'more row') if below else 'scroll'}")
+        draw_hint(canvas, canvas.height - 1, f"PgUp, PgDn: {counted(below, 'more row') if below else 'scroll'}")

@@ -40,6 +40,9 @@ SHORTEST_TILE = 6
 SHORTEST_STEPS = 4
 """The fewest rows for a scenario's steps below its description."""
 
+ALL_LANES = 34
+"""A board with fewer rows has the timelines of all services in one row."""
+
 NODE_COLUMNS = 46
 
 WIDE = 170
@@ -131,11 +134,11 @@ def with_events(found: dict[str, Region]) -> dict[str, Region]:
 
 def _below(height: int, lanes: int, telling: int, above: int) -> dict[str, int]:
     """The rows of the story and of the timeline. `above` rows are taken already, without those of the tiles."""
-    lanes = 1 if height < LOW else lanes
+    lanes = 1 if height < ALL_LANES else lanes
     room = max(0, height - above - lanes)
     if telling:
         return {STORY: telling if room - telling >= SHORTEST_TILE else room, LANES: lanes}
-    return {STORY: 2 if height < LOW else 5 if height < 33 else 6 if height < 44 else 8, LANES: lanes}
+    return {STORY: 2 if height < LOW else 5 if height < 32 else 6 if height < 44 else 8, LANES: lanes}
 
 
 def _stacked(width: int, height: int, rows: dict[str, int], rest: str) -> dict[str, Region]:

@@ -49,7 +49,7 @@ def draw_result(canvas: Canvas, picture: Picture, finale: Finale) -> None:
         inner.text(0, place, text, tone_color(inner, note.tone))
     if keys:
         has_failed = any(each.tone == "bad" for each in conclusion.notes) and bool(conclusion.harm)
-        why = [f"{keys['violation']}: why"] if has_failed else []
+        why = [f"{keys['help']}: why"] if has_failed else []
         draw_hint(canvas, 0, f"{keys['pause']}: keep running", *why, f"{keys['library']}: other scenarios")
     if (missing := y + len(notes) - inner.height) > 0:
         draw_hint(canvas, canvas.height - 1, f"{missing} more rows need a larger window")

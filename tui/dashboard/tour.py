@@ -1,11 +1,13 @@
 """The tour for a newcomer: one key a step. Each step says what to look at, and waits until it has happened.
 
 The tour never holds the user back: the key of the next step skips ahead, and any other key leaves the tour as it is.
-The user may have done something else than the step asked for, so its words come from the cluster as it is.
+The user may have done something else than the step asked for, so its words come from the cluster as it is. For the same
+reason no step explains a term itself: whichever text uses one of `TERMS` first gets its explanation in front.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection, Mapping
 from typing import NamedTuple
 
@@ -24,6 +26,21 @@ SERVICES = 3
 
 AT_MOST = 6_000_000
 """After so long the tour goes on, even if other faults keep the services busy."""
+
+
+TERMS = {
+    r"Raft|\blog\b": "Raft keeps the same log, a list of writes, on several machines.",
+    r"\blead": "One of them, the leader, takes the writes.",
+    r"\belect": "If it fails, the others elect a new one by vote.",
+    "majority|minority": "A majority is more than half of the machines that vote.",
+    "commit": "A write is committed, and safe, once a majority has it.",
+    r"\bring\b": "The ring spreads keys over the machines, in several copies.",
+    "broker|partitions": "The broker stores a stream of records, split into partitions.",
+    "consumer": "Consumers read the broker's records as a group, each from some partitions.",
+    "rebalanc": "To rebalance is to share the partitions out anew.",
+    "network partition": "In a network partition, some machines cannot reach the others.",
+}
+"""Patterns of terms, with their explanations. An explanation uses only the terms before it."""
 
 
 class Situation(NamedTuple):
@@ -69,7 +86,7 @@ STUCK = "Raft has no majority that can work together, so it elects nobody and co
 
 
 def _before_kill(now: Situation) -> str:
-    return f"{now.state.leader} leads Raft, and holds keys and partitions too. Press {{key}} to kill it."
+    return f"{now.state.leader} leads now. Press {{key}} to kill it, and to start an election in Raft."
 
 
 def _after_kill(now: Situation) -> str:
@@ -78,19 +95,19 @@ def _after_kill(now: Situation) -> str:
         return STUCK
     if now.old_leader in now.nodes:
         if now.state.leader:
-            return f"{now.state.leader} leads Raft now. Watch the ring and the broker, which take longer to notice."
-        return "Watch Raft's timers run out and a candidate collect votes. The ring and the broker notice later."
+            return f"{now.state.leader} has won, and leads Raft now. The other two tiles take longer to notice."
+        return "Watch the timers run out in Raft's tile. The first machine to lose patience asks for votes."
     if now.servers:
-        return f"Raft needs no election, as {names} did not lead. Watch the ring and the broker notice the loss."
+        return f"Raft needs no election, as {names} did not lead. Watch the other two tiles notice the loss."
     if any(each.name in now.nodes for each in consumers(now.run.session)):
-        return f"Only the broker misses {names}. Watch the group wait for its heartbeats, and then rebalance."
+        return f"Only the broker misses {names}. Watch the other consumers wait for it, and then rebalance."
     return f"No server has failed, so nothing has to be repaired. Only the requests of {names} stop."
 
 
 def _before_restart(now: Situation) -> str:
     node = now.nodes[0]
     if now.servers and now.is_calm:
-        return f"All three systems have worked around {node}. Press {{key}} to restart it."
+        return f"Like Raft, the ring and the broker have worked around {node}. Press {{key}} to restart it."
     return f"{node} is still down. Press {{key}} to restart it."
 
 
@@ -108,7 +125,7 @@ def _before_cut(now: Situation) -> str:
     sides = [[name for name in servers if walls[name] == count] for count in range(3)]
     majority = next((side for side in sides if state.has_quorum(side)), None)
     if not now.across:
-        return "Move a machine behind the wall with its digit, or choose from the list."
+        return "Click a machine to move it behind the wall, or choose from the list."
     if majority is None:
         fact = "No side has a majority of Raft's voters that run. "
     elif state.leader:
@@ -155,12 +172,12 @@ def _after_growth(now: Situation) -> str:
 def _before_consumer(now: Situation) -> str:
     has_moved = all(now.run.monitor.status(name).health is Health.OK for name in now.run.watched)
     fact = "Only the new machine's share of the keys has moved. " if has_moved else ""
-    return f"{fact}Press {{key}} to add a consumer."
+    return f"{fact}Press {{key}} to add a consumer, so that the group must rebalance."
 
 
 def _before_library(now: Situation) -> str:
-    fact = "This is the past; a fault here would start a new branch. " if now.run.now < now.run.end else ""
-    return f"{fact}Press {{key}} for scenarios and lessons."
+    fact = "This is the past, and you can try something else from here. " if now.run.now < now.run.end else ""
+    return f"{fact}Press {{key}} for lessons and scenarios."
 
 
 Words = str | Callable[[Situation], str]
@@ -177,13 +194,14 @@ class Step(NamedTuple):
 STEPS = (
     Step("kill", _before_kill, _after_kill),
     Step("restart", _before_restart, _after_restart),
-    Step("partition", "Now cut the network in two. Press {key}."),
+    Step("partition", "Press {key} to make a network partition."),
     Step("cut", _before_cut, _after_cut),
     Step("heal", _before_heal, _after_heal),
     Step("grow", "Press {key} to add a machine.", _after_growth),
-    Step("add_consumer", _before_consumer, "Watch the broker's wires: the group deals its partitions out again."),
+    Step("add_consumer", _before_consumer, "Watch the lines from the broker's partitions to the consumers."),
     Step("follow_write", "Press {key} to follow one write.", "Space shows the next step. Esc stops following."),
-    Step("jump_back", "Everything was recorded. Press {key} to go back in time to the last fault."),
+    Step("jump_back", "Everything was recorded. Press {key} to go back in time to your last change."),
+    Step("zoom", "The arrows select a machine, and with Shift a tile. Press {key} to zoom into it. Esc leads back."),
     Step("library", _before_library),
 )
 
@@ -209,6 +227,8 @@ class Tour:
         self._since: int | None = None
         """When the present step's key was pressed; None while the step asks for it."""
         self._nodes: tuple[str, ...] = ()
+        self._explained: dict[str, tuple[int, bool]] = {}
+        """By term: the step that has explained it, and whether it did so while it asked for its key."""
         self.across: Collection[str] = ()
         """The machines behind the wall, while the user chooses a partition."""
         self.beyond: Collection[str] = ()
@@ -285,9 +305,17 @@ class Tour:
                 return f"{STUCK} {self._keys['heal']} heals the network, and {key} restarts a machine."
             return "Raft has no leader at the moment. Wait for the election."
         if subject and subject != selected:
-            key = f"{self._keys['select_next']} until it is selected, then {key}"
+            key = f"the arrows until {subject} is selected, then {key}"
         words = step.ask if self._since is None else step.look
         return (words if isinstance(words, str) else words(self._situation(run))).replace("{key}", key)
+
+    def explanations(self, text: str) -> str:
+        """What must be read before `text`: the meanings of its terms, unless an earlier text has given them."""
+        here, found = (self._place, self._since is None), list[str]()
+        for term, meaning in reversed(TERMS.items()):
+            if re.search(term, " ".join((text, *found))) and self._explained.setdefault(term, here) == here:
+                found.insert(0, f"{meaning} ")
+        return "".join(found)
 
     @property
     def progress(self) -> str:

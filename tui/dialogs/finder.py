@@ -21,6 +21,8 @@ from textual.widgets.option_list import Option
 from tui.dialogs.modal import Lines, Modal
 from tui.widgets.typing_line import TypingLine
 
+HINTS = "[@click=screen.page(1)]PgDn: more[/]  [@click=screen.dismiss]Esc: close[/]"
+
 
 @dataclass(frozen=True, slots=True)
 class Entry:
@@ -61,9 +63,9 @@ class Finder(Modal[None]):
     def compose(self) -> ComposeResult:
         with Vertical(id="finder") as box:
             box.border_title = self._title
-            box.border_subtitle = "Enter: run. PgDn: next page. Esc: close."
-            yield Static(self._about, id="about")
-            search = TypingLine(placeholder="search", compact=True)
+            box.border_subtitle = HINTS
+            yield Static(self._about, id="about", markup=False)
+            search = TypingLine(placeholder="Type to find any action by name.", compact=True)
             search.cursor_blink = False
             yield search
             yield Lines(compact=True)

@@ -50,7 +50,7 @@ class FormWindow(Modal[None]):
 
     def action_press(self, key: str) -> None:
         form = self.form
-        if key in ("escape", "q"):
+        if key in ("escape", "q", "Esc"):
             self.dismiss()
         elif key == "enter" and not form.refusal and self.on_top:
             self.dismiss()

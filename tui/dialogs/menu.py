@@ -45,7 +45,7 @@ class Menu(Modal[None]):
 
     def action_press(self, key: str) -> None:
         """A choice's own key selects it. j, k and q move and leave, unless a choice uses them."""
-        found = next((choice for choice in self._choices if choice.key == key), None)
+        found = next((choice for choice in self._choices if choice.key == key.lower()), None)
         match key:
             case _ if found is not None:
                 self._pick(found)

@@ -55,6 +55,11 @@ class Modal(ModalScreen[T], SteadyScreen[T]):
             self._backdrop[y] = (segments, shade), strip
         return self._backdrop[y][1]
 
+    async def on_mouse_down(self, event: events.MouseDown) -> None:
+        """A click beside the window is Esc, for those who have no keyboard."""
+        if self.on_top and self.get_widget_at(event.screen_x, event.screen_y)[0] is self:
+            await self.app._check_bindings("escape", priority=True)
+
     @property
     def on_top(self) -> bool:
         """Whether this is the visible screen."""

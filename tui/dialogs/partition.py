@@ -51,7 +51,7 @@ class PartitionWindow(Modal[None]):
 
     def action_press(self, key: str) -> None:
         """A digit moves a machine, and a choice's own key takes that choice."""
-        sides = self.sides
+        sides, key = self.sides, key.lower()
         found = next((choice for choice in sides.choices if choice.key == key), None)
         if key == "enter":
             found = Choice("", "", self._cut()) if sides.is_partition else sides.choices[sides.marked]

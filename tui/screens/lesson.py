@@ -19,11 +19,13 @@ from playground.teaching.lessons.sheet import sheet
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.dialogs.finder import Entry, has_all
-from tui.input.keys import LESSON_KEYS
+from tui.input.keys import BY_ACTION, LESSON_KEYS
 from tui.live.lesson import LessonRun
 from tui.screens.help import Help
 from tui.screens.lesson_keys import LessonControl
 from tui.screens.main import MainScreen
+
+ONWARD = "Scroll while there is more to read, then go on. During a run, hurry."
 
 WATCH = 0.5
 """Real seconds between two looks at the file of a lesson that is being written."""
@@ -68,7 +70,7 @@ class LessonScreen(MainScreen):
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
         if event.input is self.lesson.line:
-            self.lesson.submit(event.value)
+            self.lesson.action_submit()
 
     def _hand_over(self, run: LessonRun, greeting: str) -> None:
         """Give this screen's place to another, and close whatever has opened above it meanwhile."""
@@ -81,16 +83,14 @@ class LessonScreen(MainScreen):
 
 
 class LessonHelp(Help):
-    """The glossary and the keys of a lesson, before the usual help. A search finds the terms of other pages too."""
+    """The glossary, before the usual help. A search finds the terms of other pages too."""
 
     def __init__(self, controls: Controls, player: LessonPlayer) -> None:
         super().__init__(controls)
         self._title, self._about = player.say("key-glossary"), player.say("glossary-help")
-        own = {key.action for key in LESSON_KEYS}
-        about = [key for key in self._keys if "tutor" in key.panes]
-        onward = "Scroll while there is more to read, then go on. During a run, hurry."
-        first = (replace(key, label="Go on", help=onward) if key.action == "grow" else key for key in about)
-        self._keys = (*first, *LESSON_KEYS, *(key for key in self._keys if key.action not in own and key not in about))
+        onward = replace(BY_ACTION["grow"], shown=controls.key_names["grow"], label="Go on", help=ONWARD)
+        hidden = ("grow", "zoom", "jump_back")
+        self._taught = (onward, *LESSON_KEYS[1:4], *(key for key in self._taught if key.action not in hidden))
         self._terms = terms_of(controls.run.session.spec)
         self._used = terms_in(
             " ".join(f"{each.label} {each.text}" for part in sheet(player) for each in part), self._terms

@@ -22,6 +22,7 @@ from tui.live.following import Following
 from tui.live.lesson import LessonRun, Taught
 from tui.views.dashboard import DashboardView
 from tui.views.lesson import LessonView
+from tui.widgets.keybar import Button
 from tui.widgets.tutor import Tutor
 from tui.widgets.typing_line import TypingLine
 
@@ -117,16 +118,19 @@ class LessonControl:
             keys["tutor"] = "cluster" if self.view.is_reading else "lesson"
         keys |= {"branches": "back"} if self.player.number else {}
         keys = {"out": "out"} if self._screen.has_class("typing") else keys | {"help": "glossary"}
-        self.view.tutor.offer(
-            [(self._named.get(action, action), self.words(f"key-{word}")) for action, word in keys.items()]
-        )
+        buttons = [
+            Button(self._named.get(action, action), self.words(f"key-{word}"), action if action in self._named else "")
+            for action, word in keys.items()
+        ]
+        if self.line.display:  # A finger has no keys for digits.
+            buttons = [Button(each, "", f"type('{each}')") for each in "1234567890.?"]
+            buttons += [Button("del", "", "type('')"), Button("enter", self.words("key-type"), "submit")]
+        self.view.tutor.offer(buttons)
 
     def _keys(self) -> dict[str, str]:
         player, asked = self.player, self.player.asked
         mend = {"repeat": "put-right"} if player.changes else {}
         onward = {"grow": "run" if isinstance(player.page.task, Demonstration) else "next"}
-        if isinstance(player.page.task, Demonstration) and player.lesson.language == ENGLISH:
-            onward["commands"] = "commands"
         match player.stage:
             case Stage.ASKING if asked is not None:
                 bet = {f"0-{len(asked.options)}": "bet"} if asked.options else {"onward": "type"}
@@ -151,9 +155,8 @@ class LessonControl:
     def labels(self, usual: dict[str, str]) -> dict[str, str]:
         """The lesson's own keys are named under its text."""
         is_read = self.player.stage in (Stage.READING, Stage.ASKING)
-        labels = usual | {"grow": "", "pause": "Run" if self.run.standing else "Pause"}
-        named = {key.action: key.label for key in self._controls.keys} | labels
-        named |= {"pause": "", "step": ""} if is_read else {}
+        hidden = ("grow", "zoom", "jump_back", *(("pause",) if is_read else ()))
+        named = usual | {"pause": "Run" if self.run.standing else "Pause"} | dict.fromkeys(hidden, "")
         return {action: self.words.label(label) for action, label in named.items()}
 
     # ------------------------------------------------------------ going on
@@ -305,24 +308,35 @@ class LessonControl:
         elif asked is None or not character.isdigit():
             return
         elif asked.options:
-            self._move(lambda: self.player.answer(character))
+            self.action_answer(character)
         else:
-            self._open_line()
-            self.line.insert_text_at_cursor(character)
+            self.action_type(character)
         event.stop()
+
+    def action_answer(self, answer: str) -> None:
+        """Place a bet."""
+        self._move(lambda: self.player.answer(answer))
+
+    def action_type(self, character: str) -> None:
+        """Add a character to the typed answer; with none, take the last one away."""
+        self._open_line()
+        self.line.insert_text_at_cursor(character) if character else self.line.action_delete_left()
 
     def _open_line(self) -> None:
         self.line.display = True
         self._screen.set_focus(self.line)
+        self.on_tutor_moved()
 
     def _close_line(self) -> None:
         self.line.display, self.line.value = False, ""
         self._controls.view.take_focus()
+        self.on_tutor_moved()
 
-    def submit(self, answer: str) -> None:
+    def action_submit(self) -> None:
         """Place the typed bet."""
+        answer = self.line.value
         self._close_line()
-        self._move(lambda: self.player.answer(answer))
+        self.action_answer(answer)
 
     # ------------------------------------------------------------ a lesson that is being written
 

@@ -22,15 +22,15 @@ from tui.control.controls import Controls
 from tui.control.routing import deliver
 from tui.dashboard.layout import TILE
 from tui.dialogs.steady import SteadyScreen
-from tui.input.key_commands import SYSTEM_KEYS
-from tui.input.keys import KEYS
+from tui.input.actions import takes_consumers
+from tui.input.keys import KEYS, taught
 from tui.live.live import LiveRun
 from tui.live.runs import go_to_work
 from tui.screens.inquiry import Inquiry
 from tui.screens.restarting import Restarting, Shown
 from tui.screens.tools import Tools
 from tui.views.dashboard import DashboardView
-from tui.widgets.keybar import KeyBar
+from tui.widgets.keybar import Button, KeyBar
 from tui.widgets.part import Part
 
 NARROW = (100, 30)
@@ -65,7 +65,7 @@ class MainScreen(SteadyScreen[None]):
         self.restarting = Restarting(controls, self.tools)
         controls.shared += [self.inquiry, self.tools, self.restarting]
         self.view = controls.view = DashboardView(controls)
-        self._footer = KeyBar(controls.keys, id="keys")
+        self._footer = KeyBar(id="keys")
 
     @property
     def run(self) -> LiveRun:
@@ -105,6 +105,7 @@ class MainScreen(SteadyScreen[None]):
         yield from self.banners()
         yield self.view.widget
         yield self.controls.touring.line
+        self._footer.show(self._buttons())
         yield self._footer
 
     def banners(self) -> Iterable[Widget]:
@@ -147,22 +148,22 @@ class MainScreen(SteadyScreen[None]):
             self.controls.touring.follow()
         view.show(everything)
         if everything:
-            self._footer.show(view.labels(self.labels()), view.footer())
+            self._footer.show(self._buttons())
+
+    def _buttons(self) -> tuple[Button, ...]:
+        labels = self.labels()
+        return tuple(Button(key.shown, labels[key.action], key.action) for key in taught(self.controls.keys)
+                     if labels[key.action])  # fmt: skip
 
     def labels(self) -> dict[str, str]:
-        """Current names for some keys. An empty name hides the key."""
-        node = self.run.session.world.node(self.selection.node)
-        named = {
-            "pause": ("Go on" if self.run.following is None else "Next") if self.run.standing else "Pause",
-            "kill": "Kill" if node.up else "Restart",
-            "everything": "One" if self.selection.everything else "All",
-            "freeze": "Resume" if node.paused else "Freeze",
+        """What the footer calls its keys now, by action. An empty name hides a key that has no meaning here."""
+        run, selection = self.run, self.selection
+        return {key.action: key.label for key in taught(self.controls.keys)} | {
+            "pause": ("Resume" if run.following is None else "Next") if run.standing else "Pause",
+            "kill": "Kill" if run.session.world.node(selection.node).up else "Restart",
+            "grow": "Add node" if selection.able("grow") else "",
+            "add_consumer": "Add consumer" if takes_consumers(run.session) else "",
         }
-        if self.run.following is not None:
-            named["out"] = "Stop"
-        alone = () if len(self.run.session.spec.services) > 1 else ("service", "overview", "everything")
-        hidden = [*(action for action in SYSTEM_KEYS if not self.selection.able(action)), *alone]
-        return named | dict.fromkeys(hidden, "")
 
     def flush(self) -> None:
         """Send what the panes have painted to the terminal now. Textual's timer for that may wait behind a frame."""

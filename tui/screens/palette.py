@@ -15,9 +15,6 @@ from tui.dialogs.finder import Entry, Finder, has_all
 from tui.input.completion import console_forms
 from tui.live.pace import LADDER, Pace
 
-SECRET = ("palette", "out")
-"""Keys that make no sense in the palette."""
-
 
 class Named(NamedTuple):
     """An action with a name."""
@@ -31,7 +28,7 @@ class Palette(Finder):
     """A list of all actions."""
 
     def __init__(self, controls: Controls) -> None:
-        super().__init__(controls.screen, "palette", "Everything that can be done, by name.")
+        super().__init__(controls.screen, "command palette", "Everything that can be done, by name.")
         self._all = tuple(_everything(controls))
 
     def entries(self, words: str) -> list[Entry]:
@@ -47,7 +44,7 @@ def _line(named: Named) -> Content:
 
 def _everything(controls: Controls) -> Iterator[Named]:
     for key in controls.keys:
-        if key.action not in SECRET:
+        if key.is_listed:
             yield Named(f"{key.label}  ({key.shown})", key.help, partial(controls.perform, key.action))
     for service in controls.run.session.spec.services:
         help = f"Select the tile of {service.name}."

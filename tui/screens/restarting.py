@@ -111,7 +111,7 @@ class Restarting:
         """Returns how to get the present run back."""
         if self._tools.irreplaceable:
             return ""
-        words = f"Press {self._controls.key_names['home']} for the run before."
+        words = f'"Home" in help ({self._controls.key_names["help"]}) leads to the run before.'
         try:  # In a page, each restart would be a download.
             path = None if IN_BROWSER else keep_branches(self._controls.run)
         except BadInput as trouble:

@@ -28,13 +28,11 @@ from tui.dashboard.telling import choose_telling
 from tui.drawing.canvas import Canvas, Marks, Target
 from tui.drawing.glyphs import SETS
 from tui.drawing.style import Look
-from tui.input.actions import takes_consumers
 from tui.input.key_commands import Choice
-from tui.input.keys import Key
 from tui.live.following import Following
 from tui.live.live import LiveRun
 from tui.views.events import EventBrowser
-from tui.views.guidance import ABOUTS, FOOTER, PRESENTING_FOOTER, TILES, TIME, ZOOMED_FOOTER, footer_of
+from tui.views.guidance import ABOUTS, TILES, TIME
 from tui.widgets.part import Part, PartClicked, PartScrolled
 from tui.widgets.parts import Parts
 
@@ -84,9 +82,6 @@ class DashboardView:
         self.parts = {name: Part(name, self._paint, glyphs) for name in names}
         self.widgets: dict[str, Widget] = dict(self.parts)
         self.events = EventBrowser(controls, self.viewpoint.events, self.parts[EVENTS])
-        self.footers = footer_of(controls.keys, FOOTER), footer_of(controls.keys, ZOOMED_FOOTER)
-        """The keys of the footer with all tiles, and with one part enlarged."""
-        self._presenting_footer = footer_of(controls.keys, PRESENTING_FOOTER)
 
     @cached_property
     def widget(self) -> Parts:
@@ -113,23 +108,6 @@ class DashboardView:
             return self.events.text()
         name = {TILES: layout.tile_id(view.tiles.index(view.service)), TIME: layout.LANES}.get(view.focus, view.focus)
         return str(getattr(self.widgets[name], "plain", ""))
-
-    def footer(self) -> tuple[Key, ...]:
-        """The keys for the footer, with the ranks and labels that they have now."""
-        if self._controls.presenting.is_on:
-            return self._presenting_footer
-        return self.footers[1] if self.viewpoint.zoom else self.footers[0]
-
-    def labels(self, usual: dict[str, str]) -> dict[str, str]:
-        """The names that keys have just now, by action. An empty name hides the key."""
-        run = self._controls.run
-        hidden = {
-            "add_consumer": not takes_consumers(run.session),
-            "automatic_pace": run.pace.automatic,
-            "home": not self._controls.heading,
-            "choose_tiles": len(self._services) < 2,
-        }
-        return usual | {action: "" for action, is_hidden in hidden.items() if is_hidden}
 
     def picked_event(self) -> Happening | None:
         """The event that `why` explains, if one is selected."""
@@ -242,6 +220,7 @@ class DashboardView:
     def action_zoom(self) -> None:
         """Go to the selected sentence. Else enlarge the selected tile, or give what is enlarged the whole screen."""
         view = self.viewpoint
+        self._controls.touring.acted("zoom")
         if (line := view.line) is not None:
             names = self._controls.run.session.world.names
             self._selection.node = next((name for name in line.nodes if name in names), self._selection.node)
@@ -419,7 +398,8 @@ class DashboardView:
         """
         view, service = self.viewpoint, event.service
         kind = event.target.kind if event.target is not None else ""
-        view.focus, view.line = event.part if event.part in (EVENTS, NODE) else self._foci()[0], None
+        if kind != "key":
+            view.focus, view.line = event.part if event.part in (EVENTS, NODE) else self._foci()[0], None
         if service:
             self._selection.look_at(service)
         if event.target is not None:
@@ -443,6 +423,10 @@ class DashboardView:
                 controls.faults.open_link(*value.split())
             case "message":
                 controls.faults.open_message(int(value))
+            case "key":
+                actions = {shown: action for action, shown in controls.key_names.items()}
+                if action := actions.get(value) or actions.get(value.lower()):
+                    controls.screen.call_next(controls.perform, action)
             case "event":
                 self.events.select(int(value))
             case "line":

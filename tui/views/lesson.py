@@ -67,7 +67,6 @@ class LessonView:
         self._state = (0, Stage.READING)
         self._commands = 0
         board.widgets[TUTOR], board.place = self.tutor, self._place
-        board.footers = controls.keys, controls.keys
         board.viewpoint.zoom = layout.TILE
         controls.playback.before_new_run.append(self._forget_commands)
 

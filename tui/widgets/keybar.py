@@ -1,60 +1,99 @@
-"""The lines at the bottom: the tour's step, and the keys. The keys can be clicked."""
+"""The lines at the bottom: the tour's step, and the keys, which are buttons too."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Sequence
+from typing import NamedTuple
 
+from rich.cells import cell_len
+from rich.segment import Segment
+from rich.style import Style
 from textual import events
+from textual.color import Color
 from textual.content import Content
+from textual.geometry import Size
+from textual.strip import Strip
 from textual.widget import Widget
 
-from tui.input.keys import Key, footer_keys
+USUAL_WIDTH = 13
+"""Columns of a button with its gap. Rows are counted by this, so that they stay when a label changes."""
+
+
+class Button(NamedTuple):
+    """The name of a key, what it does now, and its action."""
+
+    shown: str
+    label: str
+    action: str
+
+    @property
+    def width(self) -> int:
+        """With the gap after it."""
+        return cell_len(f"{self.shown} {self.label}  ")
+
+    def segments(self, ink: Style, width: int = 0) -> list[Segment]:
+        """The key in this ink, and the label. `press` finds the action in their style."""
+        action = Style(meta={"action": self.action})
+        return [Segment(self.shown, ink + action), Segment(f" {self.label}  {' ' * (width - self.width)}", action)]
+
+
+async def press(screen: Widget, event: events.Click) -> None:
+    """Carry out the action of the button under the mouse, if there is one."""
+    if action := event.style.meta.get("action"):
+        await screen.run_action(f"screen.perform({action!r})")
 
 
 class CoachLine(Widget):
     """The tour's present step."""
 
+    ALLOW_SELECT = False
     plain = ""
+    _content = Content()
 
-    def show(self, advice: str) -> None:
-        """A countdown changes in every frame, so the screen is laid out again only if the length changes."""
-        if advice != self.plain:
-            before, self.plain = self.plain, advice
-            self.refresh(layout=len(before) != len(advice))
+    def show(self, before: str, advice: str) -> None:
+        """`advice` stands out from what is said `before` it. The screen is laid out again only for another length."""
+        if before + advice != self.plain:
+            old, self.plain = self.plain, before + advice
+            self._content = Content.assemble(before, (advice, "bold"))
+            self.refresh(layout=len(old) != len(self.plain))
 
     def render(self) -> Content:
-        return Content(self.plain)
+        return self._content
 
 
 class KeyBar(Widget):
-    """Shows the `keys` that can be used now. A click presses a key."""
+    """Shows all of its buttons, in as many rows as they need."""
 
-    def __init__(self, keys: tuple[Key, ...], id: str | None = None) -> None:
-        super().__init__(id=id)
-        self._keys = keys
-        self._labels: Mapping[str, str] = {}
-        self._places: list[tuple[range, Key]] = []
-        """The columns of each key."""
+    ALLOW_SELECT = False
+    _buttons: tuple[Button, ...] = ()
 
-    def show(self, labels: Mapping[str, str], keys: tuple[Key, ...]) -> None:
-        """Offer these keys. `labels` renames some of them, by action."""
-        if (labels, keys) != (self._labels, self._keys):
-            self._labels, self._keys = labels, keys
-            self.refresh()
+    def show(self, buttons: tuple[Button, ...]) -> None:
+        """Offer these buttons."""
+        if buttons != self._buttons:
+            self._buttons = buttons
+            self.refresh(layout=len(_rows(buttons, self.size.width)) != self.size.height)
 
-    def render(self) -> Content:
-        """As many keys as fit."""
-        parts, column = [Content(" ")], 1
-        self._places = []
-        for key in footer_keys(self.size.width, self._labels, self._keys):
-            text = Content.assemble((key.shown, "bold $accent"), f" {self._labels.get(key.action, key.label)}")
-            self._places.append((range(column, column + text.cell_length), key))
-            parts += [text, Content("  ")]
-            column += text.cell_length + 2
-        return Content.assemble(*parts[:-1])
+    def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
+        return len(_rows(self._buttons, width))
+
+    def render_line(self, y: int) -> Strip:
+        """The buttons stand in columns if there is room for that."""
+        rows, width = _rows(self._buttons, self.size.width), self.size.width
+        pitch = min(24, width // max(1, len(rows[0])))
+        pitch = pitch if len(rows) > 1 and all(each.width <= pitch for each in self._buttons) else 0
+        ink = Style(bold=True, color=Color.parse(self.app.theme_variables["text-accent"]).rich_color)
+        segments = [part for row in rows[y : y + 1] for each in row for part in each.segments(ink, pitch)]
+        return Strip([Segment(" "), *segments]).adjust_cell_length(width).apply_style(self.rich_style)
 
     async def on_click(self, event: events.Click) -> None:
-        """Press the key under the mouse."""
-        found = next((key for columns, key in self._places if event.x in columns), None)
-        if found is not None:
-            await self.screen.run_action(found.binding().action)
+        await press(self, event)
+
+
+def _rows(buttons: Sequence[Button], width: int) -> list[Sequence[Button]]:
+    """The fewest rows with equally many buttons."""
+    for count in range(-(-len(buttons) // max(1, width // USUAL_WIDTH)), len(buttons) + 1) if buttons else ():
+        length = -(-len(buttons) // count)
+        rows = [buttons[first : first + length] for first in range(0, len(buttons), length)]
+        if length <= 2 or all(sum(each.width for each in row) <= width + 1 for row in rows):
+            return rows
+    return [buttons]

@@ -1,10 +1,9 @@
-"""The lesson beside the cluster: a sheet that scrolls, and below it the keys that matter now."""
+"""The lesson beside the cluster: a sheet that scrolls, and below it the keys that matter now, as buttons."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from rich.segment import Segment
 from rich.style import Style
 from textual import events
 from textual.color import Color
@@ -14,14 +13,17 @@ from textual.widget import Widget
 
 from playground.teaching.lessons.sheet import GAP, Passage, Sheet
 from tui.drawing.passages import Inks, typeset
+from tui.widgets.keybar import Button, press
 
 FEWEST_ROWS = 5
 """The task stays in sight while the text scrolls, if that leaves this many rows for the text."""
+ONE_ROW = 72
+"""From so many columns on, the buttons need one row."""
 WHEEL = 3
 """Rows."""
 
 
-class Tutor(Widget, can_focus=True):
+class Tutor(Widget):
     """`show` gives it a sheet, and `offer` the keys."""
 
     ALLOW_SELECT = False  # As for a `CellWidget`.
@@ -34,7 +36,7 @@ class Tutor(Widget, can_focus=True):
         self._is_ascii = is_ascii
         self._sheet = Sheet((), ())
         self._strip: tuple[Passage, ...] | None = None
-        self._keys: list[tuple[str, str]] = []
+        self._keys: list[Button] = []
         self._flowing: list[Strip] = []
         self._pinned: list[Strip] = []
         self._room = self._top = 0
@@ -64,8 +66,8 @@ class Tutor(Widget, can_focus=True):
                 self._top, self._is_read, self._skips_text = 0, False, False
             self._set()
 
-    def offer(self, keys: list[tuple[str, str]]) -> None:
-        """Name keys with their meanings, the most important first."""
+    def offer(self, keys: list[Button]) -> None:
+        """Show these buttons, the most important first."""
         if keys != self._keys:
             self._keys = keys
             self.refresh()
@@ -91,7 +93,7 @@ class Tutor(Widget, can_focus=True):
         self.refresh()
         if self._strip is not None or not self.size.area:
             return
-        before, rows = self._flowing + self._pinned, max(1, self.size.height - 2)
+        before, rows = self._flowing + self._pinned, max(1, self.size.height - 1 - self._key_rows)
         body, task = self._lines(self._sheet.body), self._lines(self._sheet.task)
         task = self._lines([GAP]) + task if body and task else task
         pins = len(body) + len(task) > rows >= len(task) + FEWEST_ROWS
@@ -107,8 +109,19 @@ class Tutor(Widget, can_focus=True):
         self._is_read = self._top == self._last_top
 
     def _lines(self, passages: Iterable[Passage]) -> list[Strip]:
-        inks = self._inks
-        return [line for each in passages for line in typeset(each, self.size.width, inks)]
+        """An option is a button that bets on it."""
+        inks, lines = self._inks, list[Strip]()
+        for each in passages:
+            is_option = each.tone in ("option", "chosen") and each.label.isdigit()
+            bet = Style(meta={"action": f"answer('{each.label}')"}) if is_option else None
+            own = typeset(each, self.size.width, inks)
+            lines += [line.adjust_cell_length(self.size.width).apply_style(bet) for line in own] if bet else own
+        return lines
+
+    @property
+    def _key_rows(self) -> int:
+        """The same for all buttons, since which ones are offered depends on how much of the text is in sight."""
+        return 1 if self.size.width >= ONE_ROW else 2
 
     @property
     def _inks(self) -> Inks:
@@ -124,15 +137,22 @@ class Tutor(Widget, can_focus=True):
         else:
             fold = self._lines([Passage("muted", "...")] if self.has_more else [GAP])
             lines = [*self._flowing[self._top : self._top + self._room], *fold, *self._pinned[1:]]
-        line = self._key_line() if y == self.size.height - 1 else lines[y] if y < len(lines) else Strip([])
+        keys = self._key_lines()
+        first = self.size.height - len(keys)
+        line = keys[y - first] if y >= first else lines[y] if y < len(lines) else Strip([])
         return line.adjust_cell_length(self.size.width).apply_style(self.rich_style)
 
-    def _key_line(self) -> Strip:
-        line, ink = Strip([]), Style(bold=True, color=self._inks.accent)
-        for key, meaning in self._keys:
-            longer = Strip([*line, Segment(key, ink), Segment(f" {meaning}  ")])
-            line = longer if longer.cell_length - 2 <= self.size.width else line
-        return line
+    def _key_lines(self) -> list[Strip]:
+        lines, ink = [Strip([])], Style(bold=True, color=self._inks.accent)
+        for key in self._keys:
+            if lines[-1].cell_length + key.width - 2 <= self.size.width:
+                lines[-1] = Strip([*lines[-1], *key.segments(ink)])
+            elif len(lines) < self._key_rows:
+                lines.append(Strip(key.segments(ink)))
+        return lines
+
+    async def on_click(self, event: events.Click) -> None:
+        await press(self, event)
 
     def on_mount(self) -> None:
         """The colours change with the theme."""

@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from math import inf
 
+from rich.cells import cell_len
 from textual.pilot import Pilot
 
 from helpers.screen.started import at_work
@@ -73,6 +74,13 @@ async def press(pilot: Pilot[int], *keys: str) -> None:
         pilot.app.screen.call_after_refresh(refreshed.set)
         await asyncio.wait_for(refreshed.wait(), 300)
         await pilot.pause(0)
+
+
+async def click_on(pilot: Pilot[int], words: str) -> None:
+    """Click the last place where the screen shows these words."""
+    y, line = [(y, line) for y, line in enumerate(shown(pilot.app).splitlines()) if words in line][-1]
+    await pilot.click(offset=(cell_len(line[: line.rindex(words)]), y))
+    await press(pilot, "f2")
 
 
 async def let_pass(app: PlaygroundApp, pilot: Pilot[int], microseconds: int) -> None:

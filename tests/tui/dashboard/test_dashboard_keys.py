@@ -24,7 +24,7 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
         screen = shown(app)
         assert screen.count(" clients ") == tiles + 1, "Each tile has a strip, and the machines have a caption."
         assert all(words in screen for words in (" ring ", " Raft ", " broker ", "240", "orders", "billing"))
-        footer = screen.splitlines()[-1]
+        footer = "".join(screen.splitlines()[-2:])
         assert all(words in footer for words in ("x Restart", "p Partition", "H Heal", "n Add node", "m Add consumer"))
 
 
@@ -33,17 +33,18 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
     async with app.run_test(size=(120, 36)) as pilot:
         await pilot.pause()
         line = app.main.controls.touring.line
+        commands = []
         steps = (("x", "x to kill"), ("x", "x to restart"), ("p", "Press p"), ("enter", "Press Enter"),
                  ("H", "Press H"), ("n", "Press n"), ("m", "Press m"), ("f", "Press f"), ("escape", "Esc stops"),
-                 ("<", "Press <"))  # fmt: skip
+                 ("<", "Press <"), ("enter", "Press enter"))  # fmt: skip
         for key, asked in steps:
             for _ in range(14):
                 if asked not in line.plain:
                     await let_pass(app, pilot, SECOND // 2)
             assert asked in line.plain
-            commands = texts(app)
+            commands = texts(app) if key == "<" else commands
             await press(pilot, key)
-            assert ("Press" in line.plain) == (key in ("p", "escape", "<")), (
+            assert ("Press" in line.plain) == (key in ("p", "escape", "<") or asked == "Press enter"), (
                 "After a fault there is something to watch."
             )
         assert [each.split(": ")[-1].split()[0] for each in commands if "reassign" not in each] == [

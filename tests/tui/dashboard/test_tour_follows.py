@@ -1,16 +1,17 @@
 """The tour speaks of what the user has really done, and the sides of a partition count only voters that run."""
 
+import re
 from contextlib import closing
 
 import pytest
 from helpers.screen.boards import Watched
 
 from tui.dashboard.sides import leader_minority, partition_command
-from tui.dashboard.tour import STEPS, Tour, action_of
+from tui.dashboard.tour import STEPS, TERMS, Tour, action_of
 from tui.input.actions import add_machine
 
 MS, SECOND = 1_000, 1_000_000
-KEYS = dict.fromkeys(("select_next", *(step.action for step in STEPS)), "KEY")
+KEYS = dict.fromkeys((step.action for step in STEPS), "KEY")
 
 
 class Toured(Watched):
@@ -44,6 +45,19 @@ def test_only_the_loss_of_the_leader_brings_an_election(board):
     assert "no majority" in board.user(f"kill {board.followers[1]}")
 
 
+def test_a_term_is_explained_before_its_first_use_and_only_then(board):
+    read = ""
+    for text in (lambda: board.wait(0), lambda: board.user("kill c2"), lambda: board.user("partition n1 n2 | rest")):
+        said = text()
+        assert board.tour.explanations(said) == board.tour.explanations(said), "It stays while the text does."
+        read += f"{board.tour.explanations(said)}{said} "
+    used = {term: re.search(term, read, re.IGNORECASE) for term in TERMS if re.search(term, read)}
+    assert len(used) >= 6
+    for term, first in used.items():
+        assert read.count(TERMS[term]) == 1
+        assert read.index(TERMS[term]) <= first.start()
+
+
 def test_a_consumer_concerns_only_the_broker(board):
     assert board.user("kill c2").startswith("Only the broker misses c2.")
     assert board.wait(3 * SECOND) == "c2 is still down. Press KEY to restart it."
@@ -51,7 +65,7 @@ def test_a_consumer_concerns_only_the_broker(board):
 
 def test_a_step_is_left_out_if_there_is_nothing_to_undo(board):
     board.user(f"kill {board.leader}", 3 * SECOND)
-    assert "cut the network" in board.user("calm")
+    assert "network partition" in board.user("calm")
 
 
 def test_the_proposed_partition_leaves_a_majority_that_runs(board):
@@ -95,4 +109,4 @@ def test_a_bridge_counts_its_links(board):
 
 def test_the_tour_waits_for_the_systems_that_a_zoom_hides(board):
     board.run.watched = ("raft",)
-    assert "Watch the ring and the broker" in board.user(f"kill {board.leader}", then=500 * MS)
+    assert "other two tiles" in board.user(f"kill {board.leader}", then=500 * MS)
