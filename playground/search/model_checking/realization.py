@@ -14,22 +14,22 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from algorithms.machine import Event, Received, Record, Send, TimerFired
+from algorithms.units import SECOND
 from nodes.observation import Observation, Turn
 from nodes.world import MachineFailed
 from playground.io.errors import BadInput
 from playground.runs.predicates import evaluate
 from playground.runs.script import Line, Script
+from playground.search.director import WHERE, Director
 from playground.search.model_checking.model import Directions, Envelope, Model, Situation
 from playground.search.model_checking.space import CRASH, CRASH_IN_TURN, TICK, Move
 from playground.session.language import parse_condition, parse_step
-from playground.session.language.quoting import write_key
 from playground.session.recording import Recording
 from playground.session.session import Session
 from playground.session.spec import Spec
 
 STEP = 3_000
 """Virtual microseconds between two moves: long enough for a disk to sync twice."""
-WHERE = "the way to the violation"
 HARMLESS = "the same steps do no harm in a cluster"
 
 
@@ -40,6 +40,7 @@ class Stage:
         self.model = model
         self.sent: dict[Envelope, None] = {}
         self.session = Session(spec, 1, (self._observe,))
+        self._director = Director(self.session, model.machines)
         self._world, self._service = self.session.world, spec.services[0].name
         self._due: dict[tuple[str, str, int], int] = {}
         """By node, name and the time at which it was set: when a postponed timer would have run out."""
@@ -54,34 +55,28 @@ class Stage:
         """Let the same happen here. Raises BadInput if it cannot."""
         self._wanted.update((each.node, each.event) for each in moves)
         for command in ("hold * -> *", *self.model.commands):
-            self._do(command)
+            self._director.do(command)
             self._wait(STEP)
         for move in moves:
             self._wanted[move.node, move.event] -= 1
             if isinstance(move.event, Received):
-                verb = "double" if self._wanted[move.node, move.event] and self.model.duplicating else "deliver"
-                self._do(f"{verb} #{self._number(move.event.source, move.node, move.event.message)}")
+                number = self._number(move.event.source, move.node, move.event.message)
+                self._director.deliver(number, self._wanted[move.node, move.event] > 0 and self.model.duplicating)
             elif isinstance(move.event, TimerFired):
                 self._fire(move.node, move.event.name)
             if move.kind in (CRASH, CRASH_IN_TURN):
                 self._crash(move.node)
             self._wait(self.model.tick if move.kind == TICK else STEP)
 
-    def _do(self, command: str) -> None:
-        self.session.do(command, WHERE)
-        self.session.run_until(self._world.now)
-
     def _wait(self, duration: int) -> None:
         """What a node sends to itself crosses no link, so each such message is held by its number."""
         world, end = self._world, self._world.now + duration
         while world.now < end:
             for _, packet in world.in_flight():
-                self._do(f"hold #{packet.number}")
-            for node in self.model.machines:
-                for (_, name), timer in list(world.node(node).timers.items()):
-                    if timer.due <= end:
-                        self._due.setdefault((node, name, timer.set_at), timer.due)
-                        self._do(f"postpone {write_key(name)} on {node} by 2s")
+                self._director.do(f"hold #{packet.number}")
+            for node, name, timer in self._director.timers_due(end):
+                self._due.setdefault((node, name, timer.set_at), timer.due)
+                self._director.postpone(node, name, 2 * SECOND)
             self.session.run_until(min(world.next_at() or end, end))
 
     def _fire(self, node: str, name: str) -> None:
@@ -90,13 +85,13 @@ class Stage:
             raise BadInput(f"the timer {name} of {node} is not set then in a cluster")
         if not self.model.tick:  # Otherwise the ticks have let its time pass.
             self._wait(self._due.get((node, name, timer.set_at), timer.due) - self._world.now)
-        self._do(f"fire {write_key(name)} on {node}")
+        self._director.fire(node, name)
 
     def _crash(self, node: str) -> None:
-        self._do(f"power-loss {node}")
+        self._director.do(f"power-loss {node}")
         for packet in [each for each in self._world.held if each.source == each.target == node]:
-            self._do(f"drop #{packet.number}")
-        self._do(f"restart {node}")
+            self._director.do(f"drop #{packet.number}")
+        self._director.do(f"restart {node}")
 
     def _number(self, source: str, target: str, message: Record) -> int:
         """A real client numbers its requests in its own way, so only their type has to fit."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from msgspec.structs import replace
@@ -14,7 +14,7 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.checks.histories.history import Operation
-from playground.checks.verdict import CheckResult, Finding, with_guarantees
+from playground.checks.verdict import CheckResult, Finding, Lead, with_guarantees
 from playground.io.escaping import brief
 from playground.systems.maelstrom.consistency import CONSISTENCY, FAIR_TRIAL, consistency
 from playground.systems.maelstrom.local_services import Status
@@ -35,8 +35,44 @@ GUARANTEES = {
 }
 """What each check guarantees, in the order of a report."""
 
+NOTHING_SEEN = {
+    ONE_LEADER: 'saw no leader; to check this, set the attributes `role` ("leader") and `term`',
+    SAME_STORE: "saw no two stores to compare; to check this, set the attributes `last_applied` and `store`",
+}
+"""What these checks say in place of a pass."""
+
 NAMED = 3
 """How many of the requests that were delivered twice a report names."""
+
+
+class Agreement:
+    """Compares what servers report. The leads of a finding are the two reports that contradict each other."""
+
+    def __init__(self) -> None:
+        self.leaders: dict[int, tuple[str, int]] = {}
+        """By term: who leads it, and since when."""
+        self._stores: dict[int, tuple[str, Any, int]] = {}
+        self.comparisons = 0
+        """How often a store was compared with another."""
+
+    def compare(self, node: str, status: Status, now: int) -> Iterator[tuple[str, Finding]]:
+        """Take a server's new status. Yields the checks that it fails."""
+        if status.role == "leader" and status.term is not None:
+            other, since = self.leaders.setdefault(status.term, (node, now))
+            if other != node:
+                self.leaders[status.term] = node, now
+                leads = (Lead(at, who, f"{who} leads term {status.term}") for who, at in ((node, now), (other, since)))
+                sentence = f"{other} and {node} are both leaders of term {status.term}"
+                yield ONE_LEADER, Finding(sentence, now, (other, node), leads=tuple(leads))
+        if status.last_applied is not None and status.store is not None:
+            self.comparisons += status.last_applied > 0 and status.last_applied in self._stores
+            other, store, since = self._stores.setdefault(status.last_applied, (node, status.store, now))
+            if store != status.store:
+                had, has, entry = brief(encode(store)), brief(encode(status.store)), status.last_applied
+                reports = (node, now, has), (other, since, had)
+                leads = (Lead(at, who, f"{who} has applied entry {entry} and has {it}") for who, at, it in reports)
+                sentence = f"after applying entry {entry}, {other} had {had}, but {node} had {has}"
+                yield SAME_STORE, Finding(sentence, now, (other, node), leads=tuple(leads))
 
 
 class Conduct:
@@ -52,8 +88,7 @@ class Conduct:
         """By check: the further lines of its first offence."""
         self._noticed: Counter[str] = Counter()
         self._reported: dict[str, Status] = {}
-        self._leaders: dict[int, str] = {}
-        self._stores: dict[int, tuple[str, Any]] = {}
+        self._agreement = Agreement()
         for node in world.names:  # The first boot is over when a checker is attached.
             self._inspect(node)
 
@@ -66,26 +101,14 @@ class Conduct:
         machine: Any = self._world.machine(node, self._service)
         if isinstance(machine, Server) and machine.status is not self._reported.get(node):
             self._reported[node] = machine.status
-            self._compare(node, machine.status)
+            for check, each in self._agreement.compare(node, machine.status, self._world.now):
+                self._findings.add(check, each.sentence, each.nodes, leads=each.leads)
         lives = getattr(getattr(machine, "client", machine), "lives", None)
         for check, culprit, text in lives.offences[self._noticed[node] :] if lives is not None else ():
             self._noticed[node] += 1
             sentence, *more = text.split("\n")
             self._findings.add(check, sentence, (culprit,))
             self._last_words.setdefault(check, more)
-
-    def _compare(self, node: str, status: Status) -> None:
-        if status.role == "leader" and status.term is not None:
-            other, self._leaders[status.term] = self._leaders.get(status.term, node), node
-            if other != node:
-                self._findings.add(
-                    ONE_LEADER, f"{other} and {node} are both leaders of term {status.term}", (other, node)
-                )
-        if status.last_applied is not None and status.store is not None:
-            other, store = self._stores.setdefault(status.last_applied, (node, status.store))
-            if store != status.store:
-                stores = f"{other} had {brief(encode(store))}, but {node} had {brief(encode(status.store))}"
-                self._findings.add(SAME_STORE, f"after applying entry {status.last_applied}, {stores}", (other, node))
 
     @property
     def violations(self) -> tuple[str, ...]:

@@ -67,6 +67,11 @@ def consistency(
     return CheckResult(CONSISTENCY, as_verdict(result.holds), result.headline)
 
 
+def violation(settings: MaelstromSettings, operations: Sequence[Operation]) -> Finding | None:
+    """The first finding of `consistency`; None if the history is legal or undecided."""
+    return next(iter(consistency(settings, operations).violations), None)
+
+
 def _reads_in_vain(operations: Sequence[Operation]) -> int:
     """How many reads of transactions came after a write of their key; 0 if any read has found a value."""
     done = [(each, json_of(each.result)) for each in operations if each.outcome == "ok"]

@@ -35,6 +35,12 @@ __all__ = [
 ]  # fmt: skip
 
 
+CODE: dict[str, Code] = {}
+"""By the setting `node`: the class that was admitted last."""
+CONFINED: set[str] = set()
+"""The settings `node` whose class may only run in a sandbox."""
+
+
 def _admitted(spec: Spec, node: str, mode: Mode, guest: Callable[[], Guest]) -> Spec:
     spec = with_settings(spec, node=visible(node), mode=mode, transcript="")
     ADMITTED[visible(node)] = guest
@@ -49,6 +55,7 @@ def with_node(spec: Spec, node: str, source: str | None = None, lockstep: bool =
         code = Code(node, read_text(node) if source is None else source)
         if source is not None or code.is_class:
             code.checked()
+            CODE[visible(node)] = code
             return _admitted(spec, node, "class", partial(ClassGuest, code))
     was_lockstep = settings_of(spec).mode == "lockstep"  # As in a scenario that `shrink` wrote.
     command = Command(node, lockstep or was_lockstep)
@@ -59,11 +66,14 @@ def with_node(spec: Spec, node: str, source: str | None = None, lockstep: bool =
 def confined(path: str) -> Iterator[Callable[[Spec], Spec]]:
     from playground.systems.maelstrom.guests.sandbox import Sandbox
 
-    with closing(Sandbox(Code(path, read_text(path)))) as sandbox:
+    code = CODE[visible(path)] = Code(path, read_text(path))
+    with closing(Sandbox(code)) as sandbox:
+        CONFINED.add(visible(path))
         try:
             yield partial(_admitted, node=path, mode="class", guest=sandbox.guest)
         finally:
             ADMITTED.pop(visible(path), None)
+            CONFINED.discard(visible(path))
 
 
 def declared(path: str) -> tuple[str, str]:

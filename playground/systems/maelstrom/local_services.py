@@ -44,20 +44,30 @@ class _Cancel(Struct, tag="cancel"):
 _TIMER = msgspec.json.Decoder(_Set | _Cancel)
 
 
+TimerRequest = tuple[SetTimer | CancelTimer, int | None]
+"""The effect, and the `msg_id` of the request."""
+
+
+def timer_request(body: Raw) -> TimerRequest:
+    """Raises ValueError. A timer takes a millisecond at least, or it could keep time from passing."""
+    request = _TIMER.decode(body)
+    if isinstance(request, _Cancel):
+        return CancelTimer(request.name), None
+    shortest = max(MS, round(request.ms * MS))
+    return SetTimer(request.name, shortest, max(shortest, round(request.max_ms * MS))), request.msg_id
+
+
 class Timers:
     """The timers of one life."""
 
     def __init__(self) -> None:
         self._requests: dict[str, int | None] = {}
 
-    def take(self, body: Raw) -> Effect:
-        """Raises ValueError. A timer takes a millisecond at least, or it could keep time from passing."""
-        request = _TIMER.decode(body)
-        if isinstance(request, _Cancel):
-            return CancelTimer(request.name)
-        self._requests[request.name] = request.msg_id
-        shortest = max(MS, round(request.ms * MS))
-        return SetTimer(request.name, shortest, max(shortest, round(request.max_ms * MS)))
+    def take(self, request: TimerRequest) -> Effect:
+        effect, number = request
+        if type(effect) is SetTimer:
+            self._requests[effect.name] = number
+        return effect
 
     def fired(self, name: str, now: int) -> Body:
         """What the guest is told. If the request had a `msg_id`, this is its reply, so a library's RPC is a sleep."""

@@ -176,16 +176,21 @@ def _lasting(scenario: Scenario, duration: int) -> Scenario:
     return replace(scenario, lines=(Line(0, Wait(duration)),), chaos=chaos)
 
 
-def _under(scenario: Scenario, faults: list[str]) -> Scenario:
-    """Only partitions leave every server within reach, so other faults lift the demand for availability."""
-    possible = kinds_for(scenario.spec)
+def kinds_named(spec: Spec, faults: list[str]) -> tuple[str, ...]:
+    """The kinds of faults that these words stand for. Raises BadInput."""
+    possible = kinds_for(spec)
     words = {**FAULTS, "all": possible}
     kinds = tuple(kind for each in faults for kind in words.get(each, (each,)))
     for kind in kinds:
         if kind not in possible:
             hint = nearest(kind, (*words, *possible)) or f"; there are {', '.join((*words, *possible))}"
             raise BadInput(f'there is no fault "{brief(kind)}"{hint}')
-    duration = _duration(scenario)
+    return kinds
+
+
+def _under(scenario: Scenario, faults: list[str]) -> Scenario:
+    """Only partitions leave every server within reach, so other faults lift the demand for availability."""
+    kinds, duration = kinds_named(scenario.spec, faults), _duration(scenario)
     nemesis = Nemesis(min(NEMESIS_INTERVAL, 1 + duration // 3)) if {"partition", "all"} & {*faults} else None
     gap = min(max(1, duration // 8), 2 * SECOND)
     chaos = Chaos(duration // 10, duration * 8 // 10, gap, 3 * SECOND, kinds, UNIFORM, nemesis=nemesis)

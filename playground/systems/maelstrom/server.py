@@ -7,6 +7,7 @@ and starts a new guest with them when it first needs one. Turns that are in a tr
 from __future__ import annotations
 
 import gc
+from functools import lru_cache
 from math import ceil, sqrt
 from typing import Any, NamedTuple
 
@@ -46,7 +47,7 @@ from playground.systems.maelstrom.delivery import Delivery
 from playground.systems.maelstrom.guests.guest import ADMITTED, MOST_LOG_LINES, Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import ClassGuest
 from playground.systems.maelstrom.guests.transcript import Transcript, known, next_key
-from playground.systems.maelstrom.local_services import Disk, Status, Timers, contents
+from playground.systems.maelstrom.local_services import Disk, Status, Timers, contents, timer_request
 from playground.systems.maelstrom.settings import Setup
 
 NO_CRASH, PROTOCOL = "no-crash", "protocol"
@@ -89,6 +90,25 @@ class _Line(msgspec.Struct):
 
 
 _LINE = msgspec.json.Decoder(_Line)
+SHORT_LINE = 400
+"""Characters. Most lines, such as heartbeats and timers, are short and come again and again."""
+
+
+def _read(text: str, server: str) -> tuple[str, Any]:
+    """The target of a server's line, and its body in the form that the target takes. Raises ValueError."""
+    if not text.lstrip().startswith("{"):
+        raise ValueError("standard output is for JSON messages only; log to standard error")
+    line = _LINE.decode(text)
+    if line.dest in (TIMER, DISK):
+        return line.dest, timer_request(line.body) if line.dest == TIMER else line.body
+    if line.dest in (STATUS, OPERATOR):
+        return line.dest, msgspec.json.decode(line.body, type=Status if line.dest == STATUS else dict)
+    body, service = msgspec.json.decode(line.body, type=dict), line.dest if line.dest in SHARED_SERVICES else ""
+    alias = "" if line.src == server else line.src or ""
+    return line.dest, Message(brief(str(body.get("type", ""))), encode(body), alias, service)
+
+
+_read_short = lru_cache(maxsize=4_096)(_read)
 
 
 class Lives:
@@ -96,6 +116,8 @@ class Lives:
 
     def __init__(self, name: str, nodes: tuple[str, ...], setup: Setup) -> None:
         self.name, self.nodes, self.setup = name, nodes if name in nodes else (*nodes, name), setup
+        self.known = dict.fromkeys((*self.nodes, *setup.clients, *SHARED_SERVICES))
+        """The names that its messages may have as sender and target."""
         self.boots = 0
         self.messages = 0
         """The messages to servers and shared services, and the replies of the services."""
@@ -221,9 +243,10 @@ class Server:
         line = body and f'{{"id":{self._received},"src":"{source}","dest":"{self.lives.name}","body":{body}}}'
         output = self._output(line, now)
         self._is_polled = output.real_time or output.may_wake
-        soon = max(MS, POLL_PER_SERVER * len(self.lives.nodes))
-        self._poll = soon if line or output.lines else min(3 * self._poll, LONGEST_POLL)
-        self._poll = self._poll if output.real_time or not output.may_wake else LOCKSTEP_POLL
+        if self._settings.mode != "class":
+            soon = max(MS, POLL_PER_SERVER * len(self.lives.nodes))
+            self._poll = soon if line or output.lines else min(3 * self._poll, LONGEST_POLL)
+            self._poll = self._poll if output.real_time or not output.may_wake else LOCKSTEP_POLL
         if output.log:
             self._log = (*self._log, *output.log)[-MOST_LOG_LINES:]
             self._effects += [Note(visible(each.expandtabs(2))) for each in output.log]
@@ -273,19 +296,17 @@ class Server:
         """Carry out one line. Raises ValueError."""
         if self._lines_in_second > FLOOD:
             raise ValueError(f"more than {FLOOD:,} messages in a second; {FLOODED}")
-        if not text.lstrip().startswith("{"):
-            raise ValueError("standard output is for JSON messages only; log to standard error")
-        line = _LINE.decode(text)
-        if line.dest == TIMER:
-            self._effects.append(self._timers.take(line.body))
-        elif line.dest == DISK:
-            self._effects.append(self._disk.take(line.body))
-        elif line.dest == STATUS:
-            self._take_status(msgspec.json.decode(line.body, type=Status))
-        elif line.dest == OPERATOR:
-            self._greeted(msgspec.json.decode(line.body, type=dict))
+        target, body = (_read_short if len(text) < SHORT_LINE else _read)(text, self.lives.name)
+        if type(body) is Message:
+            self._send(target, body)
+        elif target == TIMER:
+            self._effects.append(self._timers.take(body))
+        elif target == DISK:
+            self._effects.append(self._disk.take(body))
+        elif target == STATUS:
+            self._take_status(body)
         else:
-            self._send(line.src or self.lives.name, line.dest, msgspec.json.decode(line.body, type=dict))
+            self._greeted(body)
 
     def _take_status(self, status: Status) -> None:
         before, self.status = self.status, status
@@ -294,23 +315,19 @@ class Server:
             role, term = brief(status.role), status.term or 0
             self._effects.append(Note(f"is {role} in term {term}", "", rule, REPORTS.words(role=role, term=term)))
 
-    def _send(self, source: str, target: str, body: Body) -> None:
-        lives, clients = self.lives, self.lives.setup.clients
-        names = (*lives.nodes, *clients, *SHARED_SERVICES)
-        for name in (source, target):
-            if name not in names:
-                raise ValueError(f'there is no node "{brief(name)}"{nearest(name, (*names, *LOCAL_SERVICES))}')
-        service = target if target in SHARED_SERVICES else ""
+    def _send(self, target: str, message: Message) -> None:
+        lives, clients, service = self.lives, self.lives.setup.clients, message.dest
+        for name in (message.src or lives.name, target):
+            if name not in lives.known:
+                names = (*lives.nodes, *clients, *SHARED_SERVICES, *LOCAL_SERVICES)
+                raise ValueError(f'there is no node "{brief(name)}"{nearest(name, names)}')
         if service and not self._settings.shared_services:
             raise ValueError("this scenario has no shared services")
-        message = Message(
-            brief(str(body.get("type", ""))), encode(body), "" if source == lives.name else source, service
-        )
-        if service or (source in clients and target in lives.nodes):
+        if service or (message.src and message.src in clients and target in lives.nodes):
             message = lives.delivery.outgoing(message)
         self._effects.append(Send(lives.setup.services_node if service else target, message))
         self._sent += 1
-        lives.messages += 2 if service else target not in clients
+        lives.messages += 2 if service else target in lives.nodes
 
     def _halt(self, check: str, sentence: str) -> None:
         self.guest, self.status, self.end = None, Status(), visible_lines(sentence)

@@ -17,7 +17,9 @@ import traceback
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from enum import Enum
+from functools import cached_property
 from io import StringIO
+from pathlib import Path
 from types import ModuleType
 from typing import Any
 
@@ -27,9 +29,11 @@ from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import STATUS, encode
 from cluster_playground.clashes import neighbours_first
 from playground.io.errors import BadInput
+from playground.io.input_file import read_text
 from playground.io.time_limit import TimeLimit
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.systems.maelstrom.guests.machine import MachineNode
+from playground.systems.maelstrom.guests.neighbours import neighbours
 
 MODULE = "own_node"
 TURN = 3.0
@@ -42,6 +46,8 @@ class Code:
     def __init__(self, path: str, source: str) -> None:
         self.path, self.source = path, source
         self.folder = os.path.dirname(os.path.abspath(path))
+        self.modules: list[ModuleType] = []
+        """The file and the files beside it that it has imported, as they were executed last."""
         try:
             self._compiled = compile(source, path, "exec", dont_inherit=True)
         except SyntaxError as error:
@@ -52,16 +58,35 @@ class Code:
     @property
     def is_class(self) -> bool:
         """Whether it is written for the playground, and not as a program that reads standard input."""
-        if re.search(r"^\s*(from|import) (algorithms\b|playground import .*\bNode\b)", self.source, re.MULTILINE):
+        if _imports_ours(self.source):
             return True
-        classes = (each for each in ast.parse(self.source).body if isinstance(each, ast.ClassDef))
+        if any(re.search(r"\bstdin\b|\binput\(", each) for each in self.sources):
+            return False
+        inherits = any(each.bases for each in _classes(self.source))
+        if inherits and any(map(_imports_ours, self.sources)):
+            return True
+        classes = (each for source in (self.sources if inherits else (self.source,)) for each in _classes(source))
         methods = [getattr(method, "name", "") for each in classes for method in each.body]
-        return "on_message" in methods and not re.search(r"\bstdin\b|\binput\(|__main__", self.source)
+        return "on_message" in methods and "__main__" not in self.source
+
+    @cached_property
+    def sources(self) -> tuple[str, ...]:
+        """The text of the file, and of the readable files beside it that it imports."""
+        found = [self.source]
+        for each in neighbours(Path(self.path)):
+            with suppress(BadInput):
+                found.append(read_text(each))
+        return tuple(found)
+
+    @cached_property
+    def imports_random(self) -> bool:
+        """Whether `random` must be seeded for each turn, which takes longer than most turns."""
+        return any(re.search(r"\bimport\b.*random|from random", each) for each in self.sources)
 
     def load(self) -> type:
         """Execute the file, and return the last class in it that can be a server. Raises what the file raises."""
         module = sys.modules[MODULE] = ModuleType(MODULE)
-        module.__file__ = self.path
+        module.__file__, self.modules = self.path, [module]
         with self._own_imports():
             exec(self._compiled, vars(module))
         classes = [each for each in vars(module).values() if isinstance(each, type) and each.__module__ == MODULE]
@@ -92,7 +117,7 @@ class Code:
             sys.path.remove(self.folder)
             for name in sys.modules.keys() - before:
                 if self._is_own(getattr(sys.modules[name], "__file__", None) or ""):
-                    del sys.modules[name]
+                    self.modules.append(sys.modules.pop(name))
 
     def _is_own(self, file: str) -> bool:
         return file == self.path or os.path.dirname(file) == self.folder
@@ -108,6 +133,18 @@ class Code:
         ]
         place = f" ({frames[-1].filename}, line {frames[-1].lineno})" if frames else ""
         return "\n".join([f"{_raised(error)}{place}", *calls])
+
+
+def _imports_ours(source: str) -> bool:
+    return bool(re.search(r"^\s*(from|import) (algorithms\b|playground import .*\bNode\b)", source, re.MULTILINE))
+
+
+def _classes(source: str) -> list[ast.ClassDef]:
+    """Those at the top level; none if it is not Python."""
+    try:
+        return [each for each in ast.parse(source).body if isinstance(each, ast.ClassDef)]
+    except (SyntaxError, ValueError, RecursionError):
+        return []
 
 
 def _raised(error: BaseException) -> str:
@@ -145,31 +182,34 @@ class ClassGuest(Guest):
         self._code = code
         self._node: Node | MachineNode | None = None
         self._status: list[Any] = [None, None, None]
-        self._imports_random = isinstance(code, Code) and re.search(r"\bimport\b.*random|from random", code.source)
 
     def react(self, given: Input) -> Output:
-        message, lines, end = msgspec.json.decode(given.line), [], ""
-        if self._imports_random:
-            random.seed(given.key)
         with supervised() as printed:
-            try:
-                if self._node is None:
-                    self._node = _node_of(self._code.load() if isinstance(self._code, Code) else self._code)
-                lines = [*self._node(message["src"], message["body"], given.now), *self._report()]
-            except KeyboardInterrupt:
-                raise
-            except BaseException as error:
-                end = self._code.complaint(error) if isinstance(self._code, Code) else _raised(error)
+            output = self.turn(given)
         text = printed.getvalue()
-        return Output(tuple(lines), log_lines(text.encode(errors="replace").decode()) if text else (), end)
+        return output._replace(log=log_lines(text.encode(errors="replace").decode())) if text else output
 
-    def _subject(self) -> object:
+    def turn(self, given: Input) -> Output:
+        """`react` for a caller that is `supervised`."""
+        code, message = self._code, msgspec.json.decode(given.line)
+        if isinstance(code, Code) and code.imports_random:
+            random.seed(given.key)
+        try:
+            if self._node is None:
+                self._node = _node_of(code.load() if isinstance(code, Code) else code)
+            return Output((*self._node(message["src"], message["body"], given.now), *self._report()))
+        except KeyboardInterrupt:
+            raise
+        except BaseException as error:
+            return Output(end=code.complaint(error) if isinstance(code, Code) else _raised(error))
+
+    def subject(self) -> object:
         """What has the state: the node, or the machine's view."""
         return self._node.view if isinstance(self._node, MachineNode) else self._node
 
     def _report(self) -> list[str]:
         """A message to the service `status`, if one of the attributes has changed that checks look at."""
-        subject = self._subject()
+        subject = self.subject()
         role, term = getattr(subject, "role", None), getattr(subject, "term", getattr(subject, "current_term", None))
         status = [role, term, applied := getattr(subject, "last_applied", None)]
         if status == self._status:
@@ -186,7 +226,7 @@ class ClassGuest(Guest):
         return [encode({"dest": STATUS, "body": body})]
 
     def facts(self) -> tuple[tuple[str, str], ...]:
-        subject = self._subject()
+        subject = self.subject()
         fields: Mapping[str, object] = (
             msgspec.structs.asdict(subject) if isinstance(subject, msgspec.Struct) else getattr(subject, "__dict__", {})
         )

@@ -19,6 +19,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
+from pkgutil import resolve_name
 from typing import IO, TypeVar
 
 import msgspec
@@ -49,11 +50,12 @@ SPARES = 2
 
 
 class Sandbox:
-    """Close it to end all its processes."""
+    """Close it to end all its processes. Each life is an object of the class `kind`, which gets the code."""
 
-    def __init__(self, code: Code, patience: float = PATIENCE) -> None:
+    def __init__(self, code: Code, patience: float = PATIENCE, kind: type[Guest] = ClassGuest) -> None:
         self.patience, self.seconds_left = patience, ALLOWANCE
-        self._processes = _Forked(code.path) if hasattr(os, "fork") else _Spawned(code.path)
+        words = code.path, f"{kind.__module__}:{kind.__name__}"
+        self._processes = _Forked(words) if hasattr(os, "fork") else _Spawned(words)
 
     def guest(self) -> Guest:
         """A new life."""
@@ -66,10 +68,10 @@ class Sandbox:
 class _Forked:
     """Processes that are forked from one child, each with a socket."""
 
-    def __init__(self, path: str) -> None:
+    def __init__(self, words: tuple[str, str]) -> None:
         self._requests, theirs = socket.socketpair()
         with theirs:
-            self._process = _python("fork", path, theirs.fileno(), subprocess.DEVNULL)
+            self._process = _python("fork", words, theirs.fileno(), subprocess.DEVNULL)
 
     def connect(self) -> socket.socket:
         ours, theirs = socket.socketpair()
@@ -88,13 +90,13 @@ class _Forked:
 class _Spawned:
     """Processes that start from nothing, each with a pair of pipes."""
 
-    def __init__(self, path: str) -> None:
-        self._path, self._thread = path, ThreadPoolExecutor(1, "sandbox")
+    def __init__(self, words: tuple[str, str]) -> None:
+        self._words, self._thread = words, ThreadPoolExecutor(1, "sandbox")
         self._spares, self._all = deque[_Pipes](), weakref.WeakSet[_Pipes]()
 
     def connect(self) -> _Pipes:
         while len(self._spares) <= SPARES:
-            self._spares.append(_Pipes(_python("alone", self._path, subprocess.PIPE, subprocess.PIPE), self._thread))
+            self._spares.append(_Pipes(_python("alone", self._words, subprocess.PIPE, subprocess.PIPE), self._thread))
             self._all.add(self._spares[-1])
         return self._spares.popleft()
 
@@ -137,8 +139,8 @@ class _Pipes:
             self._process.kill()
 
 
-def _python(how: str, path: str, stdin: int, stdout: int) -> subprocess.Popen[bytes]:
-    command, nowhere = [sys.executable, "-B", "-P", "-m", __name__, how, path], subprocess.DEVNULL
+def _python(how: str, words: tuple[str, str], stdin: int, stdout: int) -> subprocess.Popen[bytes]:
+    command, nowhere = [sys.executable, "-B", "-P", "-m", __name__, how, *words], subprocess.DEVNULL
     return subprocess.Popen(command, 0, None, stdin, stdout, nowhere, env=_environment(), start_new_session=True)
 
 
@@ -193,7 +195,7 @@ class _Confined(Guest):
 # ---------------------------------------------------------------- in the child
 
 
-def _serve(code: Code) -> None:
+def _serve(code: Code, kind: Callable[[Code], Guest]) -> None:
     """Fork for each connection that arrives on standard input. When that ends, so does the whole group."""
     assert sys.platform != "win32"
     requests = socket.socket(fileno=0)
@@ -203,7 +205,7 @@ def _serve(code: Code) -> None:
             try:
                 requests.close()
                 with open(connections[0], "rb") as inputs, open(connections[0], "wb", closefd=False) as outputs:
-                    _live(code, inputs, outputs)
+                    _live(code, kind, inputs, outputs)
             finally:
                 os._exit(0)
         os.close(connections[0])
@@ -213,27 +215,34 @@ def _serve(code: Code) -> None:
     os.killpg(0, signal.SIGKILL)
 
 
-def _live_alone(code: Code) -> None:
+def _live_alone(code: Code, kind: Callable[[Code], Guest]) -> None:
     """The standard streams are the connection. They are moved aside, so that the code's own use cannot disturb it."""
     try:
         with open(os.dup(0), "rb") as inputs, open(os.dup(1), "wb") as outputs:
             nowhere = os.open(os.devnull, os.O_RDWR)
             os.dup2(nowhere, 0)
             os.dup2(nowhere, 1)
-            _live(code, inputs, outputs)
+            _live(code, kind, inputs, outputs)
     finally:
         os._exit(0)
 
 
-def _live(code: Code, inputs: IO[bytes], outputs: IO[bytes]) -> None:
+def _live(code: Code, kind: Callable[[Code], Guest], inputs: IO[bytes], outputs: IO[bytes]) -> None:
     TURN_LIMIT.prepare()
     outputs.write(FILTERED if confine(code.folder) else UNFILTERED)
     outputs.flush()
-    guest = ClassGuest(code)
+    guest = kind(code)
     for line in inputs:
         outputs.write(msgspec.json.encode(guest.react(msgspec.json.decode(line, type=Input))) + b"\n")
         outputs.flush()
 
 
+def _main(how: str, path: str, kind: str) -> None:
+    """A confined process can import none of our modules, and should not look for the code's neighbours in each life."""
+    code = Code(path, read_text(path))
+    _ = code.imports_random
+    (_serve if how == "fork" else _live_alone)(code, resolve_name(kind))
+
+
 if __name__ == "__main__":
-    (_serve if sys.argv[1] == "fork" else _live_alone)(Code(sys.argv[2], read_text(sys.argv[2])))
+    _main(*sys.argv[1:])

@@ -1,0 +1,75 @@
+"""The fast random search of a user's class, for commands and labs. The system that hosts such classes does the work."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Mapping
+from contextlib import closing
+from importlib import import_module
+from typing import NamedTuple
+
+from playground.runs.scenario import Scenario
+from playground.session.own_code import hosting, is_hosted
+from playground.session.plugin.catalogue import OWN_CODE
+from playground.session.recording import Recording
+
+USUAL_STEPS = 200_000
+
+
+class Failure(NamedTuple):
+    """A short run in which `check` fails. The simulator has repeated it, and `recording` is that run.
+
+    `story` has lines of 100 columns at most, and `unfolded` is the same with every step.
+    """
+
+    check: str
+    sentence: str
+    servers: int
+    steps: int
+    story: tuple[str, ...]
+    unfolded: tuple[str, ...]
+    recording: Recording
+    settle: int
+
+
+class Searched(NamedTuple):
+    """What a search has come to. `coverage` says in a few lines what it has tried, and what each check has seen."""
+
+    steps: int
+    failure: Failure | None
+    coverage: tuple[str, ...]
+    counts: Mapping[str, int]
+    is_empty: bool
+    """Whether no check of safety saw anything, so that a pass means nothing."""
+    troubles: tuple[str, ...] = ()
+    """Why some runs do not count: the simulator did not repeat their failure, or a sandbox ended them."""
+
+
+def can_search(scenario: Scenario) -> bool:
+    """Whether its servers are a Python class. A program's turns take too long, and may not repeat."""
+    return is_hosted(scenario.spec) and bool(hosting().class_file(scenario.spec))
+
+
+def search_node(
+    scenario: Scenario,
+    steps: int = USUAL_STEPS,
+    faults: str | None = None,
+    sizes: tuple[int, ...] = (3, 5),
+    seed: int | str = 1,
+    jobs: int = 1,
+    goes_on: Callable[[Searched], bool] = lambda so_far: True,
+) -> Searched:
+    """Search the scenario's class until a safety check fails, for `steps` steps at most. Raises BadInput.
+
+    The scenario gives the workload and its settings. `faults` is written as in `--with faults=partition+crash`; by
+    default they are the scenario's random faults. Without `sizes`, every run has the scenario's servers. `goes_on` is
+    asked about once a second. Apart from that, the result depends neither on the computer nor on `jobs`.
+
+    A class that `hosting().confined` has admitted is searched in a sandbox, by one process.
+    """
+    searching = import_module(f"playground.systems.{OWN_CODE}.search.searching")
+    results: Generator[Searched] = searching.search(scenario, steps, faults, sizes, seed, jobs)
+    with closing(results):
+        for so_far in results:
+            if so_far.failure is not None or not goes_on(so_far):
+                break
+    return so_far

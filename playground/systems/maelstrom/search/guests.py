@@ -1,0 +1,76 @@
+"""Makes the guests of a search, where a life is too short to pay for executing the user's file anew."""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Iterator
+from enum import Enum
+from types import BuiltinFunctionType, FunctionType, ModuleType
+
+from playground.systems.maelstrom.guests.guest import Input, Output
+from playground.systems.maelstrom.guests.python_class import MODULE, ClassGuest, Code
+
+PLAIN = (str, bytes, int, float, type(None), Enum, range, re.Pattern)
+DEFINITIONS = (type, FunctionType, BuiltinFunctionType, ModuleType, property, staticmethod, classmethod)
+
+
+class SharedCode(Code):
+    """All lives share one execution of the file, as long as none of them changes a global variable or a class."""
+
+    def __init__(self, path: str, source: str) -> None:
+        super().__init__(path, source)
+        self._loaded: tuple[type, ModuleType] | None = None
+        self._globals = ""
+        self._is_shared = True
+
+    def load(self) -> type:
+        if self._loaded is None or not self._is_shared:
+            self._loaded = super().load(), sys.modules[MODULE]
+            self._globals = self._describe() if self._is_shared else ""
+        kind, sys.modules[MODULE] = self._loaded
+        return kind
+
+    def was_tainted(self) -> bool:
+        """Whether lives may have influenced each other since the last call. They share nothing from then on."""
+        if not self._is_shared or self._loaded is None or self._globals == self._describe() != "":
+            return False
+        self._is_shared = False
+        return True
+
+    def _describe(self) -> str:
+        """The variables of the user's modules and classes. It is empty if one of them may change unnoticed."""
+        values = [*self._variables()]
+        return repr(values) if _is_plain(values) else ""
+
+    def _variables(self) -> Iterator[object]:
+        for module in self.modules:
+            kinds = (each for each in vars(module).values() if isinstance(each, type) and not issubclass(each, Enum))
+            for owner in (module, *(each for each in kinds if each.__module__ == module.__name__)):
+                for name, value in vars(owner).items():
+                    if isinstance(value, FunctionType):
+                        yield value.__defaults__
+                    elif not (name.startswith(("__", "_abc_")) or _is_definition(value)):
+                        yield name, value
+
+
+def _is_definition(value: object) -> bool:
+    """What `typing` and `__future__` export, and the fields of classes with slots, hold no state either."""
+    kind = type(value)
+    is_of_the_language = kind.__module__ in ("typing", "types", "__future__") and kind.__name__ != "SimpleNamespace"
+    return isinstance(value, DEFINITIONS) or is_of_the_language or hasattr(kind, "__set__")
+
+
+def _is_plain(value: object) -> bool:
+    if isinstance(value, dict):
+        return all(map(_is_plain, value.items()))
+    if isinstance(value, list | tuple | set | frozenset):
+        return all(map(_is_plain, value))
+    return isinstance(value, PLAIN) or _is_definition(value)
+
+
+class BareGuest(ClassGuest):
+    """A guest whose caller supervises a whole run, because that takes longer than a turn."""
+
+    def react(self, given: Input) -> Output:
+        return self.turn(given)

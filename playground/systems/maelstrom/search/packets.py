@@ -1,0 +1,109 @@
+"""Chooses a run packet by packet. This finds the bugs that need a single late or copied message, or a race.
+
+Each run draws its own rates, and leaves some kinds of faults out (swarm testing, Groce and others 2012).
+"""
+
+from __future__ import annotations
+
+from algorithms.units import MS
+from playground.systems.maelstrom.search.cluster import Packet
+from playground.systems.maelstrom.search.driver import Driver
+from playground.systems.maelstrom.settings import SERVICES_NODE
+
+
+class Packets:
+    """One run."""
+
+    def __init__(self, driver: Driver) -> None:
+        self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
+        allows, rate = driver.allows, driver.rate
+        self._asks = rate(True, 0.05, 0.1, 0.25)
+        self._cuts = rate(allows.loses, 0, 0.02, 0.05, 0.1)
+        self._restarts = rate(allows.restarts, 0, 0, 0.02, 0.05)
+        self._stalls = rate(allows.loses_power, 0, 0, 0, 0.03)
+        self._hurry = rate(True, 0, 0.01, 0.05, 0.15)
+        """How often a timer runs out although packets are under way."""
+        self._waits = rate(True, 0, 0, 0, 0.03)
+        self._holds = rate(allows.loses or allows.reorders, 0, 0.05, 0.2, 0.4)
+        self._copies = rate(allows.copies, 0, 0, 0.1, 0.4)
+        self._shuffles = rate(True, 0, 0.3, 1)
+        """How often the next packet is that of a random link, and not the oldest."""
+        self._cut_off: list[str] = []
+        self._late: list[Packet] = []
+
+    def play(self) -> None:
+        driver = self._driver
+        for _ in range(self._rng.choice((40, 80, 160))):
+            if driver.chance(self._cuts):
+                self._cut_off = self._rng.sample(driver.names, self._rng.randint(0, len(driver.names) // 2))
+            if not self._strike():
+                self._go_on()
+        if driver.chance(0.3):
+            driver.talk(driver.names)
+        ignorant = driver.ignorant()
+        if len(ignorant) >= driver.majority or driver.chance(0.5):
+            driver.audit(ignorant, 2)
+
+    def _strike(self) -> bool:
+        """Perhaps inject a fault of a server. A stalled disk only matters if the power fails soon."""
+        driver, rng = self._driver, self._rng
+        stalled = [each.name for each in self._cluster.hosts.values() if each.is_fenced] if self._stalls else []
+        if stalled and driver.chance(0.3):
+            driver.restart(rng.choice(stalled))
+        elif driver.chance(self._restarts):
+            last = self._cluster.steps[-1].node if self._cluster.steps else ""
+            one = last if last in driver.names and driver.chance(0.5) else rng.choice(driver.names)
+            for name in driver.names if driver.chance(0.15) else (one,):
+                driver.restart(name)
+        elif driver.chance(self._stalls):
+            self._cluster.stall(rng.choice(driver.names))
+        elif driver.chance(self._waits):
+            self._cluster.wait(rng.choice((10, 30, 100, 300, 1_000, 3_000)) * MS)
+        else:
+            return False
+        return True
+
+    def _go_on(self) -> None:
+        driver, cluster, rng, late = self._driver, self._cluster, self._rng, self._late
+        if driver.chance(self._asks):
+            self._ask()
+        elif late and driver.chance((self._holds + self._copies + self._cuts) / 3):
+            cluster.deliver(late.pop(-1 - min(int(rng.expovariate(0.2)), len(late) - 1)))
+        elif driver.chance(self._hurry) and driver.time_out(rng.choice(driver.names)):
+            pass
+        elif cluster.fresh:
+            self._pass_a_packet()
+        elif driver.chance(0.3) or not self._fire_next():
+            self._ask()
+
+    def _ask(self) -> None:
+        """A leader is asked more often, because the others may only refuse."""
+        driver = self._driver
+        leaders = [each for each in driver.names if driver.leads(each)] if driver.chance(0.6) else []
+        driver.ask(self._rng.choice(leaders or driver.names))
+
+    def _pass_a_packet(self) -> None:
+        """Deliver the next packet that is neither lost nor held back."""
+        driver, fresh = self._driver, self._cluster.fresh
+        while fresh:
+            chosen = self._rng.choice(fresh) if driver.chance(self._shuffles) else fresh[0]
+            packet = next(each for each in fresh if each.source == chosen.source and each.target == chosen.target)
+            fresh.remove(packet)
+            is_cut = (packet.source in self._cut_off) != (packet.target in self._cut_off)
+            if SERVICES_NODE in (packet.source, packet.target) or not (is_cut or driver.chance(self._holds)):
+                if driver.chance(self._copies):
+                    self._late.append(packet)
+                self._cluster.deliver(packet)
+                return
+            if not driver.allows.loses or driver.chance(0.5):
+                self._late.append(packet)
+
+    def _fire_next(self) -> bool:
+        """As time would, with a random length for each timer."""
+        timers = (
+            (earliest + self._rng.random() * (latest - earliest + 1), host.name, name)
+            for host in self._cluster.hosts.values()
+            for name, (earliest, latest) in host.timers.items()
+        )
+        first = min(timers, default=None)
+        return first is not None and self._cluster.fire(*first[1:])

@@ -1,0 +1,131 @@
+"""Repeats the moves of a failing run in the simulator, with its own checks. The result is a recording like any other.
+
+Every move happens at the same microsecond as in the search, so a node that reads its clock or uses `random` does the
+same. The links between servers hold all messages, and a command delivers each one.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+
+from msgspec.structs import astuple, replace
+
+from nodes.draws import POWER_LOSS, Draw, Occasion
+from nodes.faults import Constant
+from playground.io.errors import BadInput
+from playground.runs.run import Run
+from playground.search.director import Director
+from playground.session.language import write_duration
+from playground.session.language.values import Ask, PluginRequest
+from playground.session.spec import DiskSpec, NetworkSpec, Spec
+from playground.systems.maelstrom.search.clients import NAMES
+from playground.systems.maelstrom.search.cluster import ASK, CALM, CLIENT, DELIVER, FIRE, RESTART, STALL, STEP
+from playground.systems.maelstrom.search.moves import Move
+from playground.systems.maelstrom.search.plan import Plan, Setting
+from playground.systems.maelstrom.settings import SERVICES_NODE
+from playground.systems.maelstrom.specs import hosted
+
+LATENCY = STEP // 10
+"""That of clients (us). A request and its reply fit between two steps."""
+
+
+def realized(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) -> Run:
+    """The run at its end. `spec` has the user's code. Raises BadInput if a move is impossible."""
+    run = Run.of(_cluster(spec, plan, setting, moves), setting.seed, settle=plan.settle)
+    with run.guard():
+        Stage(run, plan, moves).play()
+    return run
+
+
+def _cluster(spec: Spec, plan: Plan, setting: Setting, moves: Sequence[Move]) -> Spec:
+    """Only what the moves need: no workload, no targets, and no time that a step does not account for."""
+    settings = replace(plan.settings, init=setting.init)
+    service = replace(hosted(spec), settings=settings, client=CLIENT, special=(), members=())
+    callers = max((NAMES.index(each.other) + 1 for each in moves if each.kind == ASK), default=1)
+    losses, draws = Counter[str](), []
+    for each in moves:
+        losses[each.node] += _loses_power(each)
+        if _loses_power(each) and each.number:
+            draws.append(
+                Draw("keep", Occasion(plan.service, each.node, "", POWER_LOSS, losses[each.node]), each.number)
+            )
+    return Spec(
+        nodes=setting.nodes,
+        clients=(*NAMES[:callers], SERVICES_NODE),
+        services=(service,),
+        network=NetworkSpec(Constant(LATENCY)),
+        disk=DiskSpec(0),
+        service_time=0,
+        quiet=True,
+        draws=tuple(draws),
+    )
+
+
+def _loses_power(move: Move) -> bool:
+    return move.kind == RESTART and move.other == POWER_LOSS
+
+
+class Stage:
+    """The moves in one run of the simulator."""
+
+    def __init__(self, run: Run, plan: Plan, moves: Sequence[Move]) -> None:
+        self._run, self._plan, self._moves = run, plan, moves
+        self._nodes = run.session.spec.nodes
+        self._director = Director(run.session, self._nodes)
+        self._end = (moves[-1].at if moves else 0) + STEP
+        self._numbers: dict[tuple[str, str], list[int]] = {}
+        """By link: the numbers of all its packets so far."""
+        self._wanted = Counter((each.other, each.node, each.number) for each in moves if each.kind == DELIVER)
+        self._stalled: set[str] = set()
+
+    def play(self) -> None:
+        ends = " ".join((*self._nodes, SERVICES_NODE))
+        self._director.do(f"hold {ends} -- {ends}")
+        for move in self._moves:
+            self._go_to(move.at - LATENCY if move.kind == ASK else move.at, move.at)
+            if move.kind == CALM:
+                return self._calm()
+            self._do(move)
+        return self._go_to(self._end - 1, self._end - 1)
+
+    def _go_to(self, at: int, spared: int) -> None:
+        """No timer runs out by itself up to the time `spared`. One that is due is postponed to the end of the run."""
+        world = self._run.session.world
+        self._director.wait(min(at - world.now, LATENCY))  # A request arrives, and its turn may set timers.
+        for packet in world.held:
+            numbers = self._numbers.setdefault((packet.source, packet.target), [])
+            if packet.number not in numbers:
+                numbers.append(packet.number)
+        for node, name, timer in self._director.timers_due(spared):
+            self._director.postpone(node, name, self._end - timer.due)
+        self._director.wait(at - world.now)
+
+    def _do(self, move: Move) -> None:
+        director, node = self._director, move.node
+        if move.kind == DELIVER:
+            numbers, name = self._numbers.get((move.other, node), []), (move.other, node, move.number)
+            if not 0 <= move.number < len(numbers):
+                raise BadInput(f"{move.other} has not sent that many messages to {node}")
+            self._wanted[name] -= 1
+            director.deliver(numbers[move.number], again_later=self._wanted[name] > 0)
+        elif move.kind == FIRE:
+            director.fire(node, move.other)
+        elif move.kind == ASK and move.call is not None:
+            words = tuple(each for each in astuple(move.call) if each is not None)
+            director.do(Ask(PluginRequest("rpc", words), move.other, self._plan.service))
+        elif move.kind == STALL:
+            self._stalled.add(node)
+            director.do(f"disk {node} slow {write_duration(self._end)}")
+        elif move.kind == RESTART:
+            if _loses_power(move):
+                director.do(f"power-loss {node}")
+            if node in self._stalled:
+                self._stalled.remove(node)
+                director.do(f"disk {node} ok")
+            director.do(f"restart {node}")
+
+    def _calm(self) -> None:
+        if self._plan.tolerance.loses and len(self._nodes) > 1:
+            self._director.do("cut all -- all")
+        self._run.finish()

@@ -1,0 +1,168 @@
+"""Makes a failing run short and orderly. Whatever is late, copied or restarted in the result is needed for the failure.
+
+Removing a step changes the later messages, so a step names its message by the step that sent it and by its type.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from playground.systems.maelstrom.search.clients import CAS, WRITE
+from playground.systems.maelstrom.search.cluster import (
+    ASK,
+    CALM,
+    DELIVER,
+    FIRE,
+    RESTART,
+    STALL,
+    WAIT,
+    Broken,
+    Cluster,
+    Packet,
+    Step,
+)
+from playground.systems.maelstrom.search.plan import Setting
+
+TIDYING = 5_000
+"""The turns that are left for putting the steps in order, however many the shrinking took."""
+
+
+class Failing(NamedTuple):
+    """A run in which a check fails."""
+
+    setting: Setting
+    steps: list[Step]
+    broken: Broken
+
+
+Attempt = Callable[[Setting, list[Step]], tuple[Cluster, Broken | None]]
+"""Repeats steps. Returns the cluster, and what has failed there."""
+
+
+def chosen(steps: Sequence[Step]) -> list[Step]:
+    """The steps before the faults end. The others follow from them."""
+    return [*steps[: next((place for place, each in enumerate(steps) if each.kind == CALM), None)]]
+
+
+def repeat(cluster: Cluster, steps: Sequence[Step]) -> None:
+    """Carry out those of the steps that are still possible."""
+    for step in steps:
+        cluster.next_id = step.id
+        if step.kind == WAIT:
+            cluster.wait(step.amount)
+        elif step.packet is not None:
+            if packet := _counterpart(cluster, step.packet):
+                cluster.deliver(packet)
+        elif step.node not in cluster.hosts:
+            continue
+        elif step.kind == FIRE:
+            cluster.fire(step.node, step.timer)
+        elif step.wish is not None:
+            cluster.ask(step.node, step.wish)
+        elif step.kind == RESTART:
+            cluster.restart(step.node, step.amount)
+        elif step.kind == STALL:
+            cluster.stall(step.node)
+    cluster.next_id = max((each.id for each in steps), default=0) + 1
+
+
+def _counterpart(cluster: Cluster, old: Packet) -> Packet | None:
+    """If the step that sent it is gone, the newest of its type that has not arrived will do."""
+    link = cluster.links.get((old.source, old.target), ())
+    alike = [each for each in link if each.message.type_name == old.message.type_name]
+    same = [each for each in alike if each.cause == old.cause]
+    if not same:
+        return alike[-1] if alike and not alike[-1].deliveries else None
+    return min(same, key=lambda each: (each.message != old.message, each.deliveries))
+
+
+class Shrinker:
+    """Call `shrink` once."""
+
+    def __init__(self, failing: Failing, attempt: Attempt, effort: int) -> None:
+        self.best, self._attempt = failing, attempt
+        self.effort = effort
+        """How many turns all further attempts may take."""
+
+    def shrink(self) -> Failing:
+        """The shortest run that was found. Any check may fail in it: an earlier symptom is closer to the cause."""
+        before = len(self.best.steps) + 1
+        while len(self.best.steps) < before:
+            before = len(self.best.steps)
+            self._remove_families()
+            self._remove_stretches()
+            self._simplify()
+        self._tidy()
+        return self.best
+
+    def _try(self, steps: list[Step], setting: Setting | None = None, slack: int = 0) -> bool:
+        """Keep the steps if they fail, and are fewer than the best ones plus `slack`."""
+        if self.effort <= 0:
+            return False
+        cluster, broken = self._attempt(setting or self.best.setting, steps)
+        self.effort -= cluster.turns + 5
+        if broken is None or len(chosen(cluster.steps)) >= len(self.best.steps) + slack:
+            return False
+        self.best = Failing(cluster.setting, chosen(cluster.steps), broken)
+        return True
+
+    def _remove_families(self) -> None:
+        """Remove a step with everything that its messages set off, or all steps of one server."""
+        for node in self.best.setting.nodes:
+            self._try([each for each in self.best.steps if each.node != node])
+        for first in [each.id for each in reversed(self.best.steps)]:
+            gone = {first}
+            for each in self.best.steps:
+                if each.packet is not None and each.packet.cause in gone:
+                    gone.add(each.id)
+            if len(rest := [each for each in self.best.steps if each.id not in gone]) < len(self.best.steps):
+                self._try(rest)
+
+    def _remove_stretches(self) -> None:
+        for width in (16, 8, 5, 3, 2, 1):
+            start = len(self.best.steps) - width
+            while start >= 0:
+                self._try(self.best.steps[:start] + self.best.steps[start + width :])
+                start = min(start - max(1, width // 3), len(self.best.steps) - width)
+
+    def _simplify(self) -> None:
+        """Do without snapshots, and with simpler requests."""
+        plain = self._attempt(self.best.setting, [])[0].plan.inits[0]
+        if self.best.setting.init != plain:
+            self._try(self.best.steps, replace(self.best.setting, init=plain), slack=1)
+        for number in [each.id for each in self.best.steps if each.kind == ASK]:
+            while any(self._try(each, slack=1) for each in _with_simpler_request(self.best.steps, number)):
+                pass
+
+    def _tidy(self) -> None:
+        """Let each message arrive as early as it can: after the step that sent it, and after its elder siblings."""
+        self.effort = max(self.effort, TIDYING)
+        for number in [each.id for each in self.best.steps if each.kind == DELIVER]:
+            steps = self.best.steps
+            place = next((place for place, each in enumerate(steps) if each.id == number), None)
+            if place is not None and (target := _natural_place(steps, place)) < place:
+                self._try([*steps[:target], steps[place], *steps[target:place], *steps[place + 1 :]], slack=1)
+
+
+def _with_simpler_request(steps: list[Step], number: int) -> Iterator[list[Step]]:
+    for place, step in enumerate(steps):
+        if step.id == number and (wish := step.wish) is not None:
+            parts = wish.parts if len(wish.parts) > 1 else ()
+            wishes = [wish._replace(parts=parts[:gone] + parts[gone + 1 :]) for gone in range(len(parts))]
+            for each in [wish._replace(kind=WRITE)] if wish.kind == CAS and not wish.parts else wishes:
+                yield [*steps[:place], replace(step, wish=each), *steps[place + 1 :]]
+
+
+def _natural_place(steps: list[Step], place: int) -> int:
+    """Where this delivery would be on a fast network: before the next step that is none, or that was sent later."""
+    packet = steps[place].packet
+    assert packet is not None, "It is a delivery."
+    later = (
+        other
+        for other, each in enumerate(steps[:place])
+        if each.at > packet.sent_at and (each.packet is None or each.packet.sent_at > packet.sent_at)
+    )
+    return next(later, place)
