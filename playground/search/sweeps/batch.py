@@ -7,6 +7,7 @@ import pickle
 import platform
 from collections.abc import Sequence
 from functools import lru_cache
+from socket import gethostname
 from time import process_time
 from typing import Literal, NamedTuple
 
@@ -86,7 +87,7 @@ def run_mixed(packed: bytes, seeds: range, wanted: str, profiles: Sequence[str])
 
 def _received(packed: bytes, wanted: str) -> Scenario:
     if version() != wanted:
-        raise BadInput(f"a worker on {platform.node()} has the playground {version()}, and this is {wanted}")
+        raise BadInput(f"a worker on {gethostname()} has the playground {version()}, and this is {wanted}")
     scenario, variables = _unpacked(packed)
     os.environ.update(variables)
     return scenario
@@ -102,7 +103,7 @@ def pack(scenario: Scenario) -> bytes:
 def _unpacked(packed: bytes) -> tuple[Scenario, dict[str, str]]:
     scenario, wanted, variables = pickle.loads(packed)
     if identity(scenario) != wanted:
-        where = f"the worker on {platform.node()}, in {os.getcwd()},"
+        where = f"the worker on {gethostname()}, in {os.getcwd()},"
         raise BadInput(f"{where} does not have the same programs for {scenario.typed}; copy their folder there")
     return scenario, variables
 
@@ -129,7 +130,7 @@ def run_seed(scenario: Scenario, seed: int, observers: Sequence[Observer] = ()) 
         if isinstance(failure, Crash):
             found = found._replace(details=Details((f"{EXCEPTION}: {failure.as_check().rule}",)))
     took = round(process_time() - began, 6)
-    return found._replace(cpu_seconds=took, python=platform.python_version(), host=platform.node())
+    return found._replace(cpu_seconds=took, python=platform.python_version(), host=gethostname())
 
 
 def _checked(scenario: Scenario, seed: int, observers: Sequence[Observer]) -> SeedResult:
