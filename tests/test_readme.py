@@ -365,6 +365,6 @@ def test_a_page_is_named_by_words_of_its_title() -> None:
 
 def test_the_address_of_every_released_page_leads_to_a_page() -> None:
     moved = dict(re.findall(r"^ +(\S+\.md): (\S+\.md)$", (ROOT / "mkdocs.yml").read_text("utf-8"), re.MULTILINE))
-    released = (ROOT / "tests" / "surface" / "49eb6c43-pages.list").read_text("utf-8").split()
+    released = [page for path in ROOT.glob("tests/surface/*-pages.list") for page in path.read_text("utf-8").split()]
     assert "guide/storms.md" in released
     assert [page for page in released if f"docs/{moved.get(page, page)}" not in PAGES] == []

@@ -1,4 +1,4 @@
-"""The plug-ins of 0.2.0, unchanged, are drawn on today's screen."""
+"""The example plug-ins of each release, unchanged, run today and are drawn on today's screen."""
 
 import os
 import subprocess
@@ -11,6 +11,7 @@ TESTS = Path(__file__).parents[1]
 PROGRAM = """
 import sys
 from textual.geometry import Size
+from playground.cli.main import _main
 from playground.runs.scenario import read_scenario
 from tui.dashboard.board import Board, paint_board
 from tui.dashboard.picture import Viewpoint
@@ -25,16 +26,24 @@ print(run.log.displays[name].help, end="\\f")
 for zoom in ("", "tile"):
     view = Viewpoint((name,), "n1", name, zoom=zoom)
     print(paint_board(Board().take(run, view), Size(120, 36), Look()).plain(), end="\\f")
+sys.exit(_main(["run", sys.argv[2]]))
 """
 
 
-@pytest.mark.parametrize(("folder", "name"), [("counters", "counters"), ("package", "token_ring")])
-def test_a_released_plug_in_is_drawn_as_a_tile_and_enlarged(folder, name):
+@pytest.mark.parametrize("release", ["49eb6c43", "28f93e45"])
+@pytest.mark.parametrize(
+    ("folder", "name", "scenario"),
+    [("counters", "counters", "counters/forgotten.toml"), ("package", "token_ring", "token-ring.toml")],
+)
+def test_a_released_plug_in_runs_and_is_drawn_as_a_tile_and_enlarged(release, folder, name, scenario):
     """In a process of its own, because today's plug-ins have modules of the same names."""
-    environment = {**os.environ, "PYTHONPATH": str(TESTS / "released/49eb6c43/plugins" / folder), "PYTHONUTF8": "1"}
-    printed = subprocess.check_output([sys.executable, "-c", PROGRAM, name], env=environment, encoding="utf-8")
-    about, tile, enlarged, _ = printed.split("\f")
+    plugins = TESTS / "released" / release / "plugins"
+    environment = {**os.environ, "PYTHONPATH": str(plugins / folder), "PYTHONUTF8": "1"}
+    command = [sys.executable, "-c", PROGRAM, name, plugins / scenario]
+    printed = subprocess.check_output(command, env=environment, encoding="utf-8")
+    about, tile, enlarged, report = printed.split("\f")
     assert about.startswith("Which server has")
+    assert report.startswith("✓ ")
     for screen in (tile, enlarged):
         assert screen.count(" n3 ") >= 2
         assert screen.count("healthy") == 2

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import importlib
 import json
-import os
 import pkgutil
 import re
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
@@ -126,20 +124,3 @@ def test_no_record_of_a_replicated_log_has_a_later_field():
         if kind.__module__.startswith("algorithms.") and kind.__module__ in sys.modules:
             fields.learn(kind)
     assert [tag for tag, *_ in fields._defaults if not tag.endswith(("Settings", "Request", "Response"))] == []
-
-
-# ---------------------------------------------------------------- plug-ins
-
-PLUGINS = {"package": ("token-ring.toml", "token_ring"), "counters": ("counters/forgotten.toml", "counters")}
-
-
-def with_plugin(folder, *arguments):
-    environment = os.environ | {"PYTHONPATH": os.path.abspath(f"plugins/{folder}"), "PYTHONUTF8": "1"}
-    command = [sys.executable, *arguments, f"plugins/{PLUGINS[folder][0]}"]
-    return subprocess.run(command, env=environment, capture_output=True, encoding="utf-8", timeout=120)
-
-
-@pytest.mark.parametrize("folder", PLUGINS)
-def test_a_released_plugin_runs(folder):
-    ran = with_plugin(folder, "-m", "playground", "run")
-    assert ran.returncode == 0, ran.stdout + ran.stderr
