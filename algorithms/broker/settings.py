@@ -127,3 +127,13 @@ class BrokerSettings(Record, frozen=True):
     # The start.
     initial_topics: tuple[str, ...] = ()
     """Topics that the controller creates as soon as the brokers are up, each with `num_partitions` partitions."""
+    # Kafka's rules that are off by default, so that stored runs repeat.
+    retention_rolls_segment: bool = False
+    """Retention also deletes the active segment, and so empties a quiet topic, as in Kafka. On for real clients and
+    with real timings."""
+    offsets_commit_timeout: Microseconds = 0
+    """How long a commit waits for the in-sync replicas before it gets COORDINATOR_NOT_AVAILABLE; 0 has no limit. For
+    real clients, 0 stands for 500 ms."""
+    full_commit_validation: bool = False
+    """As in Kafka 4.3, an earlier member epoch may commit for a partition that the member has had since (KIP-1251), and
+    a commit without a generation is checked if it names a member. On for real clients."""

@@ -101,8 +101,8 @@ class State:
         """By client id and correlation id."""
         self.touched: dict[TopicPartition, None] = {}
         """Partitions that changed in this turn, for parked fetches."""
-        self.is_expiring = False
-        """Whether the timer `expire` is set."""
+        self.expires_at: int | None = None
+        """When the timer `expire` runs out (local us), if it is set."""
         self.produces: dict[int, WaitingProduce] = {}
         self.refused: dict[Attempt, Error] = {}
         """The latest batches whose producer heard that they failed."""
@@ -157,6 +157,12 @@ class State:
     def min_in_sync(self, topic: str) -> int:
         """`min.insync.replicas` of the topic."""
         return int(self.topic_setting(topic, "min_insync_replicas"))
+
+    @property
+    def commit_deadline(self) -> int:
+        """When a group's coordinator stops waiting for the replicas of what it writes now (local us); -1: never."""
+        timeout = self.settings.offsets_commit_timeout
+        return self.now + timeout if timeout else -1
 
     def enough_in_sync(self, replica: Replica) -> bool:
         """Whether writes with acks=all are accepted now. As in Kafka, all replicas are enough, however few they are."""

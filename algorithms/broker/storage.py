@@ -188,8 +188,11 @@ def clean_logs(state: State) -> None:
 def _delete_segments(state: State, replica: Replica) -> None:
     topic, log = replica.partition.topic, replica.log
     time, size = (int(state.topic_setting(topic, name)) for name in ("retention_time", "retention_bytes"))
-    start = retention_start(log, state.clock, time, size, replica.high_watermark)
+    rolls = state.settings.retention_rolls_segment
+    start = retention_start(log, state.clock, time, size, replica.high_watermark, rolls)
     if start > log.start_offset:
+        if rolls and start == log.end_offset:
+            log.start_segment()  # A log always has a segment (UnifiedLog.deleteSegments).
         begin_at(state, replica, start)
         state.explain(rules.RETENTION, partition=replica.partition, offset=start)
 

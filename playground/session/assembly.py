@@ -6,13 +6,14 @@ from functools import partial
 
 import msgspec
 
-from algorithms.machine import Machine
+from algorithms.machine import Machine, Record
 from nodes.draws import Draw, Draws, typical
 from nodes.faults import Constant
 from nodes.node import Factory
 from nodes.observation import Observer, Watch
 from nodes.world import World
 from playground.session import editions
+from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ServiceSpec, Spec
 from playground.session.workload import working
@@ -60,14 +61,24 @@ def reinstall(world: World, spec: Spec, node: str) -> None:
 def _server(spec: Spec, service: ServiceSpec, node: str, seed: int | str) -> Factory:
     kind = system_of(service.kind)
     settings = service.settings
-    if spec.gateways and kind.adapter and spec.protocol_edition == editions.FIRST:
-        settings = msgspec.structs.replace(settings, **kind.load_adapter().first_edition)
+    if spec.gateways and kind.adapter:
+        settings = _in_edition(settings, kind.load_adapter(), spec.protocol_edition)
     return kind.machines.in_cluster(
         kind.machines.server(node, spec.members(service.name), settings),
         service,
         spec,
         f"{seed}:{service.name}",
     )
+
+
+def _in_edition(settings: Record, adapter: Adapter, edition: int) -> Record:
+    """The settings of servers whose gateways serve this edition."""
+    usual = {each.name: each.default for each in msgspec.structs.fields(settings) if each.name in adapter.third_edition}
+    if edition > editions.SECOND:
+        changes = {name: adapter.third_edition[name] for name in usual if getattr(settings, name) == usual[name]}
+    else:
+        changes = {**usual, **(adapter.first_edition if edition == editions.FIRST else {})}
+    return msgspec.structs.replace(settings, **changes)
 
 
 def _of_edition(make: Factory, edition: int) -> Machine:

@@ -11,7 +11,9 @@ from typing import Protocol, runtime_checkable
 
 FIRST = 1
 """The edition of every release up to 0.2.0, and so of each file that has gateways and names no edition."""
-LATEST = 2
+SECOND = 2
+"""The edition of release 0.3.0."""
+LATEST = 3
 """What real clients get."""
 
 

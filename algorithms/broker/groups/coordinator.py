@@ -260,20 +260,25 @@ def list_groups(state: State, source: str, request: ListGroupsRequest) -> None:
 def group_written(state: State, then: GroupWritten, error: Error) -> None:
     """A record of the coordinator is committed, or `error` says why that is unknown.
 
-    One that was committed while fewer than min.insync.replicas were in sync is committed all the same.
+    One that was committed while fewer than min.insync.replicas were in sync is committed all the same. A timeout
+    becomes an error after which clients look for the coordinator and try again (CoordinatorOperationExceptionHelper).
     """
     partition = partition_of(state, GROUP, then.group)
     group = state.groups.coordinated.get(partition, {}).get(then.group) if partition is not None else None
     if error is Error.NOT_ENOUGH_REPLICAS_AFTER_APPEND:
         error = Error.NONE
+    elif error is not Error.NONE:
+        error = Error.COORDINATOR_NOT_AVAILABLE if error is Error.REQUEST_TIMED_OUT else Error.NOT_COORDINATOR
     if isinstance(then.what, offsets.OffsetsWritten):
+        if error is Error.COORDINATOR_NOT_AVAILABLE and partition is not None and (replica := state.leading(partition)):
+            offsets.keep_waiting(state, replica, then.group, then.what)
         offsets.offsets_written(state, group, then.what, error)
     elif isinstance(then.what, deletion.DeletionWritten):
         deletion.deletion_written(state, then.what, error)
     elif isinstance(then.what, heartbeats.AnswerHeld):
         heartbeats.written(state, then.what, error)
     elif group is not None:
-        membership.written(state, group, then.what, Error.NONE if error is Error.NONE else Error.NOT_COORDINATOR)
+        membership.written(state, group, then.what, error)
         _set_timer(state)
 
 

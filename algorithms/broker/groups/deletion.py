@@ -39,7 +39,7 @@ def delete_group(state: State, replica: Replica, group: Group, source: str, requ
     tombstones = drop(state, group, tuple(dict.fromkeys((*group.offsets, *pending))))
     last = KeyValue(f"group {group.name}", GroupDeleted(group.name, group.generation, "", "", ()), state.clock)
     then = GroupWritten(group.name, DeletionWritten(source, response))
-    append_as_leader(state, replica, RecordBatch((*tombstones, last)), then)
+    append_as_leader(state, replica, RecordBatch((*tombstones, last)), then, state.commit_deadline)
 
 
 def delete_offsets(state: State, replica: Replica, group: Group, source: str, request: OffsetDeleteRequest) -> None:
@@ -60,7 +60,7 @@ def delete_offsets(state: State, replica: Replica, group: Group, source: str, re
         return
     state.explain(rules.DELETE_OFFSETS, count=len(tombstones), group=group.name)
     then = GroupWritten(group.name, DeletionWritten(source, response))
-    append_as_leader(state, replica, RecordBatch(tombstones), then)
+    append_as_leader(state, replica, RecordBatch(tombstones), then, state.commit_deadline)
 
 
 def _why_not(state: State, replica: Replica, group: Group, is_in_use: bool) -> Error:
@@ -75,5 +75,5 @@ def deletion_written(state: State, what: DeletionWritten, error: Error) -> None:
     """The deletion is committed, or `error` says why that is unknown."""
     response = what.response
     if error is not Error.NONE:
-        response = GroupDeletionResponse(response.client_id, response.correlation_id, Error.NOT_COORDINATOR)
+        response = GroupDeletionResponse(response.client_id, response.correlation_id, error)
     state.send(what.source, response)

@@ -14,15 +14,17 @@ from algorithms.broker import rules
 from algorithms.broker.errors import Error
 from algorithms.broker.groups.group import STABLE, Group, Member, adopt
 from algorithms.broker.groups.membership import dismiss
-from algorithms.broker.groups.reconciliation import UNIFORM, reconciled, with_target
+from algorithms.broker.groups.reconciliation import UNIFORM, reconciled, with_assignment_epochs, with_target
 from algorithms.broker.image import Image
 from algorithms.broker.messages import Request
 from algorithms.broker.messages.consumer_group import (
     AWAY,
+    JOINING,
     AssignedPartition,
     Assignment,
     ConsumerGroup,
     ConsumerMember,
+    MemberWithEpochs,
     Owned,
     SubscribedTopic,
 )
@@ -97,7 +99,10 @@ class GroupDraft:
 
     def suspend(self, member: ConsumerMember, request: Request) -> None:
         """A static member that means to come back keeps its partitions until its session expires."""
-        self._put(replace(member, epoch=AWAY, revoking=(), written_by=(request.client_id, request.correlation_id)))
+        member = replace(member, epoch=AWAY, revoking=(), written_by=(request.client_id, request.correlation_id))
+        if isinstance(member, MemberWithEpochs):  # It will come back in epoch 0, and has its partitions from then on.
+            member = replace(member, assigned_in=(JOINING,) * len(member.assigned))
+        self._put(member)
         self._explain(rules.STATIC_AWAY, group=self._name, client=member.client)
 
     def remove(self, member: ConsumerMember, rule: Rule) -> None:
@@ -139,6 +144,8 @@ class GroupDraft:
         before, known = self.member(member_id), self._group.members.get(member_id)
         assert before is not None, f"{member_id} was not admitted to {self._name}"
         member = reconciled(self._now, before, owned)
+        if self._state.settings.full_commit_validation:
+            member = with_assignment_epochs(before, member)
         if freed := _without(before.held, member.held):
             self._explain(rules.RELEASE, group=self._name, client=member.client, partitions=freed)
         if revoked := _without(member.revoking, before.revoking):

@@ -93,7 +93,8 @@ def _repeat(state: State, replica: Replica, group: Group, member: Member, source
 def answer(state: State, replica: Replica, group: Group, source: str, response: Response) -> None:
     """Send the response now, or when the group's last record is committed."""
     if group.written_up_to > replica.high_watermark:
-        delay(state, replica, group.written_up_to, -1, GroupWritten(group.name, AnswerHeld(source, response)))
+        then = GroupWritten(group.name, AnswerHeld(source, response))
+        delay(state, replica, group.written_up_to, state.commit_deadline, then)
     else:
         state.send(source, response)
 
@@ -102,7 +103,7 @@ def written(state: State, what: AnswerHeld, error: Error) -> None:
     """The group's record is committed, or `error` says why that is unknown."""
     response = what.response
     if error is not Error.NONE:
-        response = type(response)(response.client_id, response.correlation_id, Error.NOT_COORDINATOR)
+        response = type(response)(response.client_id, response.correlation_id, error)
     state.send(what.source, response)
 
 

@@ -46,12 +46,12 @@ class MemberWritten(Record, frozen=True):
     member_id: str
 
 
-def why_not_a_member(group: Group, member_id: str, instance_id: str, generation: int) -> Error:
+def why_not_a_member(state: State, group: Group, member_id: str, instance_id: str, generation: int) -> Error:
     """The error for a request that does not come from a member of the current generation."""
     static = group.static_member(instance_id)
     if static is not None and static.member_id != member_id:
         return Error.FENCED_INSTANCE_ID
-    if member_id not in group.members:
+    if member_id not in group.members or (instance_id and static is None and state.settings.full_commit_validation):
         return Error.UNKNOWN_MEMBER_ID
     return Error.NONE if generation == group.generation else Error.ILLEGAL_GENERATION
 
@@ -87,11 +87,9 @@ def why_not_admitted(state: State, group: Group, request: JoinGroupRequest) -> E
     if not settings.group_min_session_timeout <= request.session_timeout <= settings.group_max_session_timeout:
         return Error.INVALID_SESSION_TIMEOUT
     if request.member_id != UNKNOWN_MEMBER:
-        static = group.static_member(request.instance_id)
-        if static is not None and static.member_id != request.member_id:
-            return Error.FENCED_INSTANCE_ID
-        if request.member_id not in group.members:
-            return Error.UNKNOWN_MEMBER_ID
+        error = why_not_a_member(state, group, request.member_id, request.instance_id, group.generation)
+        if error is not Error.NONE:
+            return error
     names = [each.name for each in request.protocols]
     others = [each for each in group.members.values() if each.member_id != request.member_id]
     if others and any(protocol_type(each.subscription) != group.protocol_type for each in request.protocols):
@@ -288,7 +286,7 @@ def _answer_join(state: State, group: Group, member: Member, asker: Asker, skip:
 def sync(state: State, group: Group, source: str, request: SyncGroupRequest) -> None:
     """Answer with the member's partitions, at once or when the leader's assignment is committed."""
     header = request.client_id, request.correlation_id
-    error = why_not_a_member(group, request.member_id, request.instance_id, request.generation)
+    error = why_not_a_member(state, group, request.member_id, request.instance_id, request.generation)
     if error is Error.NONE and group.state in (PREPARING, EMPTY):
         error = Error.REBALANCE_IN_PROGRESS
     if error is not Error.NONE:
@@ -369,7 +367,7 @@ def written(state: State, group: Group, what: Record, error: Error) -> None:
 
 def heartbeat(state: State, group: Group, source: str, request: HeartbeatRequest) -> None:
     """Restart the member's session. During a rebalance the answer asks it to join again."""
-    error = why_not_a_member(group, request.member_id, request.instance_id, request.generation)
+    error = why_not_a_member(state, group, request.member_id, request.instance_id, request.generation)
     if error is Error.NONE:
         group.members[request.member_id].begin_session(state.now)
         if group.state == PREPARING:
@@ -381,7 +379,7 @@ def leave(state: State, group: Group, source: str, request: LeaveGroupRequest) -
     """Remove a member at its own request. An administrator may name a static one by its instance id alone (KIP-345)."""
     static = group.static_member(request.instance_id)
     member_id = request.member_id or (static.member_id if static else UNKNOWN_MEMBER)
-    error = why_not_a_member(group, member_id, request.instance_id, group.generation)
+    error = why_not_a_member(state, group, member_id, request.instance_id, group.generation)
     state.send(source, LeaveGroupResponse(request.client_id, request.correlation_id, error))
     if error is Error.NONE:
         member = group.members[member_id]

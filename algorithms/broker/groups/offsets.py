@@ -30,7 +30,7 @@ from algorithms.broker.messages.external import ExternalOffset
 from algorithms.broker.messages.group import NO_GENERATION, CommittedOffset, PartitionError
 from algorithms.broker.records import KeyValue, RecordBatch
 from algorithms.broker.replica import GroupWritten, Replica
-from algorithms.broker.replication.leader import append_as_leader
+from algorithms.broker.replication.leader import append_as_leader, delay
 from algorithms.broker.state import State
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.machine import Record
@@ -40,6 +40,7 @@ class OffsetsWritten(Record, frozen=True):
     """Offsets that are being written, and the request that is answered when they are committed."""
 
     source: str
+    """Empty if the request has timed out, and has had its answer."""
     client_id: str
     correlation_id: int
     offsets: tuple[CommittedOffset, ...]
@@ -67,7 +68,7 @@ def commit(state: State, replica: Replica, group: Group, source: str, request: O
     offsets, refused = _acceptable(state, request.offsets), _missing(state, request.offsets)
     if offsets:
         then = GroupWritten(group.name, OffsetsWritten(*asker, offsets, replica.log.end_offset, refused))
-        append_as_leader(state, replica, RecordBatch(_store(state, group, asker, offsets)), then)
+        append_as_leader(state, replica, RecordBatch(_store(state, group, asker, offsets)), then, state.commit_deadline)
     else:
         state.send(source, OffsetCommitResponse(*asker.header, partitions=refused))
 
@@ -119,25 +120,46 @@ def _key(group: Group, partition: TopicPartition) -> str:
 
 
 def _why_not(state: State, group: Group, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> Error:
-    if request.generation == NO_GENERATION:
-        alone = group.state == EMPTY or isinstance(request, TxnOffsetCommitRequest)
-        return Error.NONE if alone else Error.UNKNOWN_MEMBER_ID
+    """As validateOffsetCommit of Kafka's ClassicGroup and ConsumerGroup."""
+    is_full = state.settings.full_commit_validation
+    if request.generation == NO_GENERATION or (is_full and request.generation < 0):
+        if group.state == EMPTY:
+            return Error.NONE
+        if not (is_full and (request.member_id or request.instance_id)):
+            # A producer from before KIP-447 cannot name a member.
+            return Error.NONE if isinstance(request, TxnOffsetCommitRequest) else Error.UNKNOWN_MEMBER_ID
     if request.reports_missing and not group.exists and not any(group.pending.values()):
         return Error.GROUP_ID_NOT_FOUND
     if not state.settings.fence_old_generations:
         return Error.NONE
     if group.consumer is not None:
-        error = _why_not_in_epoch(group, request.member_id, request.generation)
-        # A producer knows nothing of member epochs.
-        is_of_producer = error is Error.STALE_MEMBER_EPOCH and isinstance(request, TxnOffsetCommitRequest)
-        return Error.ILLEGAL_GENERATION if is_of_producer else error
-    error = why_not_a_member(group, request.member_id, request.instance_id, request.generation)
+        return _why_not_in_consumer_group(state, group, request)
+    error = why_not_a_member(state, group, request.member_id, request.instance_id, request.generation)
     if error is Error.NONE and group.state == COMPLETING:
         if isinstance(request, TxnOffsetCommitRequest) and any(type(it) is ExternalOffset for it in request.offsets):
             # Kafka never sends this error to a producer, and its clients take it for fatal.
             return Error.NONE
         return Error.REBALANCE_IN_PROGRESS
     return error
+
+
+def _why_not_in_consumer_group(
+    state: State, group: Group, request: OffsetCommitRequest | TxnOffsetCommitRequest
+) -> Error:
+    """A commit may cross the heartbeat that raises its member's epoch. It is no zombie's if the member has had its
+    partitions all the while (KIP-1251)."""
+    member = group.members[request.member_id].consumer if request.member_id in group.members else None
+    if member is None:
+        return Error.UNKNOWN_MEMBER_ID
+    if isinstance(request, OffsetCommitRequest) and request.is_before_version_9 and not member.protocols:
+        return Error.UNSUPPORTED_VERSION
+    partitions = (each.partition for each in _acceptable(state, request.offsets))
+    if state.settings.full_commit_validation and member.has_held(partitions, since=request.generation):
+        return Error.NONE
+    error = _why_not_in_epoch(group, request.member_id, request.generation)
+    # A producer knows nothing of member epochs.
+    is_of_producer = error is Error.STALE_MEMBER_EPOCH and isinstance(request, TxnOffsetCommitRequest)
+    return Error.ILLEGAL_GENERATION if is_of_producer else error
 
 
 def _why_not_in_epoch(group: Group, member_id: str, epoch: int) -> Error:
@@ -182,17 +204,25 @@ def commit_in_transaction(
         is_transactional=True,
     )
     then = GroupWritten(group.name, OffsetsWritten(*asker, offsets, at, refused, in_transaction=True))
-    append_as_leader(state, replica, batch, then)
+    append_as_leader(state, replica, batch, then, state.commit_deadline)
+
+
+def keep_waiting(state: State, replica: Replica, group: str, what: OffsetsWritten) -> None:
+    """The request has timed out, but its offsets are in the log, and count if they are committed after all."""
+    then = GroupWritten(group, msgspec.structs.replace(what, source=""))
+    delay(state, replica, what.at + len(what.offsets), -1, then)
 
 
 def offsets_written(state: State, group: Group | None, what: OffsetsWritten, error: Error) -> None:
     """The offsets are committed, or `error` says why that is unknown."""
-    if group is None or error is not Error.NONE:
+    if group is None:
         error = Error.NOT_COORDINATOR
-    elif not what.in_transaction:
+    elif error is Error.NONE and not what.in_transaction:
         for each in what.offsets:
             if not state.image.is_deleted(each.partition.topic, each.topic_id):
                 group.commit(each, what.at)
+    if not what.source:
+        return
     header = what.client_id, what.correlation_id, error
     if what.in_transaction:
         state.send(what.source, TxnOffsetCommitResponse(*header, partitions=what.refused))

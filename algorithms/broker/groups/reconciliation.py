@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable
 
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from algorithms.broker.groups.assignors import TopicCount, assign
 from algorithms.broker.messages.consumer_group import (
@@ -19,6 +19,7 @@ from algorithms.broker.messages.consumer_group import (
     Assignment,
     ConsumerGroup,
     ConsumerMember,
+    MemberWithEpochs,
     Owned,
     partitions_of,
 )
@@ -63,6 +64,16 @@ def reconciled(group: ConsumerGroup, member: ConsumerMember, owned: Owned | None
     taken = _held_by(each for each in group.members if each.member_id != member.member_id)
     assigned = tuple(each for each in member.target if each in kept or each.partition not in taken)
     return replace(member, epoch=group.assignment_epoch, previous_epoch=member.epoch, assigned=assigned, revoking=())
+
+
+def with_assignment_epochs(before: ConsumerMember, member: ConsumerMember) -> MemberWithEpochs:
+    """The member after a step from `before`. A partition keeps its epoch until the member has given it up."""
+    known = before.assignment_epochs()
+    epochs = tuple(
+        known[each.partition] if each in before.assigned or each in member.revoking else member.epoch
+        for each in member.held
+    )
+    return MemberWithEpochs(**asdict(member) | {"assigned_in": epochs})
 
 
 def _may_own_any(owned: Owned | None, partitions: Assignment) -> bool:

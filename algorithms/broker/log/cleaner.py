@@ -20,20 +20,23 @@ from algorithms.broker.log.partition_log import PartitionLog
 from algorithms.broker.records import RecordBatch
 
 
-def retention_start(log: PartitionLog, now: int, retention_time: int, retention_bytes: int, upto: int) -> int:
+def retention_start(
+    log: PartitionLog, now: int, retention_time: int, retention_bytes: int, upto: int, with_active: bool = False
+) -> int:
     """The new log start offset, after the whole segments that are too old or exceed the size; at most `upto`, the high
     watermark.
 
-    Times are in us; 0 switches a bound off.
+    Times are in us; 0 switches a bound off. `with_active` lets the active segment go too, as Kafka does.
     """
     start, size = log.start_offset, log.size
-    for segment, following in zip(log.segments, log.segments[1:], strict=False):
+    ends = [each.base_offset for each in log.segments[1:]] + ([log.end_offset] if with_active else [])
+    for segment, end in zip(log.segments, ends, strict=False):
         newest = segment.max_timestamp
         old = retention_time and newest is not None and newest < now - retention_time
         large = retention_bytes and size - segment.size >= retention_bytes
-        if not (old or large) or following.base_offset > upto:
+        if not (old or large) or end > upto:
             break
-        start, size = following.base_offset, size - segment.size
+        start, size = end, size - segment.size
     return start
 
 

@@ -19,8 +19,8 @@ from algorithms.machine import Append, Trim
 class Segment:
     """A piece of the log, so that its oldest part can be dropped (Kafka's log.segment.bytes).
 
-    Only the last one, the active segment, is written to; retention drops whole segments and never the active one. Times
-    are those of the records (us), None without records.
+    Only the last one, the active segment, is written to; retention drops whole segments. Times are those of the records
+    (us), None without records.
     """
 
     __slots__ = ("base_offset", "batches", "first_timestamp", "max_timestamp", "size")
@@ -128,6 +128,11 @@ class PartitionLog:
         if self.roll.is_due(self.segments[-1], batch, size):
             self.segments.append(Segment(batch.base_offset))
         self.segments[-1].take(batch, size)
+
+    def start_segment(self) -> None:
+        """Close the active segment, unless it is empty."""
+        if self.segments[-1].batches:
+            self.segments.append(Segment(self.end_offset))
 
     def divide(self, roll: Roll) -> None:
         """Divide the log into segments by new settings: the topic was altered, or the broker has booted and only now

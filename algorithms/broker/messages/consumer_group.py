@@ -7,6 +7,8 @@ member has given up what it had to.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from algorithms.broker.errors import Error
 from algorithms.broker.messages.external import DescribeGroupsResponse
 from algorithms.broker.messages.header import Request, Response
@@ -116,6 +118,27 @@ class ConsumerMember(Record, frozen=True):
     def has_reached(self, assignment_epoch: int) -> bool:
         """Whether it has exactly its part of this target assignment."""
         return self.epoch == assignment_epoch and self.assigned == self.target and not self.revoking
+
+    def assignment_epochs(self) -> dict[TopicPartition, int]:
+        """The member epoch since which it is known to hold each of its partitions."""
+        return dict.fromkeys(partitions_of(self.held), max(self.epoch, JOINING))
+
+    def has_held(self, partitions: Iterable[TopicPartition], since: int) -> bool:
+        """Whether `since` is its epoch, or an earlier one in which it got, or already had, all these partitions."""
+        if since >= self.epoch:
+            return since == self.epoch
+        epochs = self.assignment_epochs()
+        return all(each in epochs and epochs[each] <= since for each in partitions)
+
+
+class MemberWithEpochs(ConsumerMember, frozen=True):
+    """A member whose record says when it got each partition (KIP-1251)."""
+
+    assigned_in: tuple[int, ...] = ()
+    """A member epoch for each partition in `held`."""
+
+    def assignment_epochs(self) -> dict[TopicPartition, int]:
+        return dict(zip(partitions_of(self.held), self.assigned_in, strict=True))
 
 
 class SubscribedTopic(Record, frozen=True):

@@ -153,6 +153,8 @@ class OffsetCommitRequest(Request, frozen=True, omit_defaults=True, repr_omit_de
     offsets: tuple[CommittedOffset, ...]
     reports_missing: bool = False
     """A member of a group that does not exist gets GROUP_ID_NOT_FOUND, and not UNKNOWN_MEMBER_ID."""
+    is_before_version_9: bool = False
+    """A member of the consumer protocol may not use such a version, which cannot tell it that its epoch is stale."""
 
 
 class PartitionError(Record, frozen=True):

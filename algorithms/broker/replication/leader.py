@@ -23,7 +23,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.administration import PartitionAlteration
 from algorithms.broker.messages.data import FetchPartition
 from algorithms.broker.records import RecordBatch
-from algorithms.broker.replica import Completion, Delayed, Leading, Replica
+from algorithms.broker.replica import Completion, Delayed, GroupWritten, Leading, Replica
 from algorithms.broker.state import State
 from algorithms.broker.storage import begin_at, write
 
@@ -52,8 +52,9 @@ def delay(state: State, replica: Replica, offset: int, deadline: int, then: Comp
     """Complete `then` when the high watermark, now below `offset`, reaches it."""
     assert replica.leading is not None, f"{state.name} does not lead {replica.partition}"
     replica.leading.delayed.append(Delayed(offset, deadline, then))
-    if deadline >= 0 and not state.is_expiring:
-        state.is_expiring = True
+    # Producers' timeouts are alike, but a coordinator's is far shorter, and must not wait for theirs.
+    if deadline >= 0 and (state.expires_at is None or (isinstance(then, GroupWritten) and deadline < state.expires_at)):
+        state.expires_at = deadline
         state.timer("expire", max(1, deadline - state.now))
 
 
@@ -104,7 +105,7 @@ def expire_delayed(state: State) -> None:
         if leading is not None and leading.delayed:
             _expire(state, leading)
             waiting += [each.deadline for each in leading.delayed if each.deadline >= 0]
-    state.is_expiring = bool(waiting)
+    state.expires_at = min(waiting, default=None)
     if waiting:
         state.timer("expire", max(1, min(waiting) - state.now))
 

@@ -31,6 +31,7 @@ RANGES: Ranges = {
     **dict.fromkeys(("segment_bytes", "max_message_bytes", "replica_fetch_max_bytes"), Range(64, COUNT.most)),
     **dict.fromkeys(("retention_time", "segment_time", "delete_retention_time"), TIME_OR_NONE),
     **dict.fromkeys(("producer_id_expiration", "group_initial_rebalance_delay"), TIME_OR_NONE),
+    "offsets_commit_timeout": TIME_OR_NONE,
 }
 CLIENT_RANGES: Ranges = {
     **dict.fromkeys(("max_poll_records", "max_in_flight", "max_request_size"), SOME),

@@ -28,6 +28,7 @@ REAL_TIMINGS = RealTimings(
         "group_max_session_timeout": 30 * MINUTE,
         "group_consumer_session_timeout": 45 * SECOND,
         "group_consumer_heartbeat_interval": 5 * SECOND,
+        "offsets_commit_timeout": 5 * SECOND,
         "transaction_max_timeout": 15 * MINUTE,
         "transaction_check_interval": 10 * SECOND,
         "producer_id_expiration": DAY,
@@ -36,6 +37,7 @@ REAL_TIMINGS = RealTimings(
         "segment_time": 7 * DAY,
         "delete_retention_time": DAY,
         "log_retention_check_interval": 15 * SECOND,
+        "retention_rolls_segment": True,
     },
     client={
         "retry_backoff": 100 * MS,

@@ -42,7 +42,7 @@ from algorithms.broker.messages import (
     TxnOffsetCommitResponse,
     WriteTxnMarkersRequest,
 )
-from algorithms.broker.messages.consumer_group import ConsumerGroup
+from algorithms.broker.messages.consumer_group import ConsumerGroup, partitions_of
 from algorithms.broker.messages.external import ExternalSyncGroupResponse
 from algorithms.broker.messages.group import NO_GENERATION
 from algorithms.broker.records import KeyValue, RecordBatch
@@ -276,12 +276,35 @@ def _wrong_commit(state: State, replica: Replica, group: Group, request: Commit,
         return "but not as part of its transaction"
     if any(_is_overtaken(replica, batch, record) for record in batch.records) and not has_deleted_topics(state):
         return "and thereby overwrites a later commit of that client"
-    if request.generation == NO_GENERATION:
-        return "" if batch.is_transactional or group.state == EMPTY else "which is not a member"
+    if request.generation <= NO_GENERATION:
+        is_unchecked = not state.settings.fence_old_generations and state.settings.full_commit_validation
+        return "" if batch.is_transactional or group.state == EMPTY or is_unchecked else "which is not a member"
     if not state.settings.fence_old_generations:
+        return ""
+    if state.settings.full_commit_validation and _has_kept_its_partitions(replica, request, batch):
         return ""
     is_early = group.state == COMPLETING and not batch.is_transactional
     return _stranger(group, request) or ("which has no assignment in this generation yet" if is_early else "")
+
+
+def _has_kept_its_partitions(replica: Replica, request: Commit, batch: RecordBatch) -> bool:
+    """Whether the log shows that the member has had the batch's partitions ever since the request's epoch (KIP-1251).
+
+    The search ends where compaction may have removed earlier records.
+    """
+    partitions = [each.value.committed.partition for each in batch.records if isinstance(each.value, OffsetStored)]
+    offset, has_them = batch.base_offset, False
+    while True:
+        stored, end = last_record(replica, f"group {request.group}", offset)
+        members = stored.members if isinstance(stored, ConsumerGroup) else ()
+        member = next((each for each in members if each.member_id == request.member_id), None)
+        if member is None:
+            return has_them
+        if not set(partitions) <= set(partitions_of(member.held)):
+            return False
+        if member.epoch <= request.generation:
+            return has_them or member.epoch == request.generation
+        offset, has_them = end - 1, True
 
 
 def _is_overtaken(replica: Replica, batch: RecordBatch, record: KeyValue) -> bool:
@@ -358,7 +381,8 @@ def _confirms_offsets(turn: Turn, state: State, request: Commit, response: Respo
     """A commit whose topics do not exist is answered at once, and writes nothing."""
     replica, is_direct = replica_for(state, GROUP, request.group), received(turn) == request
     if response.error is not Error.NONE:
-        if not is_direct and response.error not in IN_DOUBT:
+        may_be_late = state.settings.offsets_commit_timeout and response.error is Error.COORDINATOR_NOT_AVAILABLE
+        if not is_direct and response.error not in IN_DOUBT and not may_be_late:
             return f"that it refuses the offsets of group {request.group} ({response.error.name}), but has written them"
         return None
     is_known = any(0 < each.topic_id == state.image.topic_id(each.partition.topic) for each in request.offsets)

@@ -183,7 +183,7 @@ class GroupRules:
         external = [each for each in request.offsets if isinstance(each, ExternalOffset)]
         found = lookup.group_and_coordinator(self._world, self._service, request.group) if external else None
         image = lookup.newest_image(self._world, self._service) if found else None
-        if found is None or image is None or request.generation not in (NO_GENERATION, found[0].generation):
+        if found is None or image is None or _is_of_a_zombie(found[0], request):
             return
         for each in external:
             key, log = (request.group, each.partition), (each.partition, image.topic_id(each.partition.topic))
@@ -351,6 +351,13 @@ class GroupRules:
         """Whether the offset is above the leader's high watermark: the member has not noticed a truncation yet."""
         replica = lookup.leading_replica(self._world, self._service, log[0])
         return replica is None or offset > replica.high_watermark
+
+
+def _is_of_a_zombie(group: Group, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> bool:
+    if request.generation in (NO_GENERATION, group.generation):
+        return False
+    member = group.members[request.member_id].consumer if request.member_id in group.members else None
+    return member is None or not member.has_held((each.partition for each in request.offsets), request.generation)
 
 
 def _is_real_consumer(member: Member, group: Group) -> bool:

@@ -93,7 +93,11 @@ PURPOSES: dict[str, tuple[type[Call[Any]], ...]] = {
     "administration of the cluster": cluster.CALLS,
 }
 CALLS = {each.key: each for each in sorted(chain(*PURPOSES.values()), key=lambda each: each.key)}
-EDITIONS = {editions.FIRST: first_edition.edition(CALLS), editions.LATEST: Edition(CALLS, config_of)}
+EDITIONS = {
+    editions.FIRST: first_edition.edition(CALLS),
+    editions.SECOND: Edition(CALLS, config_of, tells_old_commits=False),
+    editions.LATEST: Edition(CALLS, config_of),
+}
 
 
 def _versions(call: type[Call[Any]], kafka_version: str) -> tuple[int, int] | None:
@@ -382,6 +386,7 @@ ADAPTER = Adapter(
     variables={"KAFKA_BOOTSTRAP_SERVERS": "{addresses}"},
     witness=KafkaWitness,
     first_edition={"strict_sequences": "all"},
+    third_edition={"retention_rolls_segment": True, "offsets_commit_timeout": 500_000, "full_commit_validation": True},
     remedies={
         "duplicate": "set enable.idempotence=true in the producer",
         "nonmonotonic-send": "set enable.idempotence=true in the producer",

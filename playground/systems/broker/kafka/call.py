@@ -107,6 +107,8 @@ class Edition(NamedTuple):
     """Whether replies say what the client is authorized to do (KIP-430)."""
     reports_missing: bool = True
     """See `OffsetCommitRequest`."""
+    tells_old_commits: bool = True
+    """Whether the coordinator learns that an OffsetCommit is older than version 9."""
 
 
 class Context(NamedTuple):

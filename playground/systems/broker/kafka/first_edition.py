@@ -234,4 +234,5 @@ def edition(today: Mapping[int, type[Call[Any]]]) -> Edition:
         of_all_brokers=(),
         tells_operations=False,
         reports_missing=False,
+        tells_old_commits=False,
     )

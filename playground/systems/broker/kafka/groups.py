@@ -329,7 +329,8 @@ class OffsetCommit(Call[messages.OffsetCommitResponse]):
         group, generation = any_group_name(self.context, body.group_id), body.generation_id_or_member_epoch
         member = body.member_id, body.group_instance_id or ""
         offsets = offsets_of(body), self.context.edition.reports_missing
-        return [messages.OffsetCommitRequest(*BLANK, group, generation, *member, *offsets)]
+        is_old = self.version < 9 and self.context.edition.tells_old_commits
+        return [messages.OffsetCommitRequest(*BLANK, group, generation, *member, *offsets, is_old)]
 
     def answer(self, responses: Sequence[messages.OffsetCommitResponse]) -> Fields:
         (response,) = responses
