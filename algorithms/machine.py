@@ -10,7 +10,7 @@ All times are whole microseconds. `now` is the node's monotonic clock, which may
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Annotated, Any, NamedTuple, Protocol, TypeVar, final, get_type_hints
+from typing import Annotated, Any, NamedTuple, Protocol, TypeVar, final, get_type_hints, runtime_checkable
 
 import msgspec
 
@@ -398,6 +398,14 @@ class WallClock:
     """
 
     wall_offset = 0
+
+
+@runtime_checkable
+class HasConnections(Protocol):
+    """A machine with connections that its operating system ends when the process dies, unless the power is gone."""
+
+    def reset_connections_at_exit(self) -> list[Send]:
+        """The packets that end them. This is the last call of a life."""
 
 
 # ---------------------------------------------------------------- dispatch

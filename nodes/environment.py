@@ -19,6 +19,7 @@ from algorithms.machine import (
     Effect,
     Erase,
     Failed,
+    HasConnections,
     Invoke,
     Note,
     Ok,
@@ -280,8 +281,11 @@ class Environment:
     # ------------------------------------------------------------ the end of a life
 
     def end(self, node: Node, reason: str) -> None:
-        """End a node's life. Its timers, its inbox and its waiting effects are lost."""
-        inbox, asked = node.inbox, list(node.asked)
+        """End a node's life. Its timers, its inbox and its waiting effects are lost.
+
+        Unless the power is gone, its operating system goes on, and resets the connections.
+        """
+        inbox, asked, machines = node.inbox, list(node.asked), node.machines
         node.clear()
         node.down_reason = reason
         for file in node.disk.files.values():
@@ -291,6 +295,9 @@ class Environment:
             self._lose(packet, "the node went down")
         for request_id in asked:
             self._answer(request_id, Unknown(f"{node.name} went down"))
+        for service, machine in machines.items() if reason != "lost power" else ():
+            for reset in machine.reset_connections_at_exit() if isinstance(machine, HasConnections) else ():
+                self._send(node, service, reset)
 
     def _crash(self, node: Node, reason: str) -> None:
         """The node ends its own life."""

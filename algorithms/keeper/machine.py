@@ -35,6 +35,7 @@ from algorithms.machine import (
     Record,
     Save,
     Saved,
+    Send,
     Started,
     Terminate,
     TimerFired,
@@ -138,6 +139,16 @@ class KeeperMachine(WallClock):
             state.dismiss(connection, "it shuts down")
         end_role(state.zab.state)
         state.effects.append(Answer(request_id, Ok()))
+
+    def reset_connections_at_exit(self) -> list[Send]:
+        """See `HasConnections`. A follower that reads the end of its connection looks for a leader at once
+        (Follower.followLeader)."""
+        effects: list[Effect] = []
+        if self.state.settings.kill_resets_connections:
+            for channels in (self.state.zab.state.channels, self.state.channels):
+                channels.begin_turn(self.state.now, effects)
+                channels.close_all()
+        return [each for each in effects if type(each) is Send]
 
     def _receive(self, source: str, message: Record) -> None:
         state = self.state

@@ -56,3 +56,6 @@ class KeeperSettings(Record, frozen=True):
     """The tree begins with `/zookeeper` and its children `config` and `quota`, as ZooKeeper's does."""
     acl_checked_first: bool = True
     """As in ZooKeeper, an invalid ACL is refused before a missing znode, permission or version is noticed."""
+    kill_resets_connections: bool = False
+    """The operating system resets the connections of a killed server, so its peers and clients wait for no timeout.
+    If off, a kill is as silent as a power loss. On for real clients and with real timings."""

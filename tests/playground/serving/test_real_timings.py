@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 from helpers.broker.kafka_talk import Brokers, joining
 from helpers.dialing import Dial, cluster_of, warmed_up
-from helpers.zookeeper_frames import hello
+from helpers.zookeeper_frames import Caller, hello
+from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.checks.verdict import CheckResult
@@ -58,6 +59,49 @@ def served(*what: str, settings=(), real_timings=False):
 def test_a_failover_takes_as_long_as_in_the_real_system(text: str) -> None:
     result = run(read_scenario(text, "real", "the test"), 1)
     assert [each.detail for each in result.checks if each.verdict != "pass"] == []
+
+
+def seconds_until(service: str, steps: str, more: str = "") -> float:
+    """How long the last step waits."""
+    text = f'title = "t"\nsteps = """\n{steps.replace("; ", chr(10))}\nheal\n"""\n'
+    text += f'[cluster]\nservices = ["{service}"]\nreal_timings = true\n{more}'
+    result = run(read_scenario(text, "real", "the test"), 1)
+    assert [each.detail for each in result.checks if each.verdict != "pass"] == []
+    return (result.faults[-1].at - result.faults[-2].at) / SECOND
+
+
+@pytest.mark.parametrize(
+    ("fault", "least", "most"),
+    [("kill old", 0.2, 1), ("power-loss old", 9, 11), ("pause old", 9, 11), ("isolate old; kill old", 9, 11)],
+)
+def test_only_a_silent_leader_of_zookeeper_costs_the_sync_limit(fault: str, least: float, most: float) -> None:
+    """Follower.followLeader ends when readPacket fails: at once on a closed connection, and otherwise after the
+    tickTime * syncLimit of Learner.syncWithLeader. FastLeaderElection.finalizeWait adds 200 ms."""
+    steps = (
+        f"wait 2s; let old = leader(keeper); {fault}; wait until leader(keeper) and leader(keeper) != old within 20s"
+    )
+    assert least < seconds_until("keeper", steps, "nodes = 3") < most
+
+
+@pytest.mark.parametrize("fault", ["kill", "pause"])
+def test_kafka_waits_for_the_session_of_a_killed_broker_as_for_a_silent_one(fault: str) -> None:
+    """BrokerHeartbeatManager fences a broker by broker.session.timeout.ms after its last heartbeat alone."""
+    steps = "wait 10s; topic create t --partitions 1 --replicas 2; wait 1s; reassign t/0 n4 n5; wait 3s; "
+    assert 7 <= seconds_until("broker", f"{steps}{fault} n4; wait until partition-leader(t/0) == n5 within 20s") < 9.5
+
+
+@pytest.mark.parametrize(("edition", "is_quick"), [(2, False), (3, True)])
+def test_served_followers_notice_a_kill_from_edition_3_on(edition: int, is_quick: bool) -> None:
+    running = warmed_up(replace(cluster_of("keeper"), protocol_edition=edition))
+    running.session.do("kill leader(keeper)")
+    running.play_to(running.session.world.now + SECOND // 5)
+    assert len(running.session.timelines["keeper"].elected) == 1 + is_quick
+
+
+def test_the_keeper_takes_more_connections_from_one_address_than_zookeeper() -> None:
+    """A known difference: NIOServerCnxnFactory.doAccept closes the 61st, by maxClientCnxns."""
+    session = warmed_up(cluster_of("keeper")).session
+    assert all(Caller(session).granted for _ in range(61))
 
 
 def test_a_stated_setting_wins_even_if_it_is_the_short_default() -> None:

@@ -25,6 +25,7 @@ from playground.session.language import write_duration
 from playground.session.language.sockets import SocketOpened
 from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.vocabulary import Vocabulary
+from playground.status.outages import PATIENCE
 from playground.systems.keeper.checks.names import BARRIERS, FENCING, MOVES_ON
 from playground.systems.keeper.timings import REAL_TIMINGS
 from playground.systems.keeper.zookeeper import protocol, words
@@ -43,6 +44,8 @@ RECONFIG = 16
 SHORTEST_SESSION = REAL_TIMINGS.settings["min_session_timeout"]
 TELLING = 200
 """A request that begins with the same bytes as a failed one, this many at most, is its retry."""
+RETRY = 5_000_000
+"""A client without a session that was turned away is taken to be the one that asks next, if that is this soon (us)."""
 
 
 class KeeperConnection(Connection):
@@ -53,6 +56,9 @@ class KeeperConnection(Connection):
         self.peer = f"{self.server}:{self.number}"
         self.channel = 0
         self.word = ""
+        self.session_id: int | None = None
+        """The session that it has or asks for; 0 asks for a new one."""
+        self.asked_at = 0
         self.takes_requests = True
         """Not while it waits for its session, nor after it has asked for the session's end."""
         self.requests: dict[int, tuple[Request, Slot]] = {}
@@ -72,6 +78,8 @@ class KeeperGateway(Gateway[KeeperConnection]):
         self._xid = 0
         self._ended: Counter[type] = Counter()
         self._notifications = 0
+        self._waiting: dict[int, tuple[int, int]] = {}
+        """By session that has no server, or 0: since when, and when it last lost one or was turned away."""
 
     @property
     def _channels(self) -> Channels:
@@ -96,9 +104,17 @@ class KeeperGateway(Gateway[KeeperConnection]):
 
     def on_close(self, connection: KeeperConnection) -> None:
         self._channels.close(connection.peer, connection.channel)
+        if connection.progress.is_broken and connection.session_id is not None:
+            self._waiting[connection.session_id] = self._waits_since(connection), self.now
         for number, (request, _) in connection.requests.items():
             is_change = isinstance(request.operation, CHANGES)
             self._end(number, Unknown(Error.CONNECTIONLOSS.reason) if is_change else Failed("the connection was lost"))
+
+    def _waits_since(self, connection: KeeperConnection) -> int:
+        """A client keeps its requests to itself until it has a session, so only its attempts show that it waits."""
+        since = self.now if connection.timeout else connection.asked_at
+        first, last = self._waiting.pop(connection.session_id or 0, (since, since))
+        return first if connection.session_id or connection.asked_at - last <= RETRY else since
 
     # ------------------------------------------------------------ from a client
 
@@ -112,7 +128,9 @@ class KeeperGateway(Gateway[KeeperConnection]):
         elif connection.channel:
             self._request(connection, Reader(frame))
         else:
-            self._open(connection, protocol.read_connect(Reader(frame), self.name))
+            request = protocol.read_connect(Reader(frame), self.name)
+            connection.session_id, connection.asked_at = request.session_id, self.now
+            self._open(connection, request)
         return True
 
     def _open(self, connection: KeeperConnection, first: Record) -> None:
@@ -174,21 +192,30 @@ class KeeperGateway(Gateway[KeeperConnection]):
                 self.write(connection, protocol.frame(connection.pings.popleft(), zxid.number))
                 self.resume(connection)
             case ConnectResponse(refused=""):
-                connection.timeout, connection.takes_requests = message.timeout, True
-                connection.client = f"session {message.session_id:#x}" if message.session_id else connection.client
-                if message.session_id and message.timeout < SHORTEST_SESSION:
-                    own, least = write_duration(message.timeout), write_duration(SHORTEST_SESSION)
-                    what = f"a session timeout of {own}, and ZooKeeper would raise it to {least}"
-                    self.experiences[connection.client].unreal_timeout = what
-                self.reply(connection, connection.slots[0], protocol.connect_frame(message))
-                if not message.session_id:
-                    self.close(connection)
+                self._connected(connection, message)
             case Status():
                 self.write(connection, words.answer(connection.word, message).encode())
                 self.close(connection)
             case _:
                 connection.progress.is_broken = True
                 self.close(connection)  # ZooKeeper, too, gives no reason when it turns a client away.
+
+    def _connected(self, connection: KeeperConnection, response: ConnectResponse) -> None:
+        """Without a session id, the response says that the session has expired."""
+        waited, session_id = self.now - self._waits_since(connection), response.session_id or connection.session_id
+        if waited >= PATIENCE and session_id:
+            experience = self.experiences[f"session {session_id:#x}"]
+            experience.longest_stall = max(experience.longest_stall, waited)
+        connection.timeout, connection.takes_requests = response.timeout, True
+        if response.session_id:
+            connection.session_id, connection.client = response.session_id, f"session {response.session_id:#x}"
+            if response.timeout < SHORTEST_SESSION:
+                own, least = write_duration(response.timeout), write_duration(SHORTEST_SESSION)
+                what = f"a session timeout of {own}, and ZooKeeper would raise it to {least}"
+                self.experiences[connection.client].unreal_timeout = what
+        self.reply(connection, connection.slots[0], protocol.connect_frame(response))
+        if not response.session_id:
+            self.close(connection)
 
     def _replied(self, connection: KeeperConnection, reply: Reply) -> None:
         request, slot = connection.requests.pop(reply.xid)
@@ -214,4 +241,5 @@ ADAPTER = Adapter(
     ),
     variables={"ZOOKEEPER_HOSTS": "{addresses}"},
     first_edition={"acl_checked_first": False},
+    third_edition={"kill_resets_connections": True},
 )
