@@ -2,6 +2,9 @@
 
 fakeredis has scripts too, but gives them `os`, `io` and Python itself, and no limits. Here no Python object enters Lua,
 and Python never runs a script's code, not even a metamethod: only inside `run` are its steps counted.
+
+Lua must never run out of memory while Python passes it a value: its error would jump over lupa's frames, and the
+process would hang or abort. So the limit holds only while Lua's own code runs.
 """
 
 from __future__ import annotations
@@ -16,13 +19,13 @@ from lupa import lua51
 
 from playground.systems.redis_server.engine.lua_libraries import FUNCTIONS, NULL
 from playground.systems.redis_server.engine.replies import double
+from playground.systems.redis_server.script_limits import DEEPEST, MOST_SCRIPT_MEMORY, MOST_STEPS
 
-MOST_STEPS = 20_000_000
-"""Instructions of one script. A real server gets through about as many in a tenth of a second."""
-MOST_MEMORY = 64 << 20
+MEMORY_AT_THE_BORDER = 8 * MOST_SCRIPT_MEMORY
+"""The limit while Python passes values. It has room for all that `MOST_STEPS` lets one call pass."""
 CALL_STEPS, VALUE_STEPS, BYTES_PER_STEP = 200, 10, 4
 """What a call of Python costs, and each value that crosses the border."""
-DEEPEST = 100
+WRITES_REMAIN = "its writes so far remain"
 SOURCE = Path(__file__).with_name("sandbox.lua").read_bytes()
 
 Call = Callable[[list[bytes], int], Any]
@@ -43,11 +46,11 @@ class Lua:
             register_builtins=False,
             unpack_returned_tuples=True,
             attribute_filter=_no_attribute,
-            max_memory=MOST_MEMORY,
+            max_memory=MEMORY_AT_THE_BORDER,
         )
         self._null = self._runtime.eval("newproxy()")
         self._compile, self._run, self._run_library = self._runtime.execute(
-            SOURCE, self._outside, self._null, MOST_STEPS, name="=sandbox"
+            SOURCE, self._outside, self._confine, self._null, MOST_STEPS, name="=sandbox"
         )
         self._call: Call | None = None
         self._protocol, self._steps = 2, 0
@@ -62,9 +65,11 @@ class Lua:
 
     def run(self, chunk: Any, name: str, keys: list[bytes], rest: list[bytes], call: Call, is_function: bool) -> Any:
         """The reply of a script or a function. Errors call it `name`."""
-        self._call, self._protocol = call, 2
+        self._call, self._protocol, self._steps = call, 2, 0
         try:
             outcome, result, line = self._run(chunk, self._to_lua(keys), self._to_lua(rest), is_function)
+        except MemoryError:
+            outcome, result, line = b"error", b"not enough memory", 0
         finally:
             self._call = None
         place = f" script: {name}, on @user_{'function' if is_function else 'script'}:{line}."
@@ -79,12 +84,12 @@ class Lua:
 
     def _raise_unless_ok(self, outcome: bytes, error: Any, place: str) -> None:
         if outcome == b"stopped":
-            raise SimpleError(f"ERR the script was stopped after {MOST_STEPS:,} steps; its writes so far remain")
+            raise SimpleError(f"ERR the script was stopped after {MOST_STEPS:,} steps; {WRITES_REMAIN}")
         if outcome == b"ok":
             return
         match self._plain(error):
             case b"not enough memory":
-                raise SimpleError(f"ERR the script was stopped at {MOST_MEMORY >> 20} MiB; its writes so far remain")
+                raise SimpleError(f"ERR the script was stopped at {MOST_SCRIPT_MEMORY >> 20} MiB; {WRITES_REMAIN}")
             case {b"err": bytes(text)}:
                 raise SimpleError(f"{text.decode(errors='replace')}{place}")
             case bytes(text):
@@ -92,6 +97,11 @@ class Lua:
         raise SimpleError(f"ERR unknown error{place}")
 
     # ------------------------------------------------------------ calls from a script
+
+    def _confine(self, is_lua_next: bool) -> bool:
+        """Set the limit on memory for the side that runs next. Returns whether the scripts are within their own."""
+        self._runtime.set_max_memory(MOST_SCRIPT_MEMORY if is_lua_next else MEMORY_AT_THE_BORDER)
+        return not is_lua_next or bool(self._runtime.get_memory_used() < MOST_SCRIPT_MEMORY)
 
     def _outside(self, name: bytes, *arguments: Any) -> tuple[Any, ...]:
         """The steps that the call has cost, whether it has succeeded, and its results or its error.
@@ -159,6 +169,8 @@ class Lua:
 
     def _to_lua(self, value: Any, depth: int = 0) -> Any:
         self._steps += VALUE_STEPS + (len(value) // BYTES_PER_STEP if type(value) is bytes else 0)
+        if self._steps > MOST_STEPS:
+            raise MemoryError  # The script is stopped anyway, for the steps.
         if value is None or type(value) in (bytes, bool, float):
             return value
         if type(value) is int:

@@ -1,9 +1,10 @@
 -- The world of a script. This file runs once, with all of Lua 5.1; a script gets only what is copied into `globals`.
 --
--- `outside(name, ...)` is the only Python object here. It stays an upvalue, which a script cannot read without the
--- library `debug`, and it returns only Lua's own values. A script runs in a coroutine whose hook counts its steps.
+-- `outside(name, ...)` and `confine(is_lua_next)` are the only Python objects here. They stay upvalues, which a script
+-- cannot read without the library `debug`, and they return only Lua's own values. A script runs in a coroutine whose
+-- hook counts its steps.
 
-local outside, null, most_steps = ...
+local outside, confine, null, most_steps = ...
 local sethook, getinfo = debug.sethook, debug.getinfo
 local create, resume = coroutine.create, coroutine.resume
 
@@ -61,14 +62,19 @@ local function read_only(index)
 end
 
 local function returned(steps, ...)
+  local fits = confine(true)
   charge(steps)
+  if not fits then error("not enough memory", 0) end
   return unwrapped(...)
 end
 
 local function library(prefix, names, fields)
   for name in string.gmatch(names, "%S+") do
     local full = prefix .. "." .. name
-    fields[name] = function(...) return returned(outside(full, ...)) end
+    fields[name] = function(...)
+      confine(false)
+      return returned(outside(full, ...))
+    end
   end
   return fields
 end
@@ -205,19 +211,36 @@ local function line_in(thread)
   return 1
 end
 
+-- Lua 5.1 does not collect when it runs out of memory.
+local function make_room()
+  if gcinfo() > 4096 then collectgarbage() end
+end
+
+local function compile_confined(source, name)
+  make_room()
+  confine(true)
+  local ok, chunk, mistake = pcall(compile, source, name)
+  confine(false)
+  if ok then return chunk, mistake end
+  return nil, chunk
+end
+
 -- Returns "ok" and the result, "error" with the error and its line, or "stopped".
 local function run(body, keys, arguments, is_function)
-  if gcinfo() > 4096 then collectgarbage() end -- Lua 5.1 does not collect when it runs out of memory.
+  make_room()
   local thread = counted_thread(body)
   left, numbers, named = most_steps, {}, 0
   local ok, result
   if is_function then
     globals.KEYS, globals.ARGV = nil, nil
+    confine(true)
     ok, result = resume(thread, keys, arguments)
   else
     globals.KEYS, globals.ARGV = keys, arguments
+    confine(true)
     ok, result = resume(thread)
   end
+  confine(false)
   globals.KEYS, globals.ARGV, numbers = nil, nil, nil
   sethook(thread)
   if left < 0 then return "stopped", nil, 0 end
@@ -233,4 +256,4 @@ local function run_library(body)
   return outcome, outcome == "ok" and functions or result, line
 end
 
-return compile, run, run_library
+return compile_confined, run, run_library

@@ -97,6 +97,23 @@ def test_a_script_that_eats_memory_is_stopped(redis, script):
     assert redis("EVAL", "return #('x'):rep(2 ^ 20)", 0) == 1 << 20
 
 
+@pytest.mark.parametrize(
+    "script",
+    [
+        "for i = 1, 200 do t[i] = redis.call('GETRANGE', 'big', i, -1) end",
+        "for i = 1, 200 do t[i] = {redis.pcall('GETRANGE', 'big', i, -1)} end",
+        "for i = 1, 200 do t[i] = struct.pack('i900000', i) end",
+        "for i = 1, 72 do t[i] = i .. big end"
+        " for i = 1, 1e6 do t = {t, cjson.decode('[[],[],[]]'), cmsgpack.pack({{}, {i}})} end",
+    ],
+)
+def test_a_script_that_fills_the_memory_with_results_of_calls_gets_an_error_and_the_server_goes_on(redis, script):
+    """A real Redis has no limit here. It serves the script, or refuses its writes by maxmemory."""
+    redis("SETRANGE big 900000 x")
+    assert redis("EVAL", f"local t, big = {{}}, ('x'):rep(900000) {script}", 0).startswith(MEMORY)
+    assert redis("EVAL", f"return #ARGV[1] -- {script}", 0, "y" * 9_000) == 9_000
+
+
 def test_a_result_runs_no_code_and_cannot_be_endless(redis):
     assert redis("EVAL", "return setmetatable({}, {__index = function() while true do end end})", 0) == []
     assert "stack limit" in redis("EVAL", "local t = {} t[1] = t return t", 0)
