@@ -25,6 +25,7 @@ from playground.runs.summary import (
     seconds,
     size_line,
     summary_lines,
+    unserved_line,
     verdict_line,
 )
 from playground.session.events.notation import Notations
@@ -38,7 +39,8 @@ WIDE = 1_000
 """Columns in which every table fits."""
 HANG = 4
 """Columns by which the rest of a wrapped line is indented."""
-MARKS = {"pass": ("✓", "green"), "fail": ("✗", "bold red"), "unknown": ("?", "yellow")}
+MARKS = {"pass": ("✓", "green"), "fail": ("✗", "bold red"), "unknown": ("?", "yellow"), "undecided": ("?", "yellow")}
+"""By the verdict of a check, or the outcome of a run."""
 
 
 def print_report(
@@ -48,10 +50,13 @@ def print_report(
 
     `story` is what led to a failure: a heading, and a line for each event.
     """
-    mark, colour = MARKS["unknown" if result.is_undecided and not result.interrupted else result.verdict]
+    mark, colour = MARKS[result.outcome]
     ended = " (interrupted; checked up to that moment)" if result.interrupted else ""
-    heading = Text.assemble((f"{mark} {result.scenario}", colour), f": {result.title}{ended}")
+    empty = " (nothing was served)" if result.unserved else ""
+    heading = Text.assemble((f"{mark} {result.scenario}", colour), f": {result.title}{ended}", (empty, "yellow"))
     console.print(heading, soft_wrap=not console.is_terminal)
+    if result.unserved:
+        _print_line(Text(unserved_line(result), "yellow"), console)
     _print_line(verdict_line(result, verbose), console)
     notations = Notations()
     _print_checks(result, verbose, console, notations)

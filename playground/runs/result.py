@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Any
 
@@ -17,6 +17,7 @@ from playground.runs.effort import Effort
 from playground.runs.real_clients import ClientReport
 from playground.runs.shown import ReportBlock
 from playground.runs.statistics import LeaderTerm, Stats
+from playground.session.origin import Verdict
 from playground.session.plugin.system import Section
 from playground.session.recording import Intervention
 
@@ -69,6 +70,8 @@ class RunResult(Record, frozen=True):
     """The other commands before the settle phase, such as a change of members or a single write."""
     effort: Effort | None = None
     """What was tried, where a command reports that."""
+    unserved: int = 0
+    """If no request succeeded before the settle phase: how many were made in vain."""
 
     @property
     def held(self) -> bool | None:
@@ -77,9 +80,19 @@ class RunResult(Record, frozen=True):
         return False if False in found else None if None in found else True
 
     @property
+    def outcome(self) -> Verdict:
+        """`pass`, `fail` or `undecided`: what every report says. `verdict` counts an undecided run as `fail`."""
+        return outcome_of(self.checks)
+
+    @property
     def is_undecided(self) -> bool:
         """Whether the run has not passed although no check has failed."""
-        return self.verdict != "pass" and all(each.verdict != "fail" for each in self.checks)
+        return self.outcome == "undecided"
+
+    @property
+    def exit_code(self) -> int:
+        """The outcome, for a shell."""
+        return {"pass": 0, "fail": 1, "undecided": 3}[self.outcome]
 
     @property
     def arguments(self) -> str:
@@ -91,6 +104,12 @@ class RunResult(Record, frozen=True):
     def repeat(self) -> str:
         """The command that repeats the run."""
         return f"playground run {self.arguments}"
+
+
+def outcome_of(checks: Iterable[CheckResult]) -> Verdict:
+    """The verdict on a run with these checks."""
+    verdicts = {each.verdict for each in checks}
+    return "fail" if "fail" in verdicts else "undecided" if "unknown" in verdicts else "pass"
 
 
 def expected(check: CheckResult, fails: tuple[str, ...], may_fail: tuple[str, ...]) -> CheckResult:
@@ -119,7 +138,7 @@ def as_json(result: RunResult, wall_seconds: float, counted: Mapping[str, Any] |
         {
             "scenario": result.scenario,
             "seed": result.seed,
-            "verdict": result.verdict,
+            "verdict": result.outcome,
             "held": result.held,
             "digest": result.digest,
             "turns": result.turns,
@@ -158,6 +177,7 @@ def _further(result: RunResult) -> dict[str, Any]:
         "shown": [plain(each) for each in result.shown],
         "clients": [plain(each) for each in result.clients],
         "files": list(result.files),
+        "unserved": result.unserved,
         "warnings": list(result.warnings),
         "drawn": list(result.drawn),
         "tried": result.effort and result.effort.facts(),

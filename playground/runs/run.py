@@ -28,7 +28,7 @@ from playground.runs.scoreboard import Tally, scoreboard
 from playground.runs.script import Line, Script, failed_steps
 from playground.runs.settling import wait_until_settled, with_core
 from playground.runs.shown import ReportBlock
-from playground.runs.statistics import LeaderTerm, Statistics, longest_outage
+from playground.runs.statistics import LeaderTerm, Statistics, Stats, longest_outage, longest_wait, unserved
 from playground.session.digest import Digest
 from playground.session.failure import crash_handler
 from playground.session.language.steps import readers_of_input
@@ -299,7 +299,7 @@ class Run:
             messages=world.messages,
             virtual_time=world.now,
             checks=checks,
-            stats=self._statistics.stats(world.messages, self.operations, self._longest_outage(), self._leaders()),
+            stats=self._stats(),
             leaders=self._leaders(),
             because=expect.because,
             interrupted=interrupted,
@@ -315,6 +315,7 @@ class Run:
             faults=tuple(filter(_is_fault, self._before_settling())),
             requests=tuple(filterfalse(_is_fault, self._before_settling())),
             has_random_faults=self.scenario.chaos is not None,
+            unserved=unserved(self._histories(), self._last_step[1] if self._liveness else world.now, self._patience),
         )
 
     def _before_settling(self) -> list[Intervention]:
@@ -345,14 +346,22 @@ class Run:
         return tuple(LeaderTerm(each.since, each.term, each.node) for each in elected)
 
     def _compared(self) -> tuple[ReportBlock, ...]:
-        patience = patience_on(self.scenario.spec.network.latency)
         if not self._tallies:
             return ()
-        return (scoreboard(self._tallies, self.histories, self._now, patience, self.session.timelines),)
+        return (scoreboard(self._tallies, self.histories, self._now, self._patience, self.session.timelines),)
 
-    def _longest_outage(self) -> int:
-        patience = patience_on(self.scenario.spec.network.latency)
-        return max(longest_outage(each.history.operations, each.kind, patience) for each in self._services)
+    @property
+    def _patience(self) -> int:
+        return patience_on(self.scenario.spec.network.latency)
+
+    def _histories(self) -> list[tuple[tuple[Operation, ...], System]]:
+        return [(each.history.operations, each.kind) for each in self._services]
+
+    def _stats(self) -> Stats:
+        histories, world = self._histories(), self.session.world
+        outage = max(longest_outage(*each, self._patience, world) for each in histories)
+        wait = max(longest_wait(*each, world) for each in histories)
+        return self._statistics.stats(world.messages, self.operations, outage, self._leaders(), wait)
 
     def _verdicts(self, expired: Callable[[], bool]) -> Iterator[CheckResult]:
         """The results of the checkers, under the names in `check_names`."""

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from itertools import pairwise
 from operator import itemgetter
 
 from algorithms.machine import Record
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Watch
+from nodes.world import World
 from playground.checks.histories.history import Operation
 from playground.session.plugin.system import System
 from playground.session.timelines import state_of
@@ -39,6 +41,8 @@ class Stats(Record, frozen=True):
     """The longest time between two successes of any service, whether or not a client asked meanwhile."""
     longest_outage: int = 0
     """The longest outage of any service, as `playground.status.outages` defines it."""
+    longest_wait: int = 0
+    """The longest time that a client has waited for the end of one request."""
 
     @property
     def operations_failed(self) -> int:
@@ -70,7 +74,12 @@ class Statistics:
                 self._boots += 1
 
     def stats(
-        self, messages: int, operations: tuple[Operation, ...], outage: int = 0, leaders: tuple[LeaderTerm, ...] = ()
+        self,
+        messages: int,
+        operations: tuple[Operation, ...],
+        outage: int = 0,
+        leaders: tuple[LeaderTerm, ...] = (),
+        wait: int = 0,
     ) -> Stats:
         under_way = sum(each.ended is None for each in operations)
         ends = [each.outcome for each in operations]
@@ -88,6 +97,7 @@ class Statistics:
             under_way,
             longest_gap(operations),
             outage,
+            wait,
         )
 
 
@@ -100,11 +110,50 @@ def longest_gap(operations: tuple[Operation, ...]) -> int:
     return max(later - earlier for earlier, later in pairwise((min(invoked), *answered, max(invoked))))
 
 
-def longest_outage(operations: tuple[Operation, ...], system: System, patience: int = PATIENCE) -> int:
-    """The longest outage in the history of one service, microseconds."""
-    kind, outages = state_of(system), Outages(patience)
-    # What a preset has put into the logs begins at 0, and no client waits for it.
-    asked = [each for each in operations if each.f not in kind.blocking and each.process != f"preset/{each.began}"]
+def _asked(operations: tuple[Operation, ...], system: System) -> list[Operation]:
+    """Those that should end at once. What a preset has put into the logs begins at 0, and no client waits for it."""
+    blocking = state_of(system).blocking
+    return [each for each in operations if each.f not in blocking and each.process != f"preset/{each.began}"]
+
+
+def _is_served(operation: Operation, system: System) -> bool:
+    reason = str(dict(operation.details).get("error", "")) if operation.outcome == "fail" else ""
+    return state_of(system).is_served(operation.outcome, reason)
+
+
+def longest_wait(operations: tuple[Operation, ...], system: System, world: World) -> int:
+    """The longest time that a client has waited for one request to this service, microseconds."""
+    asked = _asked(operations, system)
+    ended = (each.ended_at - (each.invoked_at or 0) for each in asked if each.ended_at is not None)
+    return max((0, *ended, *(world.now - (each.invoked_at or 0) for each in asked if _is_awaited(each, world))))
+
+
+def _is_awaited(operation: Operation, world: World) -> bool:
+    """Whether its client still waits for it. One that was killed does not, although its request never ends."""
+    node = world.nodes.get(str(operation.process).partition("/")[0]) if operation.ended is None else None
+    return node is not None and node.up and node.booted_at <= (operation.invoked_at or 0)
+
+
+def unserved(histories: Iterable[tuple[tuple[Operation, ...], System]], until: int, patience: int) -> int:
+    """How many requests had failed or waited for `patience` by the instant `until`; 0 if any had succeeded."""
+    in_vain = 0
+    for operations, system in histories:
+        for each in operations:
+            began = each.invoked_at or 0
+            if each.process == f"preset/{each.began}" or began >= until:
+                continue
+            has_ended = each.ended_at is not None and each.ended_at <= until
+            if has_ended and _is_served(each, system):
+                return 0
+            in_vain += has_ended or until - began >= patience
+    return in_vain
+
+
+def longest_outage(
+    operations: tuple[Operation, ...], system: System, patience: int = PATIENCE, world: World | None = None
+) -> int:
+    """The longest outage in the history of one service, microseconds. With the `world`, it may last until now."""
+    asked, outages = _asked(operations, system), Outages(patience)
     events = [(each.began, each) for each in asked] + [(each.ended, each) for each in asked if each.ended is not None]
     at = 0
     for position, each in sorted(events, key=itemgetter(0)):
@@ -112,9 +161,8 @@ def longest_outage(operations: tuple[Operation, ...], system: System, patience: 
         if position == each.began:
             outages.begin(client, at := began)
         else:
-            reason = str(dict(each.details).get("error", "")) if each.outcome == "fail" else ""
-            outages.end(client, began, at := each.ended_at or 0, kind.is_served(each.outcome, reason))
-    return outages.longest(at)
+            outages.end(client, began, at := each.ended_at or 0, _is_served(each, system))
+    return outages.longest(world.now if world and any(_is_awaited(each, world) for each in asked) else at)
 
 
 def latencies(operations: tuple[Operation, ...], since: int = -1) -> list[int]:

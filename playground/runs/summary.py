@@ -25,6 +25,8 @@ MOST_KINDS = 6
 """How many kinds of faults are counted by name."""
 LONGEST_FAULTS = 130
 """Characters up to which faults are listed one by one. More of them are counted by kind."""
+LONG_WAIT = SECOND
+"""A report names a wait of this length even if other clients were served meanwhile."""
 
 _REQUEST = re.compile(r"(\S+): (.+) on (c\d+)")
 _OUTCOMES = {
@@ -61,6 +63,12 @@ def verdict_line(result: RunResult, verbose: bool = False) -> str:
     every = "All " if kinds["pass"] == len(result.checks) > 1 else ""
     more = "" if verbose else f" ({seconds(result.virtual_time)} simulated; -v shows details)"
     return f"{every}{listed(parts)}{more}."
+
+
+def unserved_line(result: RunResult) -> str:
+    """For a run in which nothing was served. Its checks then have little to go on."""
+    made = "the only request" if result.unserved == 1 else f"all {result.unserved:,} requests"
+    return f"No request succeeded before the final healing: {made} failed or waited in vain."
 
 
 def check_lines(check: CheckResult, verbose: bool = False) -> list[str]:
@@ -217,7 +225,12 @@ def _leaders(result: RunResult, most: int) -> Iterator[str]:
 
 
 def _clients(stats: Stats) -> Iterator[str]:
+    outage, wait = stats.longest_outage // MS * MS, stats.longest_wait // MS * MS
+    lasted = f"the longest outage lasted {write_duration(outage)}" if outage else "there was no outage"
+    if not outage and wait >= LONG_WAIT:
+        lasted = f"{lasted} of the whole service, but a request waited {write_duration(wait)}"
     if not stats.operations_ok + stats.operations_refused + stats.operations_unknown:
+        yield from [f"clients: {lasted}"] if outage else []
         return
     others = (
         (stats.operations_refused, "failed"),
@@ -225,8 +238,6 @@ def _clients(stats: Stats) -> Iterator[str]:
         (stats.operations_under_way, "had not finished when the run ended"),
     )
     counts = [f"{counted(stats.operations_ok, 'request')} succeeded", *(f"{n:,} {what}" for n, what in others if n)]
-    outage = stats.longest_outage // MS * MS
-    lasted = f"the longest outage lasted {write_duration(outage)}" if outage else "there was no outage"
     yield f"clients: {', '.join(counts)}; {lasted}"
 
 

@@ -29,10 +29,13 @@ class Drivers:
     def __init__(self, stack: ExitStack, command: Sequence[str], chaos: Chaos | None, control_port: int) -> None:
         self._stack, self._command, self._chaos, self._control_port = stack, command, chaos, control_port
         self._program: Program | None = None
+        self.run: Run | None = None
+        """None until the ports are open."""
         self.began = time.perf_counter()
 
     def open(self, run: Run, server: Server) -> None:
         """Open the control API. Raises BadInput."""
+        self.run = run
         if self._chaos is not None:
             server.disturb(run, self._chaos)
         self.remote = remote = Remote(run, server)

@@ -25,6 +25,7 @@ from playground.session.language import write_step
 from playground.session.language.sockets import is_socket_line
 from playground.session.language.wire import target_of_fault, verb_of_fault
 from playground.session.timings import time_to_start
+from playground.status.outages import patience_on
 
 LONGEST_SLEEP = 10_000
 """Microseconds. Steps of a scenario, commands and clients that read slowly wait no longer than this."""
@@ -168,7 +169,12 @@ class Server:
         checks = tuple(marked(each, timed, lags) for each in result.checks)
         warnings = (f"{each}: timeouts and expired sessions then are the host's fault" for each in lags)
         drawn, clients = (*result.drawn, *(self._drawn or ())), tuple(self._clients())
-        return replace(result, checks=checks, warnings=(*result.warnings, *warnings), drawn=drawn, clients=clients)
+        # A history lacks what a real client has not got through to a server, so its stalls are outages too.
+        stalls = (each.longest_stall for each in clients)
+        outages = (each for each in stalls if each >= patience_on(run.scenario.spec.network.latency))
+        stats = replace(result.stats, longest_outage=max((result.stats.longest_outage, *outages)))
+        result = replace(result, checks=checks, stats=stats, drawn=drawn, clients=clients)
+        return replace(result, warnings=(*result.warnings, *warnings))
 
     def _in_vain(self, run: Run) -> Iterator[str]:
         """The faults that were asked for and have not happened, so that a pass is not taken for more than it is."""

@@ -3,7 +3,7 @@
 An outage lasts from the first request that is not served until the next success. It counts if that takes at least
 `patience`, and if every client that uses the service is affected or the success itself had to wait that long. So a
 service has no outage while nobody asks, nor while one client is cut off and the others are served at once,
-nor if one request is lost and the very next one is served at once.
+nor if the very next request is served at once, unless a client has waited for the first until it failed.
 """
 
 from __future__ import annotations
@@ -41,6 +41,8 @@ class Outages:
         """Whether all clients have been affected at some moment since then."""
         self._asked = 0
         """How many requests have begun since then."""
+        self._has_given_up = False
+        """Whether a request has failed since then after a long wait."""
         self._since = self._last_end = 0
 
     def begin(self, client: str, at: int) -> range:
@@ -54,10 +56,11 @@ class Outages:
         """A request ends. Returns the outage that ends with it, which is usually empty."""
         self._open -= 1
         self._last_end = self._used[client] = at
-        if not is_served:
-            return range(0)
         has_waited = at - began >= self.patience
-        if self._asked == 2 and not has_waited:
+        if not is_served:
+            self._has_given_up |= has_waited
+            return range(0)
+        if self._asked == 2 and not has_waited and not self._has_given_up:
             self._unserved = {}
         return self._close(at, has_waited)
 
@@ -80,7 +83,7 @@ class Outages:
 
     def _ask(self, client: str, at: int) -> None:
         if not self._unserved:
-            self._since, self._asked, self._is_certain = at, 0, False
+            self._since, self._asked, self._is_certain, self._has_given_up = at, 0, False, False
         elif at - self._since >= self.patience:
             self._is_certain = self._affects_all(at)
         self._asked += 1

@@ -12,10 +12,10 @@ from rich.console import Console
 
 from algorithms.units import SECOND
 from nodes.observation import Observer
-from playground.checks.histories.lines import write_histories
 from playground.checks.verdict import CheckResult
 from playground.cli.commands import planting
 from playground.cli.event_options import FILE, EventOptions
+from playground.cli.handlers.run_files import history_of, saved_after_an_error
 from playground.debug.reports.cases import Suite, annotate, junit, suite_of
 from playground.io.console import Report
 from playground.io.errors import BadInput
@@ -116,7 +116,12 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     observers = (*(recorder.observers if recorder else ()), *(notes.observers if notes else ()), *options.observers)
     if first := _first_run() if options.verify else None:
         observers = (*observers, first.observe)
-    with Run.guarded(scenario, options.seed, observers=observers, given=options.given) as running:
+    with (
+        Run.guarded(scenario, options.seed, observers=observers, given=options.given) as running,
+        saved_after_an_error(
+            lambda: running, outputs, {FILE: lambda: _events_so_far(recorder, running, options, outputs)}
+        ),
+    ):
         if recorder is not None:
             recorder.follow(running.session)
         if notes is not None:
@@ -138,13 +143,23 @@ def _run_one(scenario: Scenario, options: Options, outputs: dict[str, Output], j
     took = time.perf_counter() - began
     if notes is not None:
         outputs["--save"].write(save(running.recording, notes.origin(running, result)) + b"\n")
-    _hand_out(running, result, took, options, outputs, counted)
+    remarks: Sequence[str] = ()
     if first is not None and not interrupted:
-        result = _verified(first, scenario, options, result)
+        result, remarks = _verified(first, scenario, options, result)
+    _hand_out(running, result, took, options, outputs, counted)
+    for line in remarks:
+        tell(line)
     joint.add(running, result, took)
     if result.verdict != "pass" and not interrupted:
         refuse_gap(programs.gap(result), "the run has failed")
-    return 130 if interrupted else 3 if result.is_undecided else int(result.verdict != "pass")
+    return 130 if interrupted else result.exit_code
+
+
+def _events_so_far(recorder: Recorder | None, running: Run, options: Options, outputs: dict[str, Output]) -> None:
+    from playground.cli.handlers.events import hand_out
+
+    assert recorder is not None, "events were asked for, and none were recorded"
+    hand_out(options.events, recorder.log, (), running.scenario.spec, outputs[FILE])
 
 
 def _play(running: Run, name: str) -> bool:
@@ -183,9 +198,7 @@ def _hand_out(
     counted: dict[str, Any],
 ) -> None:
     if "--history" in outputs:
-        outputs["--history"].write(
-            "".join(f"{line}\n" for line in write_histories(running.histories, result.not_done)).encode()
-        )
+        outputs["--history"].write(history_of(running, result.not_done))
     if "--json" in outputs:
         outputs["--json"].write(as_json(result, wall_seconds, counted) + b"\n")
     if options.json == "-":
@@ -221,15 +234,13 @@ def _first_run() -> FirstRun:
     return FirstRun()
 
 
-def _verified(first: FirstRun, scenario: Scenario, options: Options, result: RunResult) -> RunResult:
-    """The result, with a failed check added if a second run in another process differs."""
+def _verified(first: FirstRun, scenario: Scenario, options: Options, result: RunResult) -> tuple[RunResult, list[str]]:
+    """The result, with a failed check added if a second run in another process differs, and the lines that say so."""
     second = first.repeat(scenario, options.seed, options.given)
     if second.digest == result.digest:
-        tell("  ✓ determinism: a second run gave the same digest")
-        return result
-    tell(f"  ✗ determinism: a second run gave a different digest: {second.digest}")
-    for line in second.difference:
-        tell(f"    {visible(line)}")
+        return result, ["  ✓ determinism: a second run gave the same digest"]
+    lines = [f"  ✗ determinism: a second run gave a different digest: {second.digest}"]
+    lines += [f"    {visible(line)}" for line in second.difference]
     detail = " ".join(("a second run gave a different digest.", *map(str.strip, second.difference)))
     checks = (*result.checks, CheckResult("determinism", "fail", detail))
-    return msgspec.structs.replace(result, verdict="fail", checks=checks)
+    return msgspec.structs.replace(result, verdict="fail", checks=checks), lines

@@ -17,7 +17,7 @@ from queue import Queue
 import msgspec
 
 from algorithms.units import SECOND
-from playground.checks.histories.lines import write_histories
+from playground.cli.handlers.run_files import history_of, saved_after_an_error
 from playground.debug.stored.saving import origin_of
 from playground.io.console import Report
 from playground.io.errors import BadInput
@@ -101,6 +101,7 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
         tell(f"playground: {binding.warning}")
     with ExitStack() as stack:
         drivers, code = Drivers(stack, options.program or (), chaos, options.control_port), 0
+        stack.enter_context(saved_after_an_error(lambda: drivers.run, files))
         if options.headless or options.json or options.duration is not None or not sys.stdout.isatty():
             run = _serve_headless(scenario, binding, options, drivers)
         else:
@@ -257,8 +258,7 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
     with interrupts_noted() as interrupted:
         own, result = drivers.finish(interrupted)
     if "--history" in files:
-        lines = write_histories(run.histories, result.not_done)
-        files["--history"].write("".join(f"{line}\n" for line in lines).encode())
+        files["--history"].write(history_of(run, result.not_done))
     again = ""
     if options.save is not None:
         content = save(run.recording) + b"\n"
@@ -280,4 +280,4 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
         (tell if options.json else say)(again)
     if [each.name for each in result.checks if each.verdict != "pass"] == ["program"]:
         refuse_gaps((gateway for _, gateway in server.ports.gateways), "the program has failed")
-    return 3 if is_empty(result) else int(result.verdict != "pass")
+    return result.exit_code

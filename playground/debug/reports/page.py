@@ -106,7 +106,7 @@ def chapter(
         repeat=repeat or result.repeat,
         line=as_line(recording, origin_of(recording, result, whole=False)) if is_replayable else "",
     )
-    return Chapter(result.scenario, result.verdict, html)
+    return Chapter(result.scenario, result.outcome, html)
 
 
 def _worded(check: CheckResult) -> tuple[list[str], str]:

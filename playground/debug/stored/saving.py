@@ -13,7 +13,7 @@ from playground.debug.stored.programs import fingerprint_of
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import brief
 from playground.io.release import this_release
-from playground.runs.result import LIVENESS, STEPS, RunResult
+from playground.runs.result import LIVENESS, STEPS, RunResult, outcome_of
 from playground.runs.run import Run
 from playground.session.digest import Digest
 from playground.session.events.lines import json_lines
@@ -109,8 +109,7 @@ def of_the_systems(checks: Sequence[CheckResult]) -> list[CheckResult]:
 def verdict_of(checks: Sequence[CheckResult]) -> tuple[Verdict, tuple[SavedCheck, ...]]:
     """The verdict of a run with these checks, and those among them that have something to report."""
     telling = tuple(_saved(each) for each in checks if not each.holds or each.verdict != "pass")
-    verdicts = {each.verdict for each in checks}
-    return "fail" if "fail" in verdicts else "undecided" if "unknown" in verdicts else "pass", telling
+    return outcome_of(checks), telling
 
 
 def _saved(check: CheckResult) -> SavedCheck:

@@ -38,6 +38,8 @@ def observed(requests):
         pytest.param([("c1", 0, 1, FAILED), ("c1", 200, 201, FAILED), ("c1", 400, 410, OK)], 410, id="all fail"),
         pytest.param([("c1", 100, 102, FAILED)], 0, id="one fails, and nobody asks again"),
         pytest.param([("c1", 0, None, OK), ("c2", 950, 960, OK)], 0, id="one is lost and the next is served"),
+        pytest.param([("c1", 0, 900, FAILED), ("c1", 950, 960, OK)], 960, id="the client has waited for the lost one"),
+        pytest.param([("c1", 0, 1, FAILED), ("c1", 950, 960, OK)], 0, id="it has not waited for it"),
         pytest.param(
             [("c2", 0, 5, OK), ("c1", 10, None, OK), ("c1", 20, None, OK), ("c1", 30, None, OK)],
             0,

@@ -1,0 +1,53 @@
+"""What `run` and `serve` write even if an error ends the run."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+
+from nodes.world import Unsimulable
+from playground.checks.histories.history import NotDone
+from playground.checks.histories.lines import write_histories
+from playground.io.errors import BadInput
+from playground.io.output_file import Output
+from playground.io.terminal import tell
+from playground.runs.run import Run
+from playground.runs.summary import seconds
+from playground.session.recording import save
+
+
+def history_of(run: Run, not_done: tuple[NotDone, ...]) -> bytes:
+    """The content of the file of `--history`."""
+    return "".join(f"{line}\n" for line in write_histories(run.histories, not_done)).encode()
+
+
+@contextmanager
+def saved_after_an_error(
+    find_run: Callable[[], Run | None], files: Mapping[str, Output], more: Mapping[str, Callable[[], None]] = {}
+) -> Iterator[None]:
+    """If the run cannot go on, write `--save` and `--history` up to that moment. `more` writes further files.
+
+    A mistake in the input writes nothing, so that the files of an earlier run remain.
+    """
+    try:
+        yield
+    except Exception as error:
+        is_mistake = isinstance(error, BadInput) and not isinstance(error, Unsimulable)
+        if not is_mistake and (run := find_run()) is not None:
+            _write(run, files, more)
+        raise
+
+
+def _write(run: Run, files: Mapping[str, Output], more: Mapping[str, Callable[[], None]]) -> None:
+    writers = {
+        "--save": lambda: files["--save"].write(save(run.recording) + b"\n"),
+        "--history": lambda: files["--history"].write(history_of(run, run.script.not_done())),
+        **more,
+    }
+    for option in (each for each in writers if each in files):
+        try:
+            writers[option]()
+        except Exception as error:  # The first error may have left the run in any state, and must still be told.
+            tell(f"playground: the file of {option} could not be written: {error}")
+        else:
+            tell(f"playground: the file of {option} has the run up to {seconds(run.session.world.now)}")
