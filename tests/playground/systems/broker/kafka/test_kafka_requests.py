@@ -111,7 +111,7 @@ def test_records_are_found_by_their_real_date_and_grow_old_from_their_arrival() 
     talk.produce(batch(b"c"))
     assert [listed(each) for each in (-2, -1, NOON + 1, NOON + 2)] == [(0, -1), (3, -1), (1, NOON + 1), (-1, -1)]
     brokers.wait(3)
-    assert (listed(-2), talk.fetch().error_code.name) == ((2, -1), "offset_out_of_range")
+    assert (listed(-2), talk.fetch().error_code.name) == ((3, -1), "offset_out_of_range")
 
 
 def test_a_fetch_waits_for_its_minimum_and_stops_at_its_maximum() -> None:
