@@ -5,13 +5,15 @@ Real time is only a number here: each frame is said to have taken a thirtieth of
 
 from __future__ import annotations
 
+from collections import Counter
+from contextlib import closing
 from itertools import groupby, pairwise
 from typing import NamedTuple
 
 import pytest
 from helpers.screen.started import at_work, only_forwards
 
-from playground.runs.scenario import read_scenario
+from playground.runs.scenario import load, read_scenario
 from playground.runs.story.monitor import Monitor
 from playground.session.default_cluster import showcase
 from playground.session.digest import Digest
@@ -141,9 +143,23 @@ def test_no_reaction_keeps_the_viewer_waiting(dashboard, seed, before, command, 
 def test_keys_are_seen_to_move_and_a_group_to_rebalance(dashboard):
     run = dashboard()
     run.do("ring: add node n6")
-    assert 3 <= shown_for(until_calm(run, 20), lambda each: each.statuses["ring"].progress is not None) <= 8
+    assert 3 <= shown_for(until_calm(run, 20), lambda each: bool(each.statuses["ring"].progress)) <= 8
     run.do("consume orders --group billing on c3")
     assert shown_for(until_calm(run, 10), lambda each: each.words == "slowed down for the broker's rebalance") >= 2
+
+
+def test_each_beat_of_a_join_lasts_long_enough_to_be_read():
+    """The first two take a few milliseconds of virtual time."""
+    beats = Counter()
+    with closing(staged(load("ring-node-joins"), 1, AUTOMATIC, paused=False)) as run:
+        while not beats["keys travel"]:
+            frames(run, FRAME)
+            state = run.session.state("ring")
+            if state.ring.coming:
+                is_known = all(each.ring == state.ring for each in state.states.values())
+                beats["keys travel" if state.copies[0] else "arcs" if is_known else "tokens"] += FRAME
+    assert 1 <= beats["tokens"] <= 3
+    assert 1 <= beats["arcs"] <= 3
 
 
 def test_time_slows_down_only_for_what_is_on_the_screen(dashboard):

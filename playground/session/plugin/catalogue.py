@@ -92,7 +92,7 @@ INTRODUCTIONS = {
     ),
     "ring": Introduction(
         "a leaderless store on a hash ring, like Dynamo and Cassandra",
-        "ring-crash-hinted-handoff",
+        "ring-node-joins",
         "quorums-and-hints",
         ("dynamo", "cassandra"),
     ),

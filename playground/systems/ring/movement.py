@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from algorithms.machine import Record
 from algorithms.placement.buckets import Modulo
-from algorithms.placement.ring import Member
+from algorithms.placement.fixed_buckets import TOP
+from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.table import placement
 
@@ -61,6 +63,15 @@ def movement(
         by_modulo += sum(name not in old for name in new)
     shares = (Share(name, held_before[name], held_after[name]) for name in dict.fromkeys((*old_names, *new_names)))
     return Movement(held_after.total(), len(moves), by_modulo, tuple(shares), tuple(moves))
+
+
+@lru_cache(maxsize=16)
+def shares_of(ring: HashRing) -> Mapping[str, float]:
+    """The part of all hash values for which each node is the first replica."""
+    shares = dict.fromkeys(ring.nodes, 0.0)
+    for number, end in enumerate(ring.bounds):
+        shares[ring.owner_of_range(number)] += ((end - ring.bounds[number - 1]) % TOP or TOP) / TOP
+    return shares
 
 
 def numbered(before: Sequence[str], now: Sequence[str]) -> tuple[str, ...]:

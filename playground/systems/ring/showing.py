@@ -13,7 +13,9 @@ SHOWING = Showing(
     # Only writes: with sloppy quorums a read during a fault can be stale, and the check `fresh-reads` would say so.
     workload=RingWorkload(keys=KEYS, value_size=VALUE_SIZE, get=0, put=1, delete=0, start=250_000),
     settings={
-        "virtual_nodes": 6,  # Few enough that each arc can be seen.
+        # Few enough tokens that each has its name on the smallest tile. MD5, Dynamo's hash, spreads these well.
+        "virtual_nodes": 2,
+        "hash": "md5",
         "preloaded_keys": KEYS,
         # A joining node fetches four keys at a time, and needs about a second for its share.
         "transfer_chunk": 32,

@@ -154,17 +154,17 @@ class RingState(ServiceState):
                 return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")
         return None
 
-    def _next_verdict(self, names: list[str]) -> tuple[int, str]:
-        """When the first suspicion of one of these nodes ends, and of which; (0, "") if there is none."""
+    def _next_verdicts(self, names: list[str]) -> dict[str, int]:
+        """For each of these nodes that is suspected, when the first suspicion of it ends."""
         watchers = [name for side in self.sides for name in side]
         timers = ((self.world.timer(each, self.service, f"suspicion {it}"), it) for it in names for each in watchers)
-        return min(((timer.due, name) for timer, name in timers if timer is not None), default=(0, ""))
+        return dict(sorted(((name, timer.due) for timer, name in timers if timer is not None), reverse=True))
 
     def _split(self) -> Status:
         if len(self.sides[0]) < self.settings.w:
             return Status(Health.DEGRADED, SPLIT, f"No side has the {self.settings.w} nodes that a write needs.")
         if not self.is_estranged:
-            due, _ = self._next_verdict([name for side in self.sides for name in side])
+            due = max(self._next_verdicts([name for side in self.sides for name in side]).values(), default=0)
             sentence = "Not every side has declared the others dead yet."
             return Status(Health.DEGRADED, SPLIT, sentence, "failure detection", due=due)
         if not self.hints:
@@ -177,7 +177,7 @@ class RingState(ServiceState):
         return Status(Health.DEGRADED, SPLIT, sentence)
 
     def _detection(self, undecided: list[str]) -> Status:
-        due, name = self._next_verdict(undecided)
+        due, name = min(((due, name) for name, due in self._next_verdicts(undecided).items()), default=(0, ""))
         if name and due > self.world.now:
             sentence = f"{name} is suspected, and counts as dead in {lasting(due - self.world.now)}."
         elif any(map(self.servers.runs, undecided)):

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from algorithms.machine import Record, Save, counted
-from algorithms.placement.ring import Member
 from algorithms.ring import rules
 from algorithms.ring.commands import Delete, Read, Write
 from algorithms.ring.machine import RingMachine
@@ -15,8 +14,12 @@ from algorithms.ring.messages import (
     Accept,
     Accepted,
     ChangeRequest,
-    Fetched,
+    Compare,
+    Differ,
+    FetchKeys,
+    KeysFetched,
     ReadRequest,
+    RingIs,
     RingResponse,
     Store,
     WriteRequest,
@@ -65,12 +68,11 @@ RING = Chapter(
 
 MAX_WRITES = 300
 MAX_KEYS = 200
-MAX_TABLES = 4
 
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """A node has written a key to its disk, or has read it."""
+    """A node has written a key to its disk."""
 
     at: int
     node: str
@@ -90,11 +92,7 @@ class RingLog(ServiceNotes):
         self.writes: deque[Written] = deque(maxlen=MAX_WRITES)
         self.keys: dict[str, None] = {}
         """Keys that were written, the latest last."""
-        self.reads: deque[Written] = deque(maxlen=MAX_WRITES)
-        self.tables: deque[tuple[Member, ...]] = deque(maxlen=MAX_TABLES)
-        """The members of the latest epochs after the first, the newest last."""
         self._newest = (1, "")
-        self.on_send = {Fetched: self.read}
         self.on_save = {Versions: self.saved, Ring: self.epoch}
 
     def saved(self, turn: Turn, save: Save) -> None:
@@ -106,10 +104,6 @@ class RingLog(ServiceNotes):
             self.keys[key] = None
             if len(self.keys) > MAX_KEYS:
                 del self.keys[next(iter(self.keys))]
-
-    def read(self, turn: Turn, _: str, answer: Fetched) -> None:
-        """A replica answers a read."""
-        self.reads.append(Written(turn.at, turn.node, answer.key))
 
     def asks(self, command: Record) -> None:
         """The user reads or changes a key."""
@@ -125,7 +119,6 @@ class RingLog(ServiceNotes):
         if name <= self._newest:
             return None
         self._newest = name
-        self.tables.append(ring.members)
         return Sort.MOVE if ring.coming else Sort.EPOCH
 
 
@@ -151,11 +144,21 @@ class RingNarrator(Narrator):
         self._is_estranged = False
 
     def episode_of(self, packet: Arrival, payload: Record) -> str:
-        """A hint travels like any other write, but under the number of its parcel."""
+        """A hint travels like any other write, but under the number of its parcel.
+
+        Time slows down while the nodes learn of new tokens, and until the first keys arrive. These first two beats of
+        a change take a few milliseconds.
+        """
         sender = self.world.machine(packet.source, self.service)
         if type(packet.message) is Store and isinstance(sender, RingMachine):
             parcel = sender.state.hints.parcels.get(packet.target)
             return "hand-off" if parcel is not None and parcel.number == packet.message.operation else ""
+        if type(payload) is RingIs and payload.ring.coming:
+            return "rebalance"
+        if isinstance(payload, Compare | Differ | FetchKeys | KeysFetched):
+            ends = (sender, self.world.machine(packet.target, self.service))
+            moves = (each.state.moving for each in ends if isinstance(each, RingMachine))
+            return "rebalance" if any(each and not each.keys and not each.done for each in moves) else ""
         return super().episode_of(packet, payload)
 
     def narrate(self, state: RingState, turn: Turn | None) -> None:

@@ -90,8 +90,8 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     told = after(*watched(showcase()), "ring: add node n6")
     assert told[""] == ["Added the machine n6."]
     assert told["ring"] == [
-        "n6 joins the ring, so 109 of the 720 copies of keys must move.",
-        "The keys are on 6 nodes now; 109 copies have moved.",
+        "n6 joins the ring, so 161 of the 720 copies of keys must move.",
+        "The keys are on 6 nodes now; 161 copies have moved.",
     ]
     assert told["broker"] == ["n6 is a broker now. Kafka moves no partition to it by itself; an operator must ask."]
     assert told["raft"] == ["n6 has no vote: the voters change only when someone asks for it."]

@@ -41,27 +41,24 @@ def row(text, start):
 
 def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_move(board):
     assert "240 keys" in board.text("ring")
-    before = held(board, "n2")
     board.do(*add_machine(board.run.session).commands, then=400 * MS)
-    assert 0 < held(board, "n6") < 109
-    assert f"{held(board, 'n6')} of 109" in board.text("ring")
+    assert 0 < held(board, "n6") < 161
+    assert f"{held(board, 'n6')} of 161" in board.text("ring")
     board.do(then=3_000 * MS)
     after = board.text("ring")
-    assert f"{before}→{held(board, 'n2')}" in after
-    assert "0→109" in after
+    assert re.search("n6 [━╸─]+ 161 keys", after)
     position = board.run.session.world.machine("n1", "ring").state.storage.position
     homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
-    assert f"109 copies moved (hash mod n: {sum(len(new - old) for old, new in homes)})" in after
-    assert f"{before}→{held(board, 'n2')}" in board.text("ring", (27, 14)), "A figure is never cut short."
+    assert f"161 copies moved (hash mod n: {sum(len(new - old) for old, new in homes)})" in after
+    assert "161 of 720 copies moved" in board.text("ring", (27, 14)), "A figure is never cut short."
 
 
 def test_keys_that_are_written_after_a_join_do_not_count_as_moved(board):
     board.do(*add_machine(board.run.session).commands, then=3_000 * MS)
     board.do(*(f"ring: put later{number} 1" for number in range(20)), then=200 * MS)
     text = board.text("ring", (60, 24))
-    assert held(board, "n6") > 109
-    assert "0→109" in text
-    assert "109 of 720" in text
+    assert held(board, "n6") > 161
+    assert "161 of the first 240 keys" in " ".join(" ".join(line[31:-1] for line in text.splitlines()).split())
 
 
 def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_from_the_next(board):
@@ -71,14 +68,6 @@ def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_
     paint_board(old, Size(200, 60), LOOK)
     new = films.take(board.run, board.view)
     assert "n6" in paint_part(tile_id(board.view.tiles.index("ring")), new, Size(40, 20), LOOK).page.plain()
-
-
-def test_a_selected_key_shows_its_replicas_and_who_keeps_a_hint(board):
-    homes = board.run.session.world.machine("n1", "ring").state.homes("k7")
-    board.do(f"kill {homes[1]}", then=1_200 * MS)
-    board.do("ring: put k7 new", then=600 * MS)
-    board.view.chosen = {"ring": "k7"}
-    assert re.search(f"k7 {homes[0]}✓ {homes[1]}✕ {homes[2]}✓ hint on n\\d", board.text("ring"))
 
 
 def test_an_election_shows_the_tally_and_then_the_new_term_in_the_logs(board):

@@ -28,7 +28,6 @@ from tui.drawing.style import Look
 from tui.drawing.theme import OWN
 from tui.frame.topology import arrange as topology
 from tui.systems.raft.tile import REASONS
-from tui.systems.ring.scale import scale_of
 from tui.tiles.election import _refusal
 from tui.tiles.places import arrange
 
@@ -263,26 +262,6 @@ def test_records_that_a_new_leader_lacks_are_marked_on_the_old_leaders_disk():
 
 
 # ---------------------------------------------------------------- the ring
-
-
-def test_a_lens_keeps_the_order_of_all_places():
-    bounds = [(number**1.5 % 97) / 97 for number in range(1, 300)]
-    bounds = sorted(set(bounds))
-    for focus in (0.0, 0.004, 0.5, 0.999):
-        scale = scale_of(bounds, 20, focus)
-        shown = [scale.shown(each) for each in bounds]
-        assert scale.covers(focus)
-        assert sum(later < earlier for earlier, later in zip(shown, [*shown[1:], shown[0]], strict=True)) == 1
-
-
-def test_a_ring_of_hundreds_of_tokens_names_its_arcs_and_shows_a_keys_hint():
-    with played("ring-crash-hinted-handoff") as board:
-        board.do(then=2_000 * MS)
-        text = text_of(board, "ring")
-        assert len(re.findall(r"n\d", "\n".join(line[:40] for line in text.splitlines()))) >= 12
-        assert "+306 tokens" in text
-        assert re.search(r'n5 … is behind, has "bef', text)
-        assert "n2 hint for n5" in text
 
 
 def test_a_store_that_uses_hash_mod_n_shows_its_figure_and_the_ring_beside_it_does_not():

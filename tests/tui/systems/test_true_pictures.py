@@ -185,12 +185,12 @@ def test_a_vote_of_an_election_that_is_over_is_not_shown_after_a_restart(cluster
     assert "votes for" not in text_of(board, "raft")
 
 
-def test_a_tile_with_a_lens_shows_a_key_and_its_replicas(cluster):
+def test_a_tile_with_hundreds_of_tokens_shows_a_key_and_its_replicas(cluster):
     board = cluster('services = ["ring"]', "nodes = 5")
     board.do("put x 1 --w 3", then=100 * MS)
     text = text_of(board, "ring", TILE)
-    assert re.search(r"\+\d+ tokens", text), text
-    assert re.search(r"◉ x( n\d✓){3}", text), text
+    assert "320 tokens" in text
+    assert re.search(r"◉ x lives on( n\d✓){3}", text), text
 
 
 def test_a_client_whose_session_has_ended_behind_its_back_stays_in_the_picture(cluster):

@@ -1,171 +1,136 @@
-"""The circle of the ring's tile: solid arcs in the nodes' colours.
-
-A cell on an edge gets the block character whose shape is nearest to the part of the cell that the band covers. That
-makes a circle of a dozen rows look round.
-"""
+"""The line of the ring, in Braille dots. The length of an arc is its share of the hash values."""
 
 from __future__ import annotations
 
 import math
 from bisect import bisect_left
-from collections.abc import Callable, Iterator, Mapping
-from functools import cache, lru_cache
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from functools import lru_cache
+from itertools import accumulate, pairwise, product
 from typing import NamedTuple
 
 from tui.drawing.canvas import Canvas
-from tui.drawing.dots import Point
-from tui.drawing.theme import ink, mix
+from tui.drawing.dots import BITS, BRAILLE, Point
+from tui.drawing.theme import mix
 
-GRID = 8
-"""A cell is sampled at GRID by GRID points, each one bit of a mask."""
+THIN, USUAL, THICK = range(3)
+STROKES = (0.3, 0.62, 1.1)
+"""Half the width of each stroke, in columns. A large ring has wider ones."""
 
-FULL = (1 << GRID * GRID) - 1
+LARGEST = 31
+"""Rows of a ring with its labels."""
 
-LABELLED = 3.0
-"""An arc of so many columns has room for its node's name."""
+STEPS = 360
 
 
 class Arc(NamedTuple):
-    """The places from `begin` to `end`, in turns. `coming` is the node that will take it over from `owner`.
+    """The places up to `end`, in turns, from the end of the arc before it."""
 
-    An arc without an owner stands for many that are too small to be drawn.
-    """
-
-    begin: float
     end: float
     owner: str
-    coming: str = ""
-    is_cut_off: bool = False
-    is_shaded: bool = False
-    """Every other token of one node in a row is a little darker, so that they can be told apart."""
-    sample: str = ""
-    """Of an arc without an owner: one of the owners that it stands for."""
+    stroke: int
 
 
-class Cell(NamedTuple):
-    """A cell that the band touches. With `is_inverse`, the band is what `block` leaves empty."""
+class Oval(NamedTuple):
+    """A ring in the middle of a canvas of `width` and `height` cells. Its radii are in columns, and a row is two."""
 
-    x: int
-    y: int
-    place: float
-    block: str
-    is_inverse: bool
-    cover: float
+    width: int
+    height: int
+    across: float
+    down: float
 
-
-class Band(NamedTuple):
-    """A circle that fills `rows` rows and twice as many columns. Lengths are in columns."""
-
-    rows: int
+    @classmethod
+    def within(cls, width: int, height: int, margin: int) -> Oval:
+        """The largest one that leaves so many columns, and a row, for labels. A low one is stretched for its names."""
+        rows = min(height, LARGEST) - (2 if margin else 0)
+        down = rows - (1 if rows < 16 else 1.5)
+        across = max(1.0, min(width / 2 - 1.5 - margin, down * max(1.0, min(1.5, 2.1 - rows / 14))))
+        return cls(width, height, across, max(1.0, min(down, across + 0.5)))
 
     @property
-    def thickness(self) -> float:
-        """The width of the band."""
-        return max(2.0, min(5.0, self.rows * 0.25))
+    def length(self) -> float:
+        """The way around, in columns."""
+        return _lengths(self)[-1]
 
-    @property
-    def hole(self) -> float:
-        """The radius of the space inside."""
-        return self.rows - self.thickness
-
-    def point(self, place: float, radius: float) -> Point:
-        """The position in cells of a place on the circle, `radius` from its centre. Place 0 is at the top."""
-        angle = 2 * math.pi * place
-        return self.rows + radius * math.sin(angle), (self.rows - radius * math.cos(angle)) / 2
-
-
-def _mask(covers: Callable[[float, float], bool]) -> int:
-    """The sample points of a cell, given as fractions from its upper left corner, that a shape covers."""
-    steps = [(step + 0.5) / GRID for step in range(GRID)]
-    return sum(1 << bit for bit, (x, y) in enumerate((x, y) for y in steps for x in steps) if covers(x, y))
-
-
-@cache
-def _blocks() -> dict[int, tuple[str, bool]]:
-    """By mask: the block character, and whether it is drawn inverted. Only those that all terminal fonts have."""
-    row, shapes = (1 << GRID) - 1, {" ": 0}
-    for eighths, (lower, left) in enumerate(zip("▁▂▃▄▅▆▇", "▏▎▍▌▋▊▉", strict=True), 1):
-        shapes[lower] = FULL ^ (FULL >> GRID * eighths)
-        shapes[left] = FULL // row * ((1 << eighths) - 1)
-    low, west = shapes["▄"], shapes["▌"]
-    shapes |= {"▖": low & west, "▗": low & ~west, "▘": west & ~low, "▝": FULL & ~low & ~west}
-    return {
-        mask ^ (FULL * inverse): (block, inverse) for block, mask in shapes.items() for inverse in (False, True)
-    }  # fmt: skip
+    def point(self, place: float, inset: float = 0.0) -> Point:
+        """The position in cells of a place on the ring, or `inset` columns inside it. Place 0 is at the top."""
+        angle = 2 * math.pi * bisect_left(_lengths(self), place % 1.0 * self.length) / STEPS
+        x, y = (self.across - inset) * math.sin(angle), (self.down - inset) * math.cos(angle)
+        return self.width / 2 + x, (self.height - y) / 2
 
 
 @lru_cache(maxsize=8)
-def _cells(band: Band) -> tuple[Cell, ...]:
-    return tuple(filter(None, (_cell(band, x, y) for y in range(band.rows) for x in range(2 * band.rows))))
+def _lengths(oval: Oval) -> tuple[float, ...]:
+    """The way from the top to each angle. On an oval, equal angles are not equal shares."""
+    angles = (2 * math.pi * step / STEPS for step in range(STEPS + 1))
+    points = [(oval.across * math.sin(each), oval.down * math.cos(each)) for each in angles]
+    return (0.0, *accumulate(math.dist(*pair) for pair in pairwise(points)))
 
 
-def _cell(band: Band, x: int, y: int) -> Cell | None:
-    left, top, hole, outer = x - band.rows, 2 * y - band.rows, band.hole, band.rows
-    radius = math.hypot(left + 0.5, top + 1)
-    if not hole - 1.2 < radius < outer + 1.2:
-        return None
-    covered = _mask(lambda across, down: hole <= math.hypot(left + across, top + 2 * down) <= outer)
-    nearest = min(_blocks(), key=lambda mask: (mask ^ covered).bit_count())
-    place = math.atan2(left + 0.5, -top - 1) / (2 * math.pi) % 1.0
-    return Cell(x, y, place, *_blocks()[nearest], covered.bit_count() / GRID**2) if nearest else None
+class Cell(NamedTuple):
+    """A cell on the ring, with its dots for each stroke."""
+
+    place: float
+    x: int
+    y: int
+    dots: tuple[int, ...]
 
 
-def draw_band(canvas: Canvas, band: Band, arcs: tuple[Arc, ...], marks: Mapping[str, str]) -> None:
-    """Draw the arcs, which cover one turn in order. Without colour or blocks, an arc is made of its node's mark."""
-    is_solid = canvas.look.glyphs.braille and not canvas.look.monochrome
-    ends = [arc.end for arc in arcs]
-    for cell in _cells(band):
-        arc = arcs[min(len(arcs) - 1, bisect_left(ends, cell.place))]
-        color, is_up = _color(canvas, arc), canvas.is_up(arc.owner)
-        if not is_solid:
-            if cell.cover >= 0.5:
-                sign = "+" if arc.coming else "x" if not is_up else "/" if arc.is_cut_off else marks.get(arc.owner, ":")
-                canvas.text(cell.x, cell.y, sign, canvas.color_of(arc.coming or arc.owner) if is_up else "", True)
-        elif cell.cover > 0.8 and (arc.coming or arc.is_cut_off):
-            style = ink(canvas.color_of(arc.coming or arc.owner), color, bold=True)
-            sign, meaning = ("▚", "moves to another node") if arc.coming else ("╱", "belongs to a node that is cut off")
-            canvas.explain(sign, style, f"a range that {meaning}")
-            canvas.put(cell.x, cell.y, sign, style)
-        else:
-            colors = (canvas.ground, color) if cell.is_inverse else (color, canvas.ground)
-            canvas.put(cell.x, cell.y, cell.block, ink(*colors))
-    if is_solid:
-        _labels(canvas, band, arcs)
+@lru_cache(maxsize=8)
+def cells_of(oval: Oval) -> tuple[Cell, ...]:
+    """The cells that the thickest stroke touches, clockwise from the top."""
+    found, scale = [], max(1.0, oval.down / 13)
+    for x, y in product(range(oval.width), range(oval.height)):
+        place, distance = _polar(oval, x + 0.5, y + 0.5)
+        if distance < STROKES[THICK] * scale + 1.2:
+            dots = [(bit, _polar(oval, x + column / 2 + 0.25, y + row / 4 + 0.125)[1])
+                    for row, bits in enumerate(BITS) for column, bit in enumerate(bits)]  # fmt: skip
+            strokes = tuple(sum(bit for bit, away in dots if away <= half * scale) for half in STROKES)
+            found += [Cell(place, x, y, strokes)] if strokes[THICK] else []
+    return tuple(sorted(found))
 
 
-def _color(canvas: Canvas, arc: Arc) -> str:
-    if not arc.owner:
-        return mix(canvas.ground, canvas.color_of(arc.sample) if canvas.is_up(arc.sample) else canvas.colors.grey, 0.4)
-    if arc.is_cut_off or not canvas.is_up(arc.owner):
-        return mix(canvas.ground, canvas.colors.grey, 0.32)
-    return mix(canvas.ground, canvas.color_of(arc.owner), 0.87 if arc.is_shaded else 1.0)
+def _polar(oval: Oval, x: float, y: float) -> tuple[float, float]:
+    """The place of a point, and its distance from the ring in columns."""
+    right, up = (x - oval.width / 2) / oval.across, (oval.height - 2 * y) / oval.down
+    angle = math.atan2(right, up) % (2 * math.pi)
+    slope = math.hypot(math.sin(angle) / oval.across, math.cos(angle) / oval.down)
+    return _lengths(oval)[round(angle / (2 * math.pi) * STEPS)] / oval.length, abs(math.hypot(right, up) - 1) / slope
 
 
-def _labels(canvas: Canvas, band: Band, arcs: tuple[Arc, ...]) -> None:
-    """Each node's name on its longest arc, then on the other arcs that have room for it."""
-    radius, taken, named = band.hole + band.thickness / 2, set[tuple[int, int]](), set[str]()
-    for arc in sorted(_joined(arcs), key=lambda arc: arc.begin - arc.end):
-        across, down = band.point((arc.begin + arc.end) / 2, radius)
-        x, y, is_up = round(across - len(arc.owner) / 2), int(down), canvas.is_up(arc.owner)
-        cells = {(column, y) for column in range(x - 1, x + len(arc.owner) + 1)}
-        has_room = (arc.end - arc.begin) * 2 * math.pi * radius >= LABELLED or arc.owner not in named
-        if has_room and len(arc.owner) <= max(3, band.thickness + 2) and not cells & taken:
-            taken |= cells
-            named.add(arc.owner)
-            lit = canvas.color_of(arc.owner) if arc.is_cut_off else canvas.colors.ink
-            canvas.put(x, y, arc.owner, ink(lit if is_up else canvas.colors.vermilion, _color(canvas, arc), True))
-            canvas.target(x, y, len(arc.owner), "node", arc.owner)
+def painted(oval: Oval, arcs: Sequence[Arc]) -> Iterator[tuple[Cell, Arc]]:
+    """Each cell with the arc whose colour it takes. The arcs cover one turn in order.
+
+    A cell has one colour, and may lie on many arcs. It goes to the node among them that has so far got least of what
+    it is owed, so that even hundreds of stripes add up to each node's share.
+    """
+    cells, owed = cells_of(oval), defaultdict[str, float](float)
+    whole = sum(cell.dots[USUAL].bit_count() for cell in cells) or 1
+    at, number = 0.0, 0
+    for cell in cells:
+        size = cell.dots[USUAL].bit_count() / whole
+        end, here = at + size, [arcs[number]]
+        while arcs[number].end < end and number + 1 < len(arcs):
+            owed[arcs[number].owner] += arcs[number].end - at
+            at, number = arcs[number].end, number + 1
+            here.append(arcs[number])
+        owed[arcs[number].owner] += end - at
+        arc = max(here, key=lambda each: owed[each.owner])
+        at, owed[arc.owner] = end, owed[arc.owner] - size
+        yield cell, arc
 
 
-def _joined(arcs: tuple[Arc, ...]) -> Iterator[Arc]:
-    """Neighbours of one owner as one arc, also across the top. Arcs that are changing hands are left out."""
-    if len(arcs) > 1 and arcs[0][2:5] == arcs[-1][2:5]:
-        arcs = (arcs[0]._replace(begin=arcs[-1].begin - 1), *arcs[1:-1])
-    run = arcs[0]
-    for arc in (*arcs[1:], None):
-        if arc is not None and arc[2:] == run[2:]:
-            run = run._replace(end=arc.end)
-            continue
-        if run.owner and not run.coming:
-            yield run
-        run = arc or run
+def draw_band(canvas: Canvas, oval: Oval, arcs: Sequence[Arc], marks: Mapping[str, str]) -> None:
+    """Draw the arcs, each in its node's mark if there are `marks`. That of a node which is down is thin and grey."""
+    for cell, (_, owner, stroke) in painted(oval, arcs):
+        color = mix(canvas.ground, canvas.color_of(owner), 0.7 if stroke == THIN else 1.0)
+        if not canvas.is_up(owner):
+            color, stroke = canvas.colors.grey, THIN
+        dots = cell.dots[stroke]
+        if marks or not canvas.look.glyphs.braille:
+            sign = marks.get(owner, ".o#"[stroke]) if canvas.is_up(owner) else "."
+            canvas.text(cell.x, cell.y, sign if dots.bit_count() > stroke + 1 else "", color)
+        elif dots:
+            canvas.text(cell.x, cell.y, chr(BRAILLE + dots), color, bold=True)
+            canvas.explain(chr(BRAILLE + dots), color, "an arc, to scale: it belongs to the token at its clockwise end")

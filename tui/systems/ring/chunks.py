@@ -85,15 +85,16 @@ def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File) -> None:
 
 
 def _copy(cell: Canvas, spread: Spread, node: str, name: str) -> None:
-    glyphs, color, key = cell.look.glyphs, cell.color_of(node), spread.plan.keys.get(name)
+    glyphs, color = cell.look.glyphs, cell.color_of(node)
+    homes = spread.new.homes(name, spread.settings.n) if name in spread.keys else ()
     if name in spread.stored[node]:
         if not cell.is_up(node):
             cell.sign(0, 0, "✕" * cell.width, cell.colors.faint, "a chunk on a node that is down")
-        elif key is not None and node not in key.after:
+        elif homes and node not in homes:
             cell.sign(0, 0, glyphs.compacted * cell.width, color, "a chunk that this node hands over")
         else:
             cell.sign(0, 0, "▆" * cell.width, color, "a chunk that this node holds")
-    elif key is not None and node in key.after:
+    elif node in homes:
         cell.sign(0, 0, glyphs.open_block, color, "a chunk that belongs on this node, and is not there yet")
     else:
         cell.text(0, 0, glyphs.missing, cell.colors.line)

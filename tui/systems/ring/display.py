@@ -40,9 +40,9 @@ def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
 
 DISPLAY = Display(
     name="ring",
-    help="The ring, with an arc for each token. Of hundreds of tokens, those near one key are magnified. Choose a key "
-    "with up and down, a click, or a get or put in the console: the walk to its replicas is drawn, with their values "
-    "and hints. n adds a node, N removes the selected one.",
+    help="The ring of all hash values, to scale. Each arc belongs to the token at its clockwise end. Choose a key with "
+    "up and down, a click, or a get or put in the console: the walk to its replicas is drawn, with their values and "
+    "hints. n adds a node, N removes the selected one.",
     picture=draw_tile,
     inspect=inspect,
     messages=MESSAGES,

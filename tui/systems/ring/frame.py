@@ -49,7 +49,7 @@ class Replica(Struct, frozen=True):
     """The values of the siblings, as they are typed."""
     token: float | None = None
     target: str = ""
-    """The node that a hint is for."""
+    """The node that a hint is for. Without values, this node has no hint yet, and will get the next write's."""
 
 
 class KeyFace(Struct, frozen=True):
@@ -61,6 +61,9 @@ class KeyFace(Struct, frozen=True):
     replicas: tuple[Replica, ...]
     coming: tuple[str, ...] = ()
     """The future owners, while ranges are moving; else empty."""
+    stops: tuple[tuple[str, str, float], ...] = ()
+    """Where the walk finds nodes: a sign, the node, and its token. The sign is a replica's number, `✕` for one that is
+    down, `+` for a future one, and empty for a stand-in."""
 
 
 def marks_for(names: tuple[str, ...]) -> dict[str, str]:

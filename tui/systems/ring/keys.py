@@ -54,35 +54,52 @@ class Cells:
         found = self.get(f"{HINT_CELL}{target}/{key}")
         return found.versions if isinstance(found, Hint) else NOTHING
 
+    def stands_in(self, target: str, key: str) -> bool:
+        """Whether it keeps a hint as the next node on the ring, and not as the write's coordinator."""
+        found = self.get(f"{HINT_CELL}{target}/{key}")
+        return isinstance(found, Hint) and found.counted
+
 
 def key_face(
-    key: str, nodes: dict[str, Node], service: str, settings: RingSettings, ring: HashRing, coming: HashRing | None
-) -> KeyFace:
-    """The key with its replicas in the order of the walk, then other nodes that have something of it."""
+    key: str, nodes: dict[str, Node], service: str, settings: RingSettings, ring: HashRing, coming: HashRing | None,
+    is_connected: bool = False,
+) -> KeyFace:  # fmt: skip
+    """The key with its replicas in the order of the walk, then other nodes that have something of it.
+
+    If the cluster `is_connected`, all coordinators choose the same stand-ins, so these are known before any write.
+    """
     disks = {name: Cells(node, service) for name, node in nodes.items()}
     held = {name: disk.versions(key) for name, disk in disks.items()}
     hints = [(name, to, disk.hint(to, key)) for name, disk in disks.items() for to in nodes]
     hints = [each for each in hints if each[2].siblings]
     lww = settings.conflicts == "last_write_wins"
     all_ = reduce(lambda a, b: join(a, b, lww), [*held.values(), *(each[2] for each in hints)], NOTHING)
-    homes = ring.preference_list_at(ring.range_of(ring.position(key)), settings.n)
-    later = coming.preference_list_at(coming.range_of(coming.position(key)), settings.n) if coming else ()
-    tokens = tokens_of(ring, ring.position(key), homes)
+    at = ring.position(key)
+    homes, later = ring.homes(key, settings.n), coming.homes(key, settings.n) if coming else ()
     replicas = [
-        Replica(home, _copy(held.get(home, NOTHING), all_, nodes.get(home)), _values(held, home), token / TOP)
-        for home, token in zip(homes, tokens, strict=True)
+        Replica(home, _copy(own, all_, nodes.get(home)), sibling_words(own), token / TOP)
+        for home, token in zip(homes, tokens_of(ring, at, homes), strict=True)
+        for own in (held.get(home, NOTHING),)
     ]
     replicas += [
-        Replica(name, _other(versions, all_, name in later), sibling_words(versions))
+        Replica(name, _copy(versions, all_, nodes[name]) if name in later else Copy.STRAY, sibling_words(versions))
         for name, versions in held.items()
-        if name not in homes and versions.clock != NOTHING.clock
+        if name not in homes and (versions.clock != NOTHING.clock or name in later)
     ]
     replicas += [Replica(name, Copy.HINT, sibling_words(found), target=to) for name, to, found in hints]
-    return KeyFace(key, ring.position(key) / TOP, sibling_words(all_), tuple(replicas), later if later != homes else ())
-
-
-def _values(held: dict[str, Versions], name: str) -> tuple[str, ...]:
-    return sibling_words(held.get(name, NOTHING))
+    down = [each.node for each in replicas[: len(homes)] if each.copy is Copy.DOWN]
+    spare = [name for name in ring.walk(ring.range_of(at)) if name not in (*homes, *later) and name in nodes]
+    spare = [name for name in spare if nodes[name].up] if settings.sloppy_quorum and settings.hinted_handoff else []
+    stand_ins = [name for name in spare if any(disks[name].stands_in(home, key) for home in homes)]
+    for home, name in zip(down, spare, strict=False) if is_connected else ():
+        if all(to != home for _, to, _ in hints):
+            replicas.append(Replica(name, Copy.HINT, (), target=home))
+            stand_ins.append(name)
+    signs = {home: "✕" if home in down else str(number) for number, home in enumerate(homes, 1)}
+    walks = ((ring, signs | dict.fromkeys(stand_ins, "")), (coming, {name: "+" for name in later if name not in homes}))
+    stops = [(sign, name, tokens_of(table, at, (name,))[0] / TOP)
+             for table, found in walks if table for name, sign in found.items()]  # fmt: skip
+    return KeyFace(key, at / TOP, sibling_words(all_), tuple(replicas), later if later != homes else (), tuple(stops))
 
 
 def _copy(versions: Versions, all_: Versions, node: Node | None) -> Copy:
@@ -90,13 +107,6 @@ def _copy(versions: Versions, all_: Versions, node: Node | None) -> Copy:
         return Copy.DOWN
     if versions.clock == NOTHING.clock:
         return Copy.NOTHING
-    return Copy.WHOLE if versions == all_ else Copy.BEHIND
-
-
-def _other(versions: Versions, all_: Versions, gains: bool) -> Copy:
-    """Nodes that are not replicas yet, or no longer."""
-    if not gains:
-        return Copy.STRAY
     return Copy.WHOLE if versions == all_ else Copy.BEHIND
 
 

@@ -2,26 +2,19 @@
 
 from __future__ import annotations
 
-from algorithms.ring.table import placement
 from playground.io.escaping import visible
 from playground.systems.ring.story import RingLog
 from tui.drawing.canvas import Canvas
-from tui.drawing.flow import Flow
+from tui.drawing.glyphs import Kind
 from tui.drawing.paper import clip
+from tui.drawing.theme import ink
 from tui.frame.scene import Scene
 from tui.systems.ring.frame import Copy, KeyFace, Replica
 from tui.systems.ring.keys import key_face
 from tui.systems.ring.spread import Spread
 
 SIGNS = {Copy.WHOLE: "✓", Copy.DOWN: "✕", Copy.BEHIND: "…", Copy.NOTHING: "…", Copy.STRAY: "→"}
-
-WORDS = {
-    Copy.WHOLE: "",
-    Copy.DOWN: "is down",
-    Copy.BEHIND: "is behind",
-    Copy.NOTHING: "has nothing",
-    Copy.STRAY: "hands it on",
-}
+WORDS = {each: each.value for each in Copy} | {Copy.WHOLE: "", Copy.DOWN: "is down"}
 
 
 def key_in_full(scene: Scene, spread: Spread, needs_one: bool) -> KeyFace | None:
@@ -32,20 +25,18 @@ def key_in_full(scene: Scene, spread: Spread, needs_one: bool) -> KeyFace | None
     if not name:
         return None
     nodes = {each: scene.world.node(each) for each in scene.moment.servers}
-    now = placement(spread.ring.members, spread.settings)
-    coming = placement(spread.after, spread.settings) if spread.is_moving else None
-    return scene.cached(
-        "key", (name, spread), lambda: key_face(name, nodes, scene.spec.name, spread.settings, now, coming)
-    )
+    now, coming = (spread.old, spread.new) if spread.is_moving else (spread.new, None)
+    given = (name, nodes, scene.spec.name, spread.settings, now, coming, scene.topology.is_whole)
+    return scene.cached("key", (name, spread), lambda: key_face(*given))
 
 
 def _example(scene: Scene, spread: Spread) -> str:
-    """The example stays the same as long as it will do, since the circle may turn when it changes."""
+    """The example stays the same as long as it will do, so that the picture is calm."""
     log, last = scene.log, scene.memory.item
     assert isinstance(log, RingLog), f"{scene.spec.name} is a ring store with the log of another kind."
     if log.asked:
         return log.asked
-    candidates = spread.hinted or spread.plan.keys
+    candidates = spread.hinted or spread.keys
     return last if last in candidates else next(iter(candidates), "")
 
 
@@ -53,22 +44,27 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
     """The key and its replicas in the last row."""
     colors, y = canvas.colors, canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
+    if sum(len(each.node) + 3 for each in face.replicas) + x + 9 <= canvas.width:
+        x = canvas.text(x, y, "lives on " if face.values else "goes to ")
     for replica in face.replicas:
-        if replica.copy is Copy.HINT:
-            x = canvas.name(canvas.text(x, y, "hint on ", colors.gold), y, replica.node) + 1
-        else:
-            x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
+        if x + len(replica.node) + 2 > canvas.width:
+            break
+        x = canvas.text(x, y, "+" if replica.token is None and replica.node in face.coming else "", colors.gold)
+        x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
 
 
 def _sign(canvas: Canvas, x: int, y: int, replica: Replica) -> int:
     colors = canvas.colors
+    if replica.copy is Copy.HINT:
+        meaning = "hints: writes that a node keeps for a replica that it cannot reach"
+        return canvas.sign(x, y, canvas.look.glyphs.kinds[Kind.HINT], colors.gold, meaning)
     color = {Copy.WHOLE: colors.mint, Copy.DOWN: colors.vermilion}.get(replica.copy, colors.gold)
     return canvas.sign(x, y, SIGNS[replica.copy], color, f"a replica of the key that {WORDS[replica.copy] or 'has it'}")
 
 
 def rows_of_key(face: KeyFace | None) -> int:
     """The height of `draw_key`."""
-    return 0 if face is None else 1 + len(face.replicas) + bool(face.coming)
+    return 0 if face is None else 1 + len(face.replicas)
 
 
 def draw_key(canvas: Canvas, face: KeyFace) -> None:
@@ -80,17 +76,21 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
         canvas.text(0, 0, title, colors.bright, bold=True), 0, siblings, colors.gold if len(face.values) > 1 else ""
     )
     for y, replica in enumerate(face.replicas, 1):
-        canvas.text(0, y, "" if replica.token is None else str(y))
+        if replica.token is not None:
+            canvas.put(0, y, str(y), ink(colors.ink, colors.bright, bold=True))
+        elif replica.node in face.coming and replica.copy is not Copy.HINT:
+            canvas.text(0, y, "+", colors.gold, bold=True)
         canvas.name(2, y, replica.node)
         values = visible(" | ".join(replica.values))
+        x = _sign(canvas, names + 3, y, replica) + 1
         if replica.copy is Copy.HINT:
-            x = canvas.name(canvas.text(names + 3, y, "hint for ", colors.gold), y, replica.target) + 1
+            x = canvas.text(x, y, "hint for " if values else "stands in for ", colors.gold)
+            x = canvas.name(x, y, replica.target) + 1
         else:
-            x = _sign(canvas, names + 3, y, replica) + 1
             x = canvas.text(x, y, _standing(replica, canvas.width - x - len(values)), colors.gold)
-        canvas.fitted(x, y, values, colors.text if replica.copy is Copy.WHOLE else "")
-    if face.coming:
-        Flow(canvas.part(2, len(face.replicas) + 1, canvas.width, 1)).say(f"moves to {' '.join(face.coming)}")
+        x = canvas.fitted(x, y, values, colors.text if replica.copy is Copy.WHOLE else "") + 1
+        if face.coming and replica.token is not None and replica.node not in face.coming and x + 11 <= canvas.width:
+            canvas.text(x, y, "gives it up", colors.gold)
 
 
 def _standing(replica: Replica, room: int) -> str:

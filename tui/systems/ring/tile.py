@@ -1,187 +1,161 @@
-"""The ring's picture: the circle and each node's share. More room adds one key in full, and the messages in flight."""
+"""The ring's picture: the ring and each node's share. More room adds one key in full, and the messages in flight."""
 
 from __future__ import annotations
 
 import re
 
 from algorithms.machine import counted
-from algorithms.ring.table import placement
 from playground.io.escaping import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene
+from tui.systems.ring.band import Oval
+from tui.systems.ring.buckets import draw_buckets
+from tui.systems.ring.change import draw_change, move_of, moved_words
 from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
-from tui.systems.ring.frame import KeyFace
 from tui.systems.ring.replicas import draw_key, draw_key_row, key_in_full, rows_of_key
-from tui.systems.ring.scale import TO_SCALE
-from tui.systems.ring.shares import draw_moved, draw_shares, members_of, rows_of_shares
+from tui.systems.ring.shares import draw_shares, hint_words, members_of, rows_of_shares
 from tui.systems.ring.spread import Spread, take_spread
-from tui.systems.ring.wheel import Wheel
+from tui.systems.ring.wheel import Wheel, margin_of
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits
 from tui.tiles.replicas import DETAILED
 
-LARGEST = 29
-"""Rows of the circle."""
-
-BESIDE = 11
-"""The least columns for the shares, where they stand beside the circle."""
-
 CHUNK = re.compile(r"file/[^/]+/(\d{6})")
 
-SHARES_AND_KEY = 16
-"""With fewer rows, what a change of members has moved matters more than a key that nobody has chosen."""
+GRAPH, PANEL, NARROW_PANEL = 40, 36, 26
+"""The least columns for the graph with its clients, for the figures, and for the figures of a high tile."""
 
-GRAPH, PANEL = 40, 30
-"""The least columns for the graph with its clients, and for the figures."""
+TALLEST = 27
+"""Rows of the figures."""
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
     """Draw one ring store."""
-    spread = scene.recent(take_spread)
+    # The figures are taken anew with those of the tile's sentence, or the two would differ for a moment.
+    edition = scene.lately(canvas, object), scene.sentence
+    spread = scene.cached("spread", edition, lambda: take_spread(scene.moment, scene.spec))
     file = scene.cached("file", spread, lambda: file_of(scene))
-    is_detailed = canvas.width >= DETAILED and canvas.height >= 11
-    shares_first = _has_moved(spread) and canvas.height < SHARES_AND_KEY
-    # A lens shows the tokens around one key, so a small picture with a lens is about that key too.
-    has_lens = not _has_moved(spread) and len(placement(spread.after, spread.settings).bounds) > TO_SCALE
-    key = key_in_full(scene, spread, needs_one=(is_detailed or has_lens) and file is None and not shares_first)
-    canvas.marks.items += spread.plan.keys
+    is_detailed = canvas.width >= DETAILED and canvas.height >= 9
+    tile = _Tile(scene, spread, needs_key=file is None and (is_detailed or not spread.is_moving))
+    canvas.marks.items += spread.keys
     if file is not None and canvas.height >= rows_of_file(scene):
-        _with_file(canvas, scene, spread, key, file)
+        tile.with_file(canvas, file)
     elif is_detailed:
-        _in_detail(canvas, scene, spread, key)
+        tile.in_detail(canvas)
     else:
-        _in_outline(canvas, scene, spread, key)
+        tile.in_outline(canvas)
 
 
-def _circle(canvas: Canvas, scene: Scene, spread: Spread, key: KeyFace | None) -> None:
-    """The largest circle that fits, in the middle of the canvas."""
-    rows = min(canvas.height, canvas.width // 2, LARGEST)
-    Wheel(canvas.part(canvas.width // 2 - rows, (canvas.height - rows) // 2, 2 * rows, rows), scene, spread, key).draw()
+class _Tile:
+    """The arrangements of the parts, for one frame."""
 
+    def __init__(self, scene: Scene, spread: Spread, needs_key: bool) -> None:
+        self._scene, self._spread = scene, spread
+        self._move = scene.cached("move", spread, lambda: move_of(scene, spread))
+        self._key = key_in_full(scene, spread, needs_key)
 
-def _in_outline(canvas: Canvas, scene: Scene, spread: Spread, key: KeyFace | None) -> None:
-    """The shares stand below the circle or beside it, whichever leaves the larger circle."""
-    notes, table = 1 if canvas.height < 20 else 3, rows_of_shares(scene, canvas.width)
-    above = min(canvas.height - table - notes, canvas.width // 2)
-    beside = min(canvas.height - 1, (canvas.width - BESIDE) // 2)
-    if above >= beside:
-        _circle(canvas.part(0, 0, canvas.width, canvas.height - table - notes), scene, spread, key)
-        shares = canvas.part(0, canvas.height - table - notes, canvas.width, table)
-    else:
-        notes, rest = 1, canvas.width - 2 * beside
-        left, gap = max(0, (rest - 34) // 2), 1 if rest < 16 else 3
-        _circle(canvas.part(left, 0, 2 * beside, canvas.height - 1), scene, spread, key)
-        top = max(0, (canvas.height - len(scene.moment.servers) - 1) // 2)
-        shares = canvas.part(left + 2 * beside + gap, top, 28, canvas.height - 1 - top)
-    scene.steady(shares, "shares", lambda own: draw_shares(own, scene, spread))
-    below = canvas.part(0, canvas.height - notes, canvas.width, notes)
-    if key is not None and not spread.is_moving:
-        draw_key_row(below, key)
-    else:
-        draw_moved(below, spread)
-
-
-def _in_detail(canvas: Canvas, scene: Scene, spread: Spread, key: KeyFace | None) -> None:
-    """From the left: the circle, the graph and the figures. With less room, the key stands below the other two."""
-    width, height = canvas.width, canvas.height
-    rows = min(height, LARGEST, (width - GRAPH - PANEL - 4) // 2)
-    graph = min(56, width - 2 * rows - 4 - max(PANEL, width // 4))
-    if rows >= min(height, 16) and fits(scene, graph, height):
-        _circle(canvas.part(0, 0, 2 * rows, height), scene, spread, key)
-        _machines(canvas.part(2 * rows + 2, 0, graph, height), scene, spread)
-        panel = canvas.part(2 * rows + graph + 4, (height - LARGEST) // 2, width, LARGEST)
-        scene.steady(panel, "panel", lambda own: _figures(own, scene, spread, key, with_shares=True))
-        return
-    if width < 72 and scene.followed is None:  # The graph would leave a small circle.
-        rows = min(height - 2, (width - PANEL + 4) // 2)
-        _circle(canvas.part(0, 0, 2 * rows, height - 2), scene, spread, key)
-        panel = canvas.part(2 * rows + 2, 0, width, height - 2)
-        scene.steady(panel, "panel", lambda own: _figures(own, scene, spread, key, with_shares=True))
-        _machines(canvas.part(0, height - 2, width, 2), scene, spread)
-        return
-    rows = min(height, LARGEST, max(12, (width - GRAPH - 2) // 2))
-    right, below = canvas.part(2 * rows + 2, 0, width, height), rows_of_key(key) + (2 if _has_moved(spread) else 0)
-    if height - rows >= 5:  # There is room for the figures below the circle.
-        below, rows = min(max(5, below), height - rows), min(rows, height - 5)
-        _circle(canvas.part(0, 0, 2 * rows, height - below), scene, spread, key)
-        _machines(right.part(0, 0, width, height - below), scene, spread)
-        notes = canvas.part(0, height - below, width, below)
-    else:
-        _circle(canvas.part(0, 0, 2 * rows, height), scene, spread, key)
-        below = below if fits(scene, right.width, height - below - 3) else 1
-        _machines(right.part(0, 0, width, height - below), scene, spread)
-        notes = right.part(0, height - below, width, below)
-    scene.steady(notes, "notes", lambda own: _figures(own, scene, spread, key, with_shares=False))
-
-
-def _with_file(canvas: Canvas, scene: Scene, spread: Spread, key: KeyFace | None, file: File) -> None:
-    """The strip has the full width if that leaves a circle above it. Otherwise it stands beside the circle."""
-    width, height, rows = canvas.width, canvas.height, rows_of_file(scene)
-    if height - rows >= 10 or (width < 70 and height - rows >= 7):
-        upper, strip = canvas.part(0, 0, width, height - rows), canvas.part(0, height - rows, width, rows)
-        if width >= DETAILED:
-            circle = max(2 * min(upper.height, LARGEST, width // 5), width // 3)
-            _circle(upper.part(0, 0, circle, height), scene, spread, key)
-            _machines(upper.part(circle + 2, 0, width, height), scene, spread)
+    def in_outline(self, canvas: Canvas) -> None:
+        """The shares stand below the ring if that leaves it large enough, or else beside it. The last row is a note."""
+        scene, spread, width, height = self._scene, self._spread, canvas.width, canvas.height - 1
+        table = rows_of_shares(scene, width) if height < 22 else min(9, len(scene.moment.servers) + 1)
+        side = max(7, width - 3 * height)
+        if spread.settings.placement == "modulo" or height - table >= min(11, (width - side) // 2):
+            table = table if height - table >= 5 else 0
+            self._picture(canvas.part(0, 0, width, height - table))
+            draw_shares(canvas.part(0, height - table, width, table), scene, spread)
         else:
-            _circle(upper, scene, spread, key)
-    elif width >= 70:
-        circle = 2 * min(height, width // 6)
-        _circle(canvas.part(0, 0, circle, height), scene, spread, key)
-        strip = canvas.part(circle + 2, height - rows, width, rows)
-        _machines(canvas.part(circle + 2, 0, width, height - rows), scene, spread)
-    else:
-        strip = canvas
-    scene.steady(strip, "strip", lambda own: draw_file(own, scene, spread, file))
+            self._picture(canvas.part(0, 0, width - side - 1, height))
+            top = (height - len(scene.moment.servers)) // 2
+            draw_shares(canvas.part(width - side, top, side, height - max(0, top)), scene, spread)
+        note = canvas.part(0, height, width, 1)
+        is_wanted = bool(scene.chosen or scene.followed) and not spread.is_moving
+        if not is_wanted and any(spread.hints.values()):
+            note.fitted(0, 0, hint_words(note, spread), note.colors.gold)
+        elif not is_wanted and spread.moves:
+            note.fitted(0, 0, moved_words(spread, width), note.colors.text)
+        elif self._key is not None:
+            draw_key_row(note, self._key)
 
+    def in_detail(self, canvas: Canvas) -> None:
+        """From the left: the ring, the figures and the graph. Without room for the graph, the messages have a strip."""
+        scene, width, height = self._scene, canvas.width, canvas.height
+        margin = margin_of(self._spread, width // 2, height)
+        ring = 2 * (int(Oval.within(width, height, margin).across) + margin + 2)
+        left = min(ring, width - (PANEL if height < 16 else max(NARROW_PANEL, min(PANEL, width * 3 // 7))) - 1)
+        if width - GRAPH - PANEL - 4 >= min(left, 34):  # A somewhat smaller ring leaves room for the graph.
+            left = min(left, width - GRAPH - PANEL - 4)
+        self._picture(canvas.part(0, 0, left, height))
+        right = canvas.part(left + 1 + (width > 90), 0, width, height)
+        graph = min(60, right.width - PANEL - 2)
+        is_about_messages = scene.followed is not None or not scene.topology.is_whole
+        below = rows_of_key(self._key) if height >= 16 else 1
+        if graph >= GRAPH and fits(scene, graph, height):
+            self._figures(right.part(0, (height - TALLEST) // 2, right.width - graph - 2, TALLEST))
+            self._machines(right.part(right.width - graph, 0, graph, height))
+        elif is_about_messages and not self._spread.is_moving and fits(scene, right.width, height - below):
+            self._machines(right.part(0, 0, width, height - below))
+            self._sentences(right.part(0, height - below, width, below))
+        else:
+            strip = 2 if height >= 13 or scene.followed is not None else 0
+            self._figures(right.part(0, 0, width, height - strip - (height >= 19)))
+            self._machines((right if right.width >= 30 else canvas).part(0, height - strip, width, strip))
 
-def _machines(canvas: Canvas, scene: Scene, spread: Spread) -> None:
-    """The graph, or the machines in one row above their shares."""
-    graph = Graph(members_of(canvas, scene, spread), wording=_words, has_mesh=True)
-    if fits(scene, canvas.width, canvas.height):
-        draw_graph(canvas, scene, graph)
-    elif canvas.height >= 2:
-        draw_strip(canvas.part(0, 0, canvas.width, 2), scene, graph)
-        shares = canvas.part(0, 3, canvas.width, canvas.height)
-        scene.steady(shares, "shares", lambda own: draw_shares(own, scene, spread))
+    def with_file(self, canvas: Canvas, file: File) -> None:
+        """The strip has the full width if that leaves a ring above it. Otherwise it stands beside the ring."""
+        width, height, rows, strip = canvas.width, canvas.height, rows_of_file(self._scene), canvas
+        if height - rows >= 10 or (width < 70 and height - rows >= 7):
+            upper, strip = canvas.part(0, 0, width, height - rows), canvas.part(0, height - rows, width, rows)
+            left = width if width < DETAILED else max(2 * min(upper.height, width // 5), width // 3) + 4
+            self._picture(upper.part(0, 0, left, height))
+            self._machines(upper.part(left + 2, 0, width, height))
+        elif width >= 70:
+            left = 2 * min(height, width // 6)
+            self._picture(canvas.part(0, 0, left, height))
+            self._machines(canvas.part(left + 2, 0, width, height - rows))
+            strip = canvas.part(left + 2, height - rows, width, rows)
+        self._scene.steady(strip, "strip", lambda own: draw_file(own, self._scene, self._spread, file))
+
+    def _picture(self, canvas: Canvas) -> None:
+        if self._spread.settings.placement == "modulo":
+            draw_buckets(canvas, self._scene, self._spread, self._move, self._key)
+        else:
+            Wheel(canvas, self._scene, self._spread, self._move, self._key).draw()
+
+    def _machines(self, canvas: Canvas) -> None:
+        """The graph, or the machines in one row."""
+        graph = Graph(members_of(canvas, self._scene, self._spread), wording=_words, has_mesh=True)
+        if fits(self._scene, canvas.width, canvas.height):
+            draw_graph(canvas, self._scene, graph)
+        elif canvas.height >= 2 and canvas.width >= 16:
+            draw_strip(canvas.part(0, 0, canvas.width, 2), self._scene, graph)
+
+    def _figures(self, canvas: Canvas) -> None:
+        """The shares above the sentences, of which they leave the shortest version room."""
+        needed = 5 if self._spread.moves else rows_of_key(self._key)
+        rows = max(2, min(len(self._scene.moment.servers) + 1, canvas.height - needed))
+        draw_shares(canvas.part(0, 0, canvas.width, rows), self._scene, self._spread)
+        rows += canvas.height - rows > needed + 1
+        self._sentences(canvas.part(0, rows, canvas.width, canvas.height))
+
+    def _sentences(self, canvas: Canvas) -> None:
+        """The key, the latest change, and notes in the rows that are left."""
+        spread, key, width = self._spread, self._key, canvas.width
+        y, needed = rows_of_key(key), 5 if spread.moves else 0
+        y = y if y + needed <= canvas.height else min(y, 1)
+        if key is not None:
+            (draw_key if y > 1 else draw_key_row)(canvas.part(0, 0, width, y), key)
+        y += 0 < y < canvas.height - needed + 1
+        rows = draw_change(canvas.part(0, y, width, canvas.height), spread, self._move)
+        flow, quorum = Flow(canvas.part(0, y + rows + bool(rows), width, canvas.height)), spread.settings
+        for names in spread.believers[1:3] if not spread.is_moving else ():
+            flow.line(2).say(f"{', '.join(names)}: another table of members.", canvas.colors.gold)
+        if flow.line().rows_left > 60 // max(1, width) and not rows:
+            flow.say(f"A write waits for {quorum.w} of {counted(quorum.n, 'replica')}, and a read for {quorum.r}.")
+        if flow.gap(2).rows_left > 60 // max(1, width) and spread.hottest and not (rows or spread.is_named):
+            counts = (f"{count:,} for {visible(key[-12:])}" for key, count in spread.hottest)
+            flow.say(f"Most requests: {', '.join(counts)}.")
 
 
 def _words(flight: Flight) -> str:
     """The key of a chunk is too long for a message."""
     return visible(CHUNK.sub(lambda match: f"#{int(match[1]) + 1}", flight.words))
-
-
-def _has_moved(spread: Spread) -> bool:
-    return spread.before != spread.after
-
-
-def _figures(canvas: Canvas, scene: Scene, spread: Spread, key: KeyFace | None, with_shares: bool) -> None:
-    """From the top: the shares, the key, and the quorums. What a change has moved is in the last rows."""
-    if canvas.height == 1:
-        if key is None or spread.is_moving:
-            draw_moved(canvas, spread)
-        else:
-            draw_key_row(canvas, key)
-        return
-    y, moved = 0, 2 if _has_moved(spread) else 0
-    if with_shares:
-        y = max(2, min(len(scene.moment.servers), canvas.height - rows_of_key(key) - moved - 2))
-        canvas.text(0, 0, "copies on each node", canvas.colors.text, bold=True)
-        draw_shares(canvas.part(0, 1, min(canvas.width, 34), y), scene, spread)
-        y += 2
-    if key is not None:
-        draw_key(canvas.part(0, y, canvas.width, canvas.height - y - moved), key)
-        y += rows_of_key(key) + with_shares
-    _notes(Flow(canvas.part(0, y, canvas.width, canvas.height - y - moved)), spread)
-    draw_moved(canvas.part(0, canvas.height - moved, canvas.width, moved), spread)
-
-
-def _notes(flow: Flow, spread: Spread) -> None:
-    settings, colors = spread.settings, flow.canvas.colors
-    for names in spread.believers[1:3]:
-        flow.line(2).say(f"{', '.join(names)}: another table of members.", colors.gold)
-    if flow.line().rows_left > 60 // max(1, flow.canvas.width):
-        flow.say(f"A write waits for {settings.w} of {counted(settings.n, 'replica')}, and a read for {settings.r}.")
-    if flow.gap(2).rows_left >= 2 and spread.hottest:
-        counts = (f"{count:,} for {visible(key[-12:])}" for key, count in spread.hottest)
-        flow.say(f"Most requests: {', '.join(counts)}.")

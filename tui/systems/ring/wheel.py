@@ -1,241 +1,231 @@
-"""The ring's circle: an arc for each token, the keys inside it, and the walk from one key to its replicas.
-
-A node that joins or leaves stands in the middle of the circle, and each copy flies to it or from it when it is written.
-"""
+"""The ring as on a whiteboard: the tokens on it, the keys outside, and inside the walk from one key to its replicas."""
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator
-from itertools import pairwise
+from itertools import pairwise, product
 from zlib import crc32
 
+from rich.cells import cell_len
+
 from algorithms.machine import counted
-from algorithms.ring.table import placement
+from algorithms.ring.table import owners_at
+from playground.io.escaping import visible
 from playground.systems.ring.story import RingLog
 from tui.drawing.canvas import Canvas
 from tui.drawing.dots import Dots, Point, between
+from tui.drawing.glyphs import Kind
+from tui.drawing.labels import Labels
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
 from tui.frame.scene import Scene
-from tui.systems.ring.band import Arc, Band, draw_band
-from tui.systems.ring.frame import Circle, KeyFace, marks_for
-from tui.systems.ring.scale import BEGIN, SPAN, scale_of
-from tui.systems.ring.spread import Key, Spread, circle_of
+from tui.systems.ring.band import THICK, THIN, USUAL, Arc, Oval, cells_of, draw_band
+from tui.systems.ring.change import DONE, LANDING, Move
+from tui.systems.ring.frame import KeyFace, marks_for
+from tui.systems.ring.keys import TOP, tokens_of
+from tui.systems.ring.spread import Spread, circle_of
 
-FLIGHT = 0.7
-"""Seconds in which a moved copy flies, and for which a key that was read or written is lit."""
+FLIGHT = 0.9
+"""Seconds in which a moved copy flies."""
 
-FEW = 48
-"""So few keys, such as the chunks of a file, are drawn larger."""
+OUTSIDE, INSIDE = -2.2, 2.5
+"""The lanes of the keys and of the walk, in columns from the ring."""
 
-WALKED = 10
-"""A circle of so many rows has room for the walk from a key to its replicas."""
+TOKEN = 3.0
+"""A ring names all of its tokens if it has so many columns for each."""
+
+DETOURS = sorted(product(range(-4, 5), (0, -2, 2, 4)), key=lambda way: abs(way[0]) + 1.8 * abs(way[1] + 0.1))
+"""Where a token's name may go, the nearest first: half columns along the ring, and columns inside it."""
+
+LONGEST = 6
+"""Characters of a key's name beside the ring."""
+
+
+def margin_of(spread: Spread, width: int, height: int) -> int:
+    """The columns outside the ring that its keys get: for their names, for dots, or none."""
+    if spread.is_named and len(spread.keys) > 1 and height >= 10:
+        margin = 2 + max(min(LONGEST, cell_len(name)) for name in spread.keys)
+        return margin if width - 2 * margin >= 18 else 0
+    return 3 if min(height, width // 2) >= 17 and not spread.is_named else 0
 
 
 class Wheel:
-    """One picture of the circle. `key` is the one that is shown in full, if any."""
+    """One picture of the ring. `key` is the one whose walk is shown, if any."""
 
-    def __init__(self, canvas: Canvas, scene: Scene, spread: Spread, key: KeyFace | None) -> None:
-        self._canvas, self._scene, self._spread, self._key = canvas, scene, spread, key
-        self._band = Band(canvas.height)
-        self._new = circle_of(placement(spread.after, spread.settings))
-        self._old = circle_of(placement(spread.before, spread.settings)) if spread.is_moving else self._new
-        self._bounds = scene.cached("bounds", (self._old, self._new), lambda: _bounds(self._old, self._new))
-        self._scale = scale_of(self._bounds, canvas.height, 0.0 if key is None else key.place)
+    def __init__(self, canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: KeyFace | None) -> None:
+        self._canvas, self._scene, self._spread, self._move, self._key = canvas, scene, spread, move, key
+        self._margin = margin_of(spread, canvas.width, canvas.height)
+        self._oval = Oval.within(canvas.width, canvas.height, self._margin)
+        self._old, self._new = spread.old if spread.is_moving else spread.new, spread.new
+        self._is_crowded = max(len(self._old.bounds), len(self._new.bounds)) * TOKEN > self._oval.length
+        self._has_marks = self._is_crowded and canvas.look.monochrome
 
     def draw(self) -> None:
-        """Fill the canvas, which is twice as wide as it is high."""
-        canvas, scene, spread = self._canvas, self._scene, self._spread
+        """Fill the canvas."""
+        canvas, spread, key = self._canvas, self._spread, self._key
         if canvas.height < 4:
             return
-        walk = self._key and (self._key.key, [(each.node, each.token) for each in self._key.replicas if each.token])
-        ring = (self._old, self._new, spread.is_moving, spread.arrived, len(spread.plan.keys), repr(walk))
-        states = (canvas.height, canvas.look, scene.topology, tuple(canvas.machines.values()), scene.followed is None)
-        canvas.paste(scene.cached("circle", (ring, states), self._still))
-        if scene.followed is None:
-            self._activity()
-        self._middle()
-        if self._key is not None:
-            x, y = map(int, self._beside_band(self._key.place))
-            canvas.sign(x, y, canvas.look.glyphs.chosen, canvas.colors.bright, "the key that is shown in full")
+        ring = (spread.old, spread.new, spread.keys, self._move, key and (key.key, key.stops))
+        look = (self._oval, canvas.look, tuple(canvas.machines.values()))
+        labels = self._scene.cached("wheel", (ring, look), self._still)
+        canvas.paste(labels.canvas)
+        self._activity(labels)
+        self._middle(labels)
 
     # ------------------------------------------------------------ what changes seldom
 
-    def _still(self) -> Canvas:
-        canvas, servers = self._canvas, self._scene.moment.servers
-        still = Canvas.blank(canvas.width, canvas.height, canvas.look, canvas.machines)
-        self._keys(still)
-        draw_band(still, self._band, self._shown_arcs(), marks_for(servers))
-        still.explain("▄", still.color_of(servers[0]), "a token's arc: its node holds the first copy of the keys in it")
-        if self._scale.edges:
-            self._rest(still)
-        if self._key is not None and canvas.height >= WALKED:
-            self._walk(still, self._key)
-        return still
+    def _still(self) -> Labels:
+        canvas, oval, keys = self._canvas, self._oval, self._spread.keys
+        labels = Labels(Canvas.blank(canvas.width, canvas.height, canvas.look, canvas.machines, canvas.ground))
+        in_order = sorted(keys, key=keys.__getitem__)
+        for cell in cells_of(oval) if keys else ():  # A click on the ring chooses the next key clockwise.
+            number = bisect_left(in_order, cell.place, key=keys.__getitem__)
+            labels.canvas.target(cell.x, cell.y, 1, "item", in_order[number % len(keys)])
+        dots = Dots()
+        for name, place in keys.items() if self._margin and not self._spread.is_named else ():
+            dots.dot(*oval.point(place, OUTSIDE - 0.8 + crc32(name.encode()) % 3 / 4), self._key_look(name)[1])
+        dots.draw(labels.canvas)
+        marks = marks_for(self._scene.moment.servers) if self._has_marks else {}
+        draw_band(labels.canvas, oval, list(self._arcs()), marks)
+        if self._key is not None and oval.down >= 6:
+            self._walk(labels, self._key)
+        self._tokens(labels)
+        if self._margin and self._spread.is_named:
+            self._keys(labels)
+        elif self._key is not None and oval.down >= 11:
+            name, points = self._key.key, [oval.point(self._key.place, INSIDE + inset) for inset in (2, 3, 4, 5)]
+            labels.put(clip(visible(name), LONGEST), ink(canvas.colors.bright, canvas.ground), points, ("item", name))
+        return labels
 
-    def _keys(self, canvas: Canvas) -> None:
-        spread, dots, cells = self._spread, Dots(), {}
-        share = 0.8 if self._scene.followed is None else 0.3
-        for key in spread.plan.keys.values():
-            waits = spread.is_moving and (key.name, key.after[0]) not in spread.arrived
-            color, (x, y) = canvas.color_of(key.before[0] if waits else key.after[0]), self._point(key)
-            if not self._scale.covers(key.place):
-                dots.dot(x, y, canvas.colors.faint)
+    def _arcs(self) -> Iterator[Arc]:
+        """While keys move, the arcs whose replicas change are thick and all others thin."""
+        spread, beat = self._spread, self._move.beat
+        is_marked = spread.old != spread.new and beat > LANDING and (beat < DONE or spread.is_named)
+        owners = circle_of(self._old if beat == LANDING else self._new)
+        for end in (*sorted({*spread.old.bounds, *spread.new.bounds}), TOP):
+            stroke = THICK if spread.is_striped else USUAL
+            if is_marked and not spread.is_striped:
+                old, new = ({*owners_at(ring, end, spread.settings.n)} for ring in (spread.old, spread.new))
+                stroke = THIN if old == new else THICK
+            yield Arc(end / TOP, owners.owner_at(end / TOP), stroke)
+
+    def _tokens(self, labels: Labels) -> None:
+        """A token that would cover another stands beside the ring. Of too many, only each node's widest is named."""
+        canvas, oval = labels.canvas, self._oval
+        old, new = (dict(zip(each.bounds, each.owners, strict=True)) for each in map(circle_of, (self._old, self._new)))
+        places = sorted(old | new)
+        widths = {place: (place - before) % 1.0 for before, place in zip([places[-1], *places], places, strict=False)}
+        named = set[str]()
+        for place in sorted(places, key=lambda place: (place in old and place in new, -widths[place])):
+            node, sign = (old | new)[place], "+" if place not in old else "-" if place not in new else ""
+            if self._is_crowded and (node in named or widths[place] * oval.length < TOKEN):
                 continue
-            cells[int(x), int(y)] = key.name
-            if self._is_large:
-                canvas.text(int(x), int(y), "•", mix(canvas.ground, color, share + 0.2))
-            else:
-                dots.dot(x, y, mix(canvas.ground, color, share))
+            named.add(node)
+            style = ink(canvas.colors.ink, canvas.color_of(node), bold=True)
+            if not canvas.is_up(node):
+                sign, style = "✕", ink(canvas.colors.vermilion, mix(canvas.ground, canvas.colors.grey, 0.22), True)
+            text = f"{sign or ' '}{node} " if min(widths.values()) * oval.length >= 5 else f"{sign}{node}"
+            points = (oval.point(place + step / 2 / oval.length, inset) for step, inset in DETOURS)
+            if labels.put(text, style, points, ("node", node)):
+                canvas.explain(text, style, "a token: one of a node's places on the ring (+ is new, - is to go)")
+
+    def _walk(self, labels: Labels, key: KeyFace) -> None:
+        """A line clockwise from the key, with a number where it meets each replica. Close stops make way clockwise."""
+        canvas, oval, colors, dots = labels.canvas, self._oval, self._canvas.colors, Dots()
+        step, mark = 0.5 / oval.length, canvas.look.glyphs.chosen
+        labels.put(mark, ink(colors.bright, canvas.ground, True), [oval.point(key.place, INSIDE)], ("item", key.key))
+        canvas.explain(mark, colors.bright, "the hash of the key that is shown in full")
+        ways = [0.0]
+        for sign, node, place in sorted(key.stops, key=lambda stop: (stop[2] - key.place) % 1.0):
+            way, style = max(ways[-1], (place - key.place) % 1.0), ink(colors.ink, colors.bright, bold=True)
+            if not sign.isdecimal():
+                style = ink(colors.vermilion if sign == "✕" else colors.gold, canvas.ground, bold=True)
+            sign = f"({sign})" if sign and self._has_marks else sign or canvas.look.glyphs.kinds[Kind.HINT]
+            points = (oval.point(key.place + way + more * step, INSIDE) for more in range(40))
+            ways.append(way + step * (labels.put(sign, style, points, ("node", node)) - 1))
+        canvas.explain("1", colors.bright, "the key's replicas: the first different nodes that a walk clockwise meets")
+        for number in range(int(min(1.0, ways[-1]) / step * 1.5)):
+            x, y = oval.point(key.place + number * step / 1.5, INSIDE)
+            if (int(x), int(y)) not in labels.taken and canvas.page.chars[int(y)][int(x)] == " ":
+                dots.dot(x, y, colors.text)
         dots.draw(canvas)
-        if signs := canvas.page.plain().split():
-            canvas.explain("•" if self._is_large else signs[0][0], canvas.colors.text, "keys, each beside its arc")
-        for (column, row), name in cells.items():
-            canvas.target(column, row, 1, "item", name)
+        _, middle = max(((end - begin, key.place + (begin + end) / 2) for begin, end in pairwise(ways)))
+        arrow, bright = "→↓←↑"[round(middle * 4) % 4], ink(colors.bright, canvas.ground, True)
+        labels.put(arrow, bright, [oval.point(middle, INSIDE)], ("item", key.key))
 
-    def _shown_arcs(self) -> tuple[Arc, ...]:
-        """The arcs at their places on the circle, from the top. Those that the lens leaves out have no owner."""
-        if not self._scale.edges:
-            return tuple(self._arcs(pairwise((0.0, *self._bounds, 1.0))))
-        found = list(self._left_out())
-        for arc in self._arcs(pairwise(self._scale.edges)):
-            begin, end = (self._scale.shown(each % 1.0) for each in (arc.begin + 1e-12, arc.end - 1e-12))
-            wraps = [arc._replace(begin=begin, end=1.0), arc._replace(begin=0.0, end=end)]
-            found += wraps if end < begin else [arc._replace(begin=begin, end=end)]
-        return tuple(sorted(found))
+    def _keys(self, labels: Labels) -> None:
+        """A name points away from the ring, with its dot at the key's place. Without room, the dot stands alone."""
+        canvas, marked = labels.canvas, self._key.key if self._key is not None else ""
+        for name in sorted(self._spread.keys, key=lambda name: (name != marked, name not in self._spread.moves)):
+            (sign, color), place = self._key_look(name), self._spread.keys[name]
+            style, word = ink(color, canvas.ground, name == marked or sign != "•"), clip(visible(name), LONGEST)
+            points = [self._oval.point(place, inset) for inset in (OUTSIDE, OUTSIDE - 2, INSIDE + 2)]
+            text, at = (sign + word, 0) if place < 0.5 else (word + sign, 1)
+            if any(labels.put(each, style, points, ("item", name), at) for each in (text, sign)):
+                canvas.explain(sign, color, {"•": "a key", "○": "a key that must move"}.get(sign, "a key that moved"))
 
-    def _left_out(self) -> Iterator[Arc]:
-        """A sample of the owners outside the lens, as dim stripes. One dark arc would look like a gap in the ring."""
-        first, last, count = self._scale.edges[-1], self._scale.edges[0] + 1, self._band.rows
-        marks = [(BEGIN + SPAN) % 1.0 + (1 - SPAN) * number / count for number in range(count + 1)]
-        for number, (begin, end) in enumerate(pairwise(marks)):
-            yield Arc(begin, end, "", sample=self._old.owner_at(first + (last - first) * (number + 0.5) / count))
-
-    def _arcs(self, ranges: Iterator[tuple[float, float]]) -> Iterator[Arc]:
-        """An arc that changes hands takes its new colour as far as its keys have arrived."""
-        spread, is_cut_off = self._spread, self._scene.topology.is_cut_off
-        last, is_shaded = "", False
-        for begin, end in ranges:
-            owner, coming = (circle.owner_at((begin + end) / 2) for circle in (self._old, self._new))
-            done, last, is_shaded = 1.0, coming, coming == last and not is_shaded and end != 1.0
-            if owner != coming:
-                moves = (key for key, node in spread.plan.moves if node == coming)
-                keys = [key.name for key in moves if (key.place - begin) % 1.0 <= end - begin]
-                done = sum((name, coming) in spread.arrived for name in keys) / len(keys) if keys else 0.0
-            middle = begin + (end - begin) * done
-            if done:
-                yield Arc(begin, middle, coming, "", is_cut_off(coming), is_shaded)
-            if done < 1:
-                yield Arc(middle, end, owner, coming, is_cut_off(owner))
-
-    def _rest(self, canvas: Canvas) -> None:
-        """Say how many tokens the lens leaves out."""
-        count, colors = len(self._bounds) - len(self._scale.edges) + 1, canvas.colors
-        noun = "buckets" if self._spread.settings.placement == "modulo" else "tokens"
-        text = f"+{count:,} {noun}" if canvas.height > WALKED else f"{count:,} hidden"
-        style = ink(colors.text, mix(canvas.ground, colors.grey, 0.14))
-        y = int(self._band.point(0.5, self._band.hole + self._band.thickness / 2)[1])
-        canvas.put(canvas.start_of(self._band.rows, len(text)), y, text, style)
-        canvas.explain(text, style, f"the other {noun}: only those near one key are drawn, each equally wide")
-
-    def _walk(self, canvas: Canvas, key: KeyFace) -> None:
-        """A line clockwise from the key, with the number of each replica where the walk finds it."""
-        start, dots = self._scale.shown(key.place), Dots()
-        found = [(each.node, each.token) for each in key.replicas if each.token is not None]
-        stops = [(node, (self._scale.shown(token - 1e-9) - start) % 1.0) for node, token in found]
-        if self._spread.settings.placement == "modulo" or not stops:
-            return
-        length = max(way for _, way in stops)
-        steps = max(1, int(length * 12 * self._band.hole))
-        for step in range(steps):
-            dots.dot(*self._band.point(start + length * step / steps, self._band.hole - 1.5), canvas.colors.bright)
-        dots.draw(canvas)
-        taken = {tuple(map(int, self._band.point(start, self._band.hole - 1.5)))}
-        for number, (node, way) in enumerate(stops, 1):
-            points = (self._band.point(start + way + step / 200, self._band.hole - 1.5) for step in range(200))
-            x, y = next((cell for cell in ((int(x), int(y)) for x, y in points) if cell not in taken), (0, 0))
-            taken |= {(x - 1, y), (x, y), (x + 1, y)}  # Neighbours would read as one number.
-            canvas.put(x, y, str(number), ink(canvas.colors.ink, canvas.color_of(node), bold=True))
-        canvas.explain("1", canvas.colors.text, "the replicas of the key: the first nodes that a walk clockwise meets")
-
-    # ------------------------------------------------------------ places
-
-    @property
-    def _is_large(self) -> bool:
-        return len(self._spread.plan.keys) <= FEW or bool(self._scale.edges)
-
-    def _beside_band(self, place: float) -> Point:
-        return self._band.point(self._scale.shown(place), self._band.hole - 1.5)
-
-    def _point(self, key: Key) -> Point:
-        """Inside the band. Many keys are scattered over a few lanes, or most would hide each other."""
-        lanes = 0.0 if self._is_large else max(0.4, min(3.0, self._band.rows / 7 - 0.3))
-        inset = 1.5 + lanes * (crc32(key.name.encode()) % 8) / 7
-        return self._band.point(self._scale.shown(key.place), self._band.hole - inset)
+    def _key_look(self, name: str) -> tuple[str, str]:
+        colors, receivers = self._canvas.colors, self._spread.moves.get(name)
+        if receivers and self._move.beat > LANDING and (self._spread.is_named or self._spread.is_moving):
+            return ("○", colors.bright) if name in self._move.waiting else ("●", self._canvas.color_of(receivers[0]))
+        quiet = colors.dim if self._spread.is_named else colors.faint
+        return "•", colors.bright if self._key is not None and self._key.key == name else quiet
 
     # ------------------------------------------------------------ what moves
 
-    def _activity(self) -> None:
-        """Keys that were just read or written light up, and copies that were just moved fly."""
+    def _activity(self, labels: Labels) -> None:
+        """A copy that has just moved flies from its old node to its new one, and a key that was written lights up."""
         canvas, log, spread = self._canvas, self._scene.log, self._spread
         assert isinstance(log, RingLog), f"{self._scene.spec.name} is a ring store with the log of another kind."
-        few = len(spread.plan.keys) <= FEW
-        for accesses, sign, what in ((log.reads if few else (), "○", "read"), (log.writes, "•", "written")):
-            for access in reversed(accesses):
-                age = self._scene.time.age(access.at) / FLIGHT
-                if age >= 1:
-                    break
-                key = spread.plan.keys.get(access.key)
-                if key is not None and accesses is log.writes and spread.is_moving and access.node not in key.before:
-                    self._fly(key, access.node, age)
-                elif key is not None and (few or age < 0.4):
-                    x, y = map(int, self._point(key))
-                    canvas.sign(x, y, sign, canvas.colors.bright, f"a key that was just {what}")
+        for write in reversed(log.writes) if self._scene.followed is None else ():
+            age = self._scene.time.age(write.at) / FLIGHT
+            if age >= 1:
+                break
+            if spread.is_moving and write.node in spread.moves.get(write.key, ()):
+                point, sign, color = self._flight(write.key, write.node, age), "●", canvas.color_of(write.node)
+            elif age < 0.3 and write.key in spread.keys and not spread.is_moving:
+                point, sign, color = self._oval.point(spread.keys[write.key], INSIDE), "•", canvas.colors.text
+            else:
+                continue
+            if labels.is_free(int(point[0]), int(point[1]), 1):
+                meaning = "a key that was just written" if sign == "•" else "a copy of a key on its way to a new node"
+                canvas.sign(int(point[0]), int(point[1]), sign, color, meaning)
 
-    def _fly(self, key: Key, receiver: str, age: float) -> None:
-        band, (node, joins) = self._band, self._spread.changed
-        middle = (float(band.rows), band.rows / 2 - 1)
-        spread_out = crc32(key.name.encode()) % 5 / 20  # The keys of one message would fly as one.
-        start, end = (self._point(key), middle) if joins else (middle, self._point(key))
-        if joins and receiver != node:  # With hash mod n, most copies move between the other nodes.
-            end = band.point(self._scale.shown(key.place), band.hole)
-        x, y = between(start, end, max(0.0, min(1.0, (age - spread_out) / 0.8)))
-        self._canvas.sign(int(x), int(y), "●", self._canvas.color_of(receiver), "a copy of a key that moves")
+    def _flight(self, key: str, receiver: str, age: float) -> Point:
+        """A curve through the inside of the ring, from the token of the node that gives the key up."""
+        old, new, oval = self._spread.old, self._spread.new, self._oval
+        position, n = old.position(key), self._spread.settings.n
+        homes = owners_at(old, position, n)
+        giver = next((each for each in homes if each not in owners_at(new, position, n)), homes[0])
+        start, end = (oval.point(tokens_of(ring, position, (node,))[0] / TOP, INSIDE)
+                      for ring, node in ((old, giver), (new, receiver)))  # fmt: skip
+        bend = between(between(start, end, 0.5), (oval.width / 2, oval.height / 2), 0.7)
+        return between(between(start, bend, age), between(bend, end, age), age)
 
-    def _middle(self) -> None:
-        """The number of keys, the followed key, or the node that joins or leaves with the copies that have moved."""
-        canvas, band, spread = self._canvas, self._band, self._spread
-        colors, y, room = canvas.colors, (band.rows - 1) // 2, int(2 * band.hole) - 6
-        if self._scene.followed is not None and self._key is not None:
-            canvas.centred(band.rows, y, clip(self._scene.followed.label, room), colors.bright, bold=True)
-            if room > 12:
-                canvas.centred(band.rows, y + 1, f"hash at {self._key.place:.0%}")
-        elif spread.is_moving:
-            self._moved(y, room > 10)
-        elif room > 10:
-            count = f"{len(spread.plan.keys):,}{'+' if spread.is_sample else ''}"
-            canvas.centred(band.rows, y, f"{count} key{'' if count == '1' else 's'}", colors.text, bold=True)
-            canvas.centred(band.rows, y + 1, counted(min(spread.settings.n, len(spread.after)), "replica"))
-        else:
-            canvas.centred(
-                band.rows, y, f"{len(spread.plan.keys):,}{'+' if spread.is_sample else ''}", colors.text, True
-            )
-            canvas.centred(band.rows, y + 1, "key" if len(spread.plan.keys) == 1 else "keys")
+    def _middle(self, labels: Labels) -> None:
+        """The longest of a few wordings for which the labels leave room."""
+        canvas, colors = self._canvas, self._canvas.colors
+        for lines in self._wordings():
+            top, widest = (canvas.height - len(lines) + 1) // 2, max(map(cell_len, lines))
+            rows = [(canvas.start_of(canvas.width // 2, cell_len(each)), y, each) for y, each in enumerate(lines, top)]
+            has_room = widest <= 2 * (self._oval.across - INSIDE) - 3 and len(lines) <= max(2, self._oval.down - 7)
+            if has_room and all(labels.is_free(x, y, cell_len(text)) for x, y, text in rows):
+                for x, y, text in rows:
+                    canvas.text(x, y, text, colors.bright if y == top else "", bold=y == top)
+                return
 
-    def _moved(self, y: int, is_roomy: bool) -> None:
-        canvas, middle, (node, joins) = self._canvas, self._band.rows, self._spread.changed
-        spread = self._spread
-        done, whole = len(spread.arrived), len(spread.plan.moves)
-        if spread.movement is not None and not spread.is_sample:  # The plan has the keys written since, too.
-            done, whole = max(0, spread.movement.moved - (whole - done)), spread.movement.moved
-        label = f" {'joins' if joins else 'leaves'}" if is_roomy else ""
-        if node:
-            x = canvas.chip(canvas.start_of(middle, len(node) + 2 + len(label)), y - 1, node)
-            canvas.text(x, y - 1, label, canvas.color_of(node), bold=True)
-        canvas.centred(middle, y, f"{done} of {whole}" if is_roomy else f"{done}/{whole}", canvas.colors.bright, True)
-        if is_roomy:
-            canvas.centred(middle, y + 1, "copies moved")
-
-
-def _bounds(old: Circle, new: Circle) -> tuple[float, ...]:
-    return tuple(sorted({*old.bounds, *new.bounds}))
+    def _wordings(self) -> tuple[tuple[str, ...], ...]:
+        spread, move, followed = self._spread, self._move, self._scene.followed
+        if followed is not None and self._key is not None:
+            return (followed.label, f"hash at {self._key.place:.0%}"), (clip(followed.label, 7),)
+        if spread.is_moving:
+            what = " ".join(spread.beats.subject if spread.beats else ()).strip() or "rebalance"
+            count = f"{move.arrived:,} of {move.total:,}"
+            short = count.replace(" of ", "/")
+            return (what, count, "copies arrived"), (what, f"{count} copies"), (what, count), (count,), (short,)
+        count = f"{len(spread.keys):,}{'+' if spread.is_sample else ''}"
+        noun, copies = "key" if count == "1" else "keys", min(spread.settings.n, len(self._new.nodes))
+        keys, tokens = f"{count} {noun}", counted(len(self._new.bounds), "token")
+        each = f"{copies} cop{'y' if copies == 1 else 'ies'} each"
+        return (keys, each, tokens), (keys, tokens if self._is_crowded else each), (keys,), (count, noun)

@@ -1,0 +1,84 @@
+"""A change of members in words: the tokens land, the arcs before them change hands, and those arcs' keys travel."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from algorithms.machine import counted
+from algorithms.placement.ring import HashRing
+from algorithms.ring.settings import RingSettings
+from playground.io.escaping import visible
+from playground.status.words import listed
+from playground.systems.ring.movement import Movement
+
+NAMED = 12
+"""The keys of so small a store are told by their names."""
+
+
+class Beats(NamedTuple):
+    """The change from `old` to `new`. `movement` counts the keys that existed when it began."""
+
+    old: HashRing
+    new: HashRing
+    settings: RingSettings
+    movement: Movement
+
+    @property
+    def subject(self) -> tuple[str, str]:
+        """The node that the change is about, and `joins` or `leaves`; both empty for any other change."""
+        nodes = [*{*self.old.nodes} ^ {*self.new.nodes}]
+        return (nodes[0], "joins" if nodes[0] in self.new.nodes else "leaves") if len(nodes) == 1 else ("", "")
+
+    def tokens(self) -> str:
+        """The first beat."""
+        (node, verb), count = self.subject, self._tokens
+        if verb == "joins":
+            return f"{node}'s {'token lands' if count == 1 else f'{count:,} tokens land'} on the ring."
+        if verb == "leaves":
+            return f"{node} gives up its {'token' if count == 1 else counted(count, 'token')}."
+        return f"{counted(count, 'token')} {'comes or goes' if count == 1 else 'come or go'}."
+
+    def arcs(self, are_thick: bool) -> str:
+        """The second beat. It points at the arcs if the picture draws them thick."""
+        node, is_one = self.subject[0], self._tokens == 1
+        tokens = f"{node}'s token{'s' * (not is_one)}" if node else "that token" if is_one else "those tokens"
+        arcs = f"thick arcs, before {tokens}," if are_thick else f"arcs just before {tokens}"
+        return f"Only the {arcs} change hands."
+
+    def travel(self, is_done: bool, keys_now: int) -> str:
+        """The third beat. It is the only one of hash mod n, which has no tokens."""
+        (node, verb), keys, total = self.subject, self._moving, self._keys
+        if not keys:
+            return "No key moved." if is_done else "No key has to move."
+        names = listed([visible(key[:NAMED]) + "…" * (len(key) > NAMED) for key in keys], NAMED)
+        who = names if total <= NAMED else f"{len(keys):,} of {'the first ' * (keys_now > total)}{total:,} keys"
+        goal = {"joins": f"to {node}", "leaves": f"from {node} to the next node", "": "to other nodes"}
+        go = "moved" if is_done else "travels" if len(keys) == 1 else "travel"
+        return f"{who} {go} {goal['' if self.settings.placement == 'modulo' else verb]}."
+
+    def cost(self, with_rival: bool) -> str:
+        """The copies that move, and perhaps those that hash mod n would move."""
+        rival = f"; hash mod n would move {self.movement.by_modulo:,}" if with_rival else ""
+        return f"That is {self.movement.moved:,} of {self.movement.copies:,} copies{rival}." if self._moving else ""
+
+    def rest(self, is_done: bool) -> str:
+        """Why the other keys do not move. With zones, a walk may meet a node and pass it by."""
+        (node, verb), count = self.subject, self._keys - len(self._moving)
+        who, whose = ("The other key", "its") if count == 1 else (f"The other {count:,} keys", "their")
+        stay = "stayed" if is_done else "stays" if count == 1 else "stay"
+        is_plain = verb and not self.settings.zones and self.settings.placement == "ring"
+        walk = "never met" if is_done and verb == "leaves" else "ends before it meets"
+        why = f"{whose} walk {walk} {node}" if is_plain else f"{whose} nodes are the same as before"
+        return f"{who} {stay}: {why}." if count and self._moving else ""
+
+    @property
+    def _tokens(self) -> int:
+        return len({*self.old.bounds} ^ {*self.new.bounds})
+
+    @property
+    def _keys(self) -> int:
+        return self.movement.copies // min(self.settings.n, len(self.new.nodes))
+
+    @property
+    def _moving(self) -> list[str]:
+        return sorted({key for key, _ in self.movement.moves})

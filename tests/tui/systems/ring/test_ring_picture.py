@@ -1,0 +1,223 @@
+"""The ring's picture against the machines: its scale, the walk from a key, the beats of a change, and its labels."""
+
+import math
+import re
+from collections import Counter
+from contextlib import closing
+from itertools import pairwise
+
+import pytest
+from helpers.screen.boards import Watched
+from helpers.screen.pictures import LESSON, SIZES, SMALL_TILE, TILE, drawn, played, step_until, text_of
+
+from algorithms.placement.ring import HashRing, Member
+from algorithms.ring.table import differences
+from tui.drawing.glyphs import ASCII, in_ascii
+from tui.drawing.style import Look
+from tui.systems.ring.band import USUAL, Arc, Oval, painted
+
+MS = 1_000
+LOW, HIGH = (76, 11), (76, 21)
+"""The picture of a scenario at 80x24 and at 120x36."""
+
+
+def states(board, service="ring"):
+    return board.run.session.state(service).states
+
+
+def true_shares(ring):
+    shares = Counter()
+    for number, end in enumerate(ring.bounds):
+        shares[ring.owner_of_range(number)] += (end - ring.bounds[number - 1]) % 2**64 / 2**64
+    return shares
+
+
+def words(board, size, service="ring"):
+    """The sentences beside the ring, which begin in the column of the marked key's heading."""
+    lines = text_of(board, service, size).splitlines()
+    left = max(line.rfind("◉ ") for line in lines)
+    return " ".join(" ".join(line[left:] for line in lines).split())
+
+
+def labels(canvas, kind):
+    """The targets of this kind with their text, without the cells of the ring's line."""
+    found = ((each, "".join(canvas.page.chars[each.y][each.x : each.x + each.width])) for each in canvas.marks.targets)
+    return [(each, text.strip()) for each, text in found if each.kind == kind]
+
+
+def on_ring(canvas):
+    """The labels of the tokens and the signs of the walk. They are the first nodes that are drawn."""
+    found = labels(canvas, "node")
+    signs = {text: each.value for each, text in found if len(text) == 1}
+    return [text for each, text in found if canvas.page.styles[each.y][each.x].bgcolor.name != canvas.ground], signs
+
+
+def thick(board):
+    """The places of the ring's thickest cells, in turns. In ASCII they have a sign of their own."""
+    canvas = drawn(board, "ring", (50, 36), look=Look(glyphs=ASCII))
+    ring = [(each.x, 2 * each.y) for each, text in labels(canvas, "item") if len(text) == 1]
+    (left, right), (top, bottom) = ((min(each), max(each)) for each in zip(*ring, strict=True))
+    cells = ((x - (left + right) / 2, (top + bottom) / 2 - y) for x, y in ring if canvas.page.chars[y // 2][x] == "#")
+    return [math.atan2(x, y) / math.tau % 1 for x, y in cells]
+
+
+# ---------------------------------------------------------------- scale
+
+
+@pytest.mark.parametrize("tokens", [1, 2, 6, 64, 256])
+@pytest.mark.parametrize("size", [(18, 9), (40, 11), (64, 31)])
+def test_the_length_of_a_nodes_arcs_is_its_share_of_the_hash_values(tokens, size):
+    ring = HashRing(tuple(Member(f"n{number}") for number in range(1, 6)), tokens)
+    arcs = [Arc(end / 2**64, ring.owner_of_range(number), USUAL) for number, end in enumerate(ring.bounds)]
+    dots = Counter()
+    for cell, arc in painted(Oval.within(*size, 0), [*arcs, arcs[0]._replace(end=1.0)]):
+        dots[arc.owner] += cell.dots[USUAL].bit_count()
+    for node, share in true_shares(ring).items():
+        assert dots[node] / dots.total() == pytest.approx(share, abs=12 / dots.total()), "within a cell or two"
+
+
+def test_equal_shares_are_equally_long_on_a_stretched_ring():
+    oval = Oval.within(60, 9, 0)
+    points = [oval.point(step / 8) for step in range(9)]
+    chords = [((a - x) ** 2 + 4 * (b - y) ** 2) ** 0.5 for (x, y), (a, b) in pairwise(points)]
+    assert oval.across > 1.3 * oval.down
+    assert max(chords) < 1.08 * min(chords)
+
+
+def test_hundreds_of_tokens_are_all_drawn_with_each_nodes_share_and_keys():
+    with played("ring-join") as board:
+        board.do(then=2_500 * MS)
+        text, servers = text_of(board, "ring", HIGH), states(board)
+        shares = true_shares(servers["n1"].hash_ring)
+        assert "320 tokens" in text
+        for name, share in shares.items():
+            assert re.search(rf"{name} +(\d+→)?{share:.0%} +[━╸─]+ +{len(servers[name].storage)} keys", text), text
+        plain = drawn(board, "ring", (44, 30), look=Look(monochrome=True)).page.plain().splitlines()[:22]
+        marks = Counter("".join(re.findall(r"(?<![(\w])\d+(?![)\w]| \w)", "\n".join(plain))))
+        assert all(marks[name[-1]] / marks.total() == pytest.approx(shares[name], abs=0.06) for name in shares)
+
+
+# ---------------------------------------------------------------- the dashboard
+
+
+@pytest.fixture
+def board():
+    with closing(Watched()) as watched:
+        yield watched
+
+
+@pytest.mark.parametrize("look", [Look(), Look(monochrome=True), Look(glyphs=ASCII)], ids=["colour", "none", "ascii"])
+def test_every_token_of_the_dashboard_has_its_name_and_no_label_covers_another(board, look):
+    ring = states(board)["n1"].hash_ring
+    for size in SIZES:
+        canvas = drawn(board, "ring", size, look=look)
+        tokens = Counter(text for text in on_ring(canvas)[0] if text in ring.nodes)
+        assert all(tokens[name] >= 2 for name in ring.nodes), canvas.page.plain()
+        named = [(each, text) for each, text in labels(canvas, "node") if len(text) > 1]
+        assert all(text == each.value for each, text in named), canvas.page.plain()
+        cells = Counter((each.y, x) for each, text in named for x in range(each.x, each.x + len(text) + 1))
+        assert max(cells.values()) == 1, canvas.page.plain()
+        assert look.glyphs.braille or "?" not in map(in_ascii, canvas.page.plain())
+
+
+def test_the_numbers_of_the_walk_are_the_preference_list(board):
+    for number in range(1, 25):
+        board.view.chosen = {"ring": f"k{number}"}
+        homes = states(board)["n1"].preference_list(f"k{number}")
+        for size in (SMALL_TILE, TILE, HIGH):
+            assert on_ring(drawn(board, "ring", size))[1] == dict(zip("123", homes, strict=True))
+
+
+def test_the_walk_passes_a_dead_node_and_ends_where_the_hint_really_goes(board):
+    first, dead, third = states(board)["n1"].preference_list("k7")
+    board.view.chosen = {"ring": "k7"}
+    board.do(f"kill {dead}", then=1_500 * MS)
+    foretold = on_ring(drawn(board, "ring", HIGH))[1]
+    board.do("ring: put k7 new", then=400 * MS)
+    keeper = foretold["◪"]
+    assert board.run.session.world.node(keeper).disk.durable.cells["ring", f"hint/{dead}/k7"].counted
+    assert on_ring(drawn(board, "ring", HIGH))[1] == foretold == {"1": first, "✕": dead, "3": third, "◪": keeper}
+    assert f'{keeper} ◪ hint for {dead} "new"' in text_of(board, "ring", HIGH)
+    assert f"{first}✓ {dead}✕ {third}✓ {keeper}◪" in text_of(board, "ring", TILE)
+
+
+def test_keys_label_each_bar_and_hints_have_their_own_mark(board):
+    board.do("kill n5", then=2_000 * MS)
+    hints = {name: sum(count for _, count in each.hints.counts()) for name, each in states(board).items()}
+    assert any(hints.values())
+    for size in (TILE, HIGH):
+        text = text_of(board, "ring", size)
+        for name, state in states(board).items():
+            found = re.search(rf"{name} +(?:\d+% +)?[━╸─]+ +{len(state.storage)} keys ?(◪ ?(\d*))?", text)
+            assert found, text
+            assert bool(found[1]) == bool(hints[name])
+            assert found[2] == str(hints[name]) or f"{name} {hints[name]}" in text or not hints[name], text
+
+
+def test_the_count_on_the_ring_is_that_of_the_sentence_in_every_frame():
+    with played("two-designs-ring-and-buckets") as board:
+        board.do(then=1_000 * MS)
+        board.view.tiles, seen = ("ring",), set()
+        for _ in range(40):
+            board.do(then=10 * MS)
+            counts = re.findall(r"(\d+) of 27(?! cop)|(\d+) of 27 copies ha", board.frame((50, 34), 0.01))
+            if len(counts) == 2:
+                assert counts[0][0] == counts[1][1]
+                seen.add(counts[0][0])
+        assert len(seen) > 5
+
+
+# ---------------------------------------------------------------- a change of members
+
+
+@pytest.mark.parametrize(("name", "sign"), [("ring-node-joins", "+"), ("ring-node-leaves", "-")])
+def test_a_change_has_three_beats_and_names_the_keys_that_really_move(name, sign):
+    with played(name) as board:
+        board.do(then=900 * MS)
+        before = {node: set(state.storage.keys) for node, state in states(board).items()}
+
+        def signs(size):
+            found = (
+                re.fullmatch(r"([•○●]?)(\w+)([•○●]?)", text) for _, text in labels(drawn(board, "ring", size), "item")
+            )
+            return {each[2]: each[1] + each[3] for each in found if each and each[1] + each[3]}
+
+        step_until(board, lambda: any(each.ring.coming for each in states(board).values()))
+        assert on_ring(drawn(board, "ring", LOW))[0].count(f"{sign}n4") == 2
+        assert set(signs(LOW).values()) == {"•"}
+        assert not thick(board)
+        step_until(board, lambda: all(each.ring.coming for each in states(board).values()))
+        assert "2/3: Only the thick arcs, before n4's tokens, change hands." in words(board, LOW)
+        state = states(board)["n1"]
+        spans = [span for span, _, _ in differences(state.ring.members, state.ring.coming, state.settings)]
+        places = [[int((place + off) % 1 * 2**64) for off in (-0.02, 0, 0.02)] for place in thick(board)]
+        assert all(any(span.has(each) for span in spans for each in near) for near in places)
+        assert all(any(span.has(each) for near in places for each in near) for span in spans)
+        marked = {key for key, each in signs(LOW).items() if each == "○"}
+        step_until(board, lambda: board.run.session.state("ring").copies[0] == 1)
+        assert "3/3: cat, ham and pig travel" in words(board, LOW)
+        assert Counter(signs(HIGH).values()) == {"●": 1, "○": 2, "•": 5}
+        board.do(then=2_000 * MS)
+        moved = {
+            key for node, state in states(board).items() for key in set(state.storage.keys) - before.get(node, set())
+        }
+        for size in (LOW, LESSON, HIGH):
+            assert {key for key, each in signs(size).items() if each == "●"} == moved == marked == {"cat", "ham", "pig"}
+            assert len(signs(size)) == 8
+            why = "ends before it meets" if sign == "+" else "never met"
+            assert f"The other 5 keys stayed: their walk {why} n4." in words(board, size)
+
+
+def test_hash_mod_n_is_a_row_of_buckets_with_their_real_owners():
+    with played("two-designs-ring-and-buckets") as board:
+        board.do(then=900 * MS)
+        old = states(board, "modulo")["n1"].hash_ring
+        board.do(then=2_000 * MS)
+        new = states(board, "modulo")["n1"].hash_ring
+        rows = ["".join(each.owner_of_range(number)[-1] for number in range(24)) for each in (old, new)]
+        text = text_of(board, "modulo", TILE)
+        assert f"mod 3 {rows[0]}\nmod 4 {rows[1]}\n" in text
+        assert text.count("↑") == sum(a != b for a, b in zip(*rows, strict=True)) == 18
+        assert "18 of 24 buckets changed owner." in text
+        for size in SIZES:
+            assert not re.search("ring|token|walk|arc|⣿", text_of(board, "modulo", size))
