@@ -370,7 +370,7 @@ def prepared(
         if when_ready:
             main = MainScreen(fresh(spec, seed, pace(spec, config), config.paused, defers_host=True), config, heading)
         else:
-            main = _screen(spec, seed, config, scenario, lesson, heading)
+            main = _screen(spec, seed, config, scenario, lesson, heading, from_zero)
         main.restarting.what_if = what_if
         app = (make_app or PlaygroundApp)(main, saved_run)
         handler.recording, app.speed = lambda: app.main.run.session.recording(), speed
@@ -466,12 +466,18 @@ def _sets_its_own_pace(spec: Spec, speed: float | None) -> bool:
 
 
 def _screen(
-    spec: Spec, seed: int | str, config: Config, scenario: Scenario | None, lesson: Sitting | None, title: str = ""
+    spec: Spec,
+    seed: int | str,
+    config: Config,
+    scenario: Scenario | None,
+    lesson: Sitting | None,
+    title: str,
+    from_zero: bool,
 ) -> MainScreen:
     if lesson is not None:
         return lesson_screen(lesson, config)
     if scenario is not None:
-        run = presented(scenario, seed, pace(scenario.spec, config, STORY_SPEED))
+        run = presented(scenario, seed, pace(scenario.spec, config, STORY_SPEED), from_zero=from_zero)
         return MainScreen(run, config, scenario.title)
     return MainScreen(fresh(spec, seed, pace(spec, config), config.paused), config, title)
 

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import re
-from functools import lru_cache
 from typing import NamedTuple
 
 from algorithms.machine import Failed, Unknown, counted
-from playground.runs.captions.steps import Caption, captions
+from playground.runs.captions.progress import captions_so_far
 from playground.runs.scenario import Scenario
-from playground.runs.script import Line as StepLine
 from playground.session.plugin.followed import Tone
 from playground.session.plugin.following import shown
 from playground.session.requests import comparable
@@ -123,11 +121,6 @@ def _window(entries: list[_Entry], width: int, height: int) -> tuple[int, int]:
     return first, last
 
 
-@lru_cache(maxsize=2)
-def _captions(lines: tuple[StepLine, ...], services: tuple[str, ...]) -> list[Caption]:
-    return captions([each.step for each in lines], services)
-
-
 def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     """The steps that act, and of those that wait only the one that waits now. Under each stands what came of it."""
     run = picture.run
@@ -137,7 +130,8 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     ended = [at for at in script.ended_at if at <= run.now] if run.now else []
     outcomes = [each for each in run.monitor.story if each.is_outcome] if most_outcomes else []
     entries, number, has_next = [_Entry(0, each, True) for each in _background(scenario)], 0, not run.now
-    told = _captions(scenario.lines, tuple(run.monitor.services))
+    foreseen = run.finale.opening.nodes if run.finale is not None and not run.branches.current.typed else {}
+    told = captions_so_far(scenario.lines, script, run.session, foreseen)
     times = [ended[each.place] for each in told if each.acts and each.place < len(ended)]
     asked = {each.line: each.request_id for each in script.asked if each.line}
     for caption in told:

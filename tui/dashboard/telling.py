@@ -30,7 +30,7 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
         return
     if run.following is not None and run.following.shown:
         view.telling, view.telling_rows = REQUEST, min(STEPS_ROWS, max(3, height // 4 + 1))
-    elif finale is not None and not run.now and run.paused and view.description:
+    elif finale is not None and run.now == finale.opening.at and run.paused and view.description:
         rows = rows_of_description(view.description, room)
         view.telling, view.telling_rows = OPENING, max(FEWEST_ROWS, rows) if room < width else rows + FEWEST_ROWS
     elif finale is not None and run.is_at_the_end:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from copy import copy
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from playground.debug.travel.branches import Branch, Branches
+from playground.runs.opening import Opening
 from playground.runs.scenario import Scenario
 from playground.runs.story.monitor import Monitor
 from playground.session.recording import Recording
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 class Finale:
     """It outlives the runs of its scenario, since going back in time makes new ones."""
 
+    opening: Opening = field(default_factory=Opening)
     at: int = 0
     branch: Branch | None = None
     """The branch on which the scenario has ended; None until it has."""
@@ -45,7 +47,9 @@ class Finale:
         from playground.runs.conclusion import Ending
 
         seen = {name: copy(each.harm) for name, each in monitor.services.items()}
-        return cls(recording.until, branch, Ending(Scenario.of_spec(recording.spec), recording, (), (), seen))
+        return cls(
+            Opening(), recording.until, branch, Ending(Scenario.of_spec(recording.spec), recording, (), (), seen)
+        )
 
     def is_at(self, branches: Branches, now: int) -> bool:
         """Whether the moment on the screen is the end."""

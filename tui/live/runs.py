@@ -13,6 +13,7 @@ from nodes.observation import Watch
 from playground.debug.travel.branches import Branch
 from playground.debug.travel.keyframes import Keyframe
 from playground.io.job import checkpoint
+from playground.runs.opening import Opening, opening_of
 from playground.runs.scenario import Scenario
 from playground.runs.script import Script
 from playground.session.language.steps import At, Wait
@@ -81,10 +82,17 @@ def staged(scenario: Scenario, seed: int | str, pace: Pace, paused: bool = False
     return run
 
 
-def presented(scenario: Scenario, seed: int | str, pace: Pace, defers_host: bool = False) -> LiveRun:
-    """As `staged`, for a viewer: it waits on its description, and stops on its result."""
-    run = staged(scenario, seed, pace, paused=True, defers_host=defers_host)
-    run.finale = Finale()
+def presented(
+    scenario: Scenario, seed: int | str, pace: Pace, defers_host: bool = False, from_zero: bool = False
+) -> LiveRun:
+    """As `staged`, for a viewer: it waits on its description, with something to see, and stops on its result."""
+    opening = Opening() if from_zero else opening_of(scenario.under(seed), seed)
+    run = staged(scenario, seed, pace, paused=True, defers_host=defers_host or opening.at > 0)
+    run.finale = Finale(opening)
+    if opening.at and (script := run.branches.current.script):
+        script.play_to(opening.at, run.session.run_until)
+        run.session.run_until(opening.at)
+        run.catch_up()
     return run
 
 

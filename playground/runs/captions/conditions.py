@@ -36,7 +36,7 @@ FACTS = {
     "learner": ("{0} is a learner", "{0} is no learner"),
     "lease": ("{0} holds a lease", "{0} holds no lease"),
     "logs-equal": ("all logs are equal", "the logs differ"),
-    "member": ("{0} is a member of the ring", "{0} is no member of the ring"),
+    "member": ("{0} is a member", "{0} is no member"),
     "moving": ("keys are moving", "no keys are moving"),
     "converged": ("all replicas are equal", "replicas differ"),
     "alive": ("{1} takes {0} for alive", "{1} suspects {0}"),

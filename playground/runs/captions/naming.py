@@ -44,7 +44,7 @@ class Naming:
     def __init__(self, services: Sequence[str] = ()) -> None:
         self.services = services
         self.meanings: dict[str, str] = {}
-        """By a name that `let` has given: the words for its next use. Later uses quote the name."""
+        """By a name that `let` has given: the words for it."""
         self.it = ""
         """The words for `it`, where the pronoun would not do."""
 
@@ -54,12 +54,7 @@ class Naming:
 
     def name(self, name: str) -> str:
         """A node's name, or what a name from `let` stands for."""
-        if name == IT:
-            return self.it or name
-        if name not in self.meanings:
-            return name
-        meaning, self.meanings[name] = self.meanings[name], f'"{name}"'
-        return meaning
+        return (self.it or name) if name == IT else self.meanings.get(name, name)
 
     def group(self, group: Group) -> str:
         """`n1, n2 and the leader`."""

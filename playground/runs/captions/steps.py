@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from playground.runs.captions.commands import command_clause, sentence
 from playground.runs.captions.conditions import condition_clause
 from playground.runs.captions.naming import Naming
-from playground.session.language import write_step
+from playground.session.language import Command, concerned, write_step
+from playground.session.language.names import IT
 from playground.session.language.steps import (
     After,
     At,
@@ -23,8 +27,8 @@ from playground.session.language.steps import (
     Wait,
     WaitUntil,
 )
-from playground.session.language.values import Ask, OnNodes
-from playground.status.words import lasting
+from playground.session.language.values import Ask, Choice, InRole, Named, OnNodes, Partition, PlaceSelector, Some, Who
+from playground.status.words import lasting, listed
 
 
 class Caption(NamedTuple):
@@ -35,36 +39,100 @@ class Caption(NamedTuple):
     acts: bool
 
 
-def captions(steps: Sequence[Step], services: Sequence[str]) -> list[Caption]:
-    """One for each step that does something or lets time pass. What a step expects is left out: it tells the end."""
-    naming, found = Naming(services), []
+ASIDE = "\x01"
+"""Stands for the opening parenthesis after a node's name, until the sentence is whole."""
+
+
+def captions(
+    steps: Sequence[Step],
+    services: Sequence[str],
+    nodes: Mapping[str, Sequence[str]] | None = None,
+    done: Mapping[int, Command] | None = None,
+) -> list[Caption]:
+    """One for each step that does something or lets time pass. What a step expects is left out: it tells the end.
+
+    `nodes` are those that the names of `let` are known to denote. `done` has, by the place of a step, its only command
+    as it was carried out. With these, the captions name the nodes.
+    """
+    naming, nodes, done = Naming(services), nodes or {}, done or {}
+    names: dict[str, _Name] = {}
+    found: list[Caption] = []
     for place, step in enumerate(steps):
+        number = 1 + sum(each.acts for each in found)
+        naming.meanings = {name: listed(group) for name, group in nodes.items() if name != IT}
+        naming.meanings |= {name: each.words(nodes.get(name, ()), number) for name, each in names.items()}
         if isinstance(step, Let):
-            clause = _let(step, steps[place + 1 :], naming)
-        elif isinstance(step, After) and place and _sends_a_request(steps[place - 1]):
+            names[step.name] = _Name(step.name, naming.who(step.who), isinstance(step.who, InRole), number)
+        clause = _clause(_as_done(step, done.get(place), naming), naming)
+        if isinstance(step, After) and place and _sends_a_request(steps[place - 1]):
             # The request's caption gets its answer, which this step does not wait for.
-            clause = f"{lasting(step.delay)} after that request is sent, {_actions(step.actions, naming)}"
-        else:
-            clause = _clause(step, naming)
+            clause = f"{lasting(step.delay)} after that request is sent,{clause.partition(',')[2]}"
+        actions = getattr(step, "actions", ())
         if clause:
-            actions = getattr(step, "actions", ())
-            found.append(Caption(place, sentence(clause, actions[0].command if actions else None), bool(actions)))
+            found.append(Caption(place, _finished(clause, actions[0].command if actions else None), bool(actions)))
+        for name in names if actions else ():
+            if re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", write_step(step)):
+                names[name].used_in = names[name].used_in or number
+                names[name].is_struck |= not _sends_a_request(step)
     return found
+
+
+@dataclass(slots=True)
+class _Name:
+    """A name from `let`, with its selector in words. Steps that act are numbered from 1."""
+
+    name: str
+    selector: str
+    is_role: bool
+    given_before: int
+    used_in: int = 0
+    is_struck: bool = False
+    """Whether a fault has named it. Until then, the leader that is called `old` is just the leader."""
+
+    def words(self, nodes: Sequence[str], number: int) -> str:
+        """What the step with this number calls it. The selector may denote another node by then."""
+        about = self.selector if number == self.given_before else ""
+        if self.is_role and (self.name == "new" or (self.name == "old" and self.is_struck)):
+            about = f"the {self.name} {self.selector.partition(' ')[2]}"
+        if nodes:
+            return f"{listed(nodes)}{_aside(about)}"
+        if self.used_in:
+            return about or f"the machine of step {self.used_in}"
+        return about or f"the machine that was {self.selector} before step {self.given_before}"
+
+
+def _aside(words: str) -> str:
+    return f" {ASIDE}{words})" if words else ""
+
+
+def _finished(clause: str, first: Command | None) -> str:
+    """What a node is stands in parentheses, or at the end of a sentence after a comma: `Kill n3, the leader.`"""
+    if clause.count(ASIDE) == 1:
+        clause = re.sub(rf" {ASIDE}([^()]*)\)$", r", \1", clause)
+    return sentence(clause.replace(ASIDE, "("), first)
+
+
+def _as_done(step: Step, done: Command | None, naming: Naming) -> Step:
+    """The step with the nodes that its selectors have chosen. Those of `let` have their words in `naming` already."""
+    if done is None or not isinstance(step, Now | At | After):
+        return step
+    action = step.actions[0]
+    typed, nodes = action.command, concerned(done)
+    if isinstance(typed, OnNodes) and any(not isinstance(who, Named) or who.name == IT for who in typed.nodes):
+        if len(nodes) == 1 and isinstance(typed.nodes[0], InRole | PlaceSelector):
+            nodes = (Named(naming.group(nodes) + _aside(naming.group(typed.nodes))),)
+        done = typed if typed.nodes == (Some(Choice.ALL),) else replace(typed, nodes=nodes)
+    elif not (isinstance(typed, Partition) and any(_is_drawn(who) for group in typed.groups for who in group)):
+        return step
+    return replace(step, actions=(replace(action, command=done),))
+
+
+def _is_drawn(who: Who) -> bool:
+    return not isinstance(who, Named) and who != Some(Choice.REST)
 
 
 def _sends_a_request(step: Step) -> bool:
     return isinstance(step, Now | At | After) and isinstance(step.actions[-1].command, Ask)
-
-
-def _let(step: Let, later: Sequence[Step], naming: Naming) -> str:
-    """The selector takes the place of the name's first use, unless time passes before that."""
-    meaning, word = naming.who(step.who), re.compile(rf"(?<![\w-]){re.escape(step.name)}(?![\w-])")
-    uses = [place for place, each in enumerate(later) if word.search(write_step(each))]
-    if uses and all(isinstance(each, Let | Now) for each in later[: uses[0] + 1]) and isinstance(later[uses[0]], Now):
-        naming.meanings[step.name] = f'{meaning} ("{step.name}")'
-        return ""
-    naming.meanings[step.name] = f'"{step.name}"'
-    return f'call {meaning} "{step.name}"'
 
 
 def _clause(step: Step, naming: Naming) -> str:

@@ -19,10 +19,11 @@ from playground.io.escaping import brief
 from playground.runs.captions.steps import captions
 from playground.runs.meter import checked
 from playground.runs.predicates import calls_in
-from playground.runs.script import Line
+from playground.runs.script import Line, named
 from playground.session.language import write_step
 from playground.session.language.conditions import Condition
-from playground.session.language.steps import Expect, ExpectFor, Show, Wait
+from playground.session.language.steps import Expect, ExpectFor, Let, Show, Wait
+from playground.session.language.values import Group
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.session import Session
 from playground.session.spec import Spec
@@ -101,9 +102,15 @@ def preview(run: Demonstration) -> str:
     return "\n".join(steps)
 
 
-def steps_of(run: Demonstration, spec: Spec, language: str) -> list[Passage]:
-    """The steps in sentences; none if one of them has no translation, since half a list would mislead."""
-    texts = [each.text for each in captions([one.step for one in run.lines], [each.name for each in spec.services])]
+def steps_of(run: Demonstration, spec: Spec, language: str, names: dict[str, Group] | None = None) -> list[Passage]:
+    """The steps in sentences; none if one of them has no translation, since half a list would mislead.
+
+    `names` are those that the lesson has given to nodes so far.
+    """
+    steps = [line.step for line in run.lines]
+    anew = [step.name for step in steps if isinstance(step, Let)]
+    nodes = {name: group for name, group in named(names or {}).items() if name not in anew}
+    texts = [each.text for each in captions(steps, [each.name for each in spec.services], nodes)]
     if language != ENGLISH:
         known = translated_captions(language)
         texts = [known[each] for each in texts] if all(each in known for each in texts) else []
@@ -117,7 +124,7 @@ def _commands(player: LessonPlayer, in_words: bool) -> Iterator[Passage]:
     if isinstance(player.page.task, Demonstration) or isinstance(player.page.question, Predict):
         yield Passage("muted", player.say("running" if player.stage is Stage.RUNNING else "runs-next"))
         run = player.lesson.next_run(player.number)[1]
-        steps = steps_of(run, player.scene.session.spec, player.lesson.language) if in_words else []
+        steps = steps_of(run, player.scene.session.spec, player.lesson.language, player.scene.names) if in_words else []
         yield from steps or [Passage("code", preview(run))]
 
 

@@ -89,7 +89,7 @@ async def test_a_command_in_a_replay_starts_a_branch_that_does_not_stop_where_th
 
 async def test_a_scenario_stops_on_its_result_again_after_going_back():
     scenario = load("raft-leader-crash")
-    app = without_frames(PlaygroundApp(MainScreen(presented(scenario, 1, Pace(UNLIMITED)), STEADY)))
+    app = without_frames(PlaygroundApp(MainScreen(presented(scenario, 1, Pace(UNLIMITED), from_zero=True), STEADY)))
     app.main.run.patience = inf
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "R")

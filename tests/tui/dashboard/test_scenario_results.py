@@ -190,7 +190,7 @@ def test_a_step_shows_the_answer_to_its_request_and_no_tick_if_there_was_none():
 def test_a_long_list_of_steps_opens_at_its_first_and_counts_the_hidden_ones():
     steps = "wait 1s\nkill n1\nwait 1s\nrestart n1\n" * 5
     scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
-    with closing(Watched(run=presented(scenario, 1, Pace(1.0)))) as board:
+    with closing(Watched(run=presented(scenario, 1, Pace(1.0), from_zero=True))) as board:
         text = board.text(layout.ABOUT, (60, 6))
         assert "1  Kill n1." in text
         assert "6 more steps" in text
@@ -201,7 +201,7 @@ def test_a_scenario_without_steps_has_no_end():
         run.paused = False
         run.advance(0.03)
         run.work(5.0)
-        assert (run.now, run.paused) == (30_000, False)
+        assert (run.now, run.paused) == (run.finale.opening.at + 30_000, False)
 
 
 def test_a_shared_run_opens_on_its_result_although_a_client_still_waits():

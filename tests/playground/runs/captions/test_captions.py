@@ -6,10 +6,13 @@ import pytest
 
 from playground.runs.captions.commands import caption
 from playground.runs.captions.naming import Naming
+from playground.runs.captions.progress import captions_so_far
 from playground.runs.captions.steps import captions
-from playground.runs.scenario import built_in, load
+from playground.runs.scenario import built_in, load, read_scenario
+from playground.runs.script import Script
 from playground.session.language import parse, parse_step
 from playground.session.language.table import language
+from playground.session.session import Session
 
 CODE = re.compile(r"\w\(|==|->|--|\||[{}]| let ")
 
@@ -44,17 +47,41 @@ def test_every_command_of_the_language_has_words_of_its_own():
     assert [each for each in texts if CODE.search(each) or ' sends "' in each] == []
 
 
-def test_a_name_is_explained_where_it_is_first_used_and_expectations_are_left_out():
-    lines = ["let old = leader(raft)", "kill old", "wait until leader(raft) and not up(old) within 1s"]
-    lines += ["expect value(x) == 1", "let new = leader(raft)", "wait 1s", "restart old", "kill new"]
-    assert [(each.place, each.text) for each in captions([parse_step(line) for line in lines], ["raft"])] == [
-        (1, 'Kill the leader ("old").'),
-        (2, 'Wait until there is a leader and "old" is down.'),
-        (4, 'Call the leader "new".'),
+LINES = ["let old = leader(raft)", "kill old", "wait until leader(raft) and not up(old) within 1s"]
+LINES += ["expect value(x) == 1", "let a = follower(raft)", "wait 1s", "restart old", "isolate a", "heal a"]
+STEPS = [parse_step(line) for line in LINES]
+
+
+def test_a_name_is_never_shown_and_expectations_are_left_out():
+    assert [(each.place, each.text) for each in captions(STEPS, ["raft"])] == [
+        (1, "Kill the leader."),
+        (2, "Wait until there is a leader and the old leader is down."),
         (5, "Wait 1 s."),
-        (6, 'Restart "old".'),
-        (7, 'Kill "new".'),
+        (6, "Restart the old leader."),
+        (7, "Cut the machine that was a follower before step 2 off from the other servers."),
+        (8, "Restore the links of the machine of step 3."),
     ]
+
+
+def test_a_caption_names_the_node_as_soon_as_it_is_known():
+    assert [each.text for each in captions(STEPS, ["raft"], {"old": ["n3"], "a": ["n1"]}) if each.acts] == [
+        "Kill n3, the leader.",
+        "Restart n3, the old leader.",
+        "Cut n1 off from the other servers.",
+        "Restore the links of n1.",
+    ]
+
+
+def test_a_step_that_is_done_names_what_its_selector_chose_and_not_before():
+    steps = "wait 1s\nisolate leader(raft)\nwait 1s\nkill it\npartition minority"
+    scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")
+    script = Script(Session(scenario.spec, 1), scenario.lines, "t")
+    script.play()
+    leader, early = script.session.interventions[1].text.removeprefix("kill "), Session(scenario.spec, 1)
+    told = [each.text for each in captions_so_far(scenario.lines, script, script.session, {}) if each.acts]
+    assert told[:2] == [f"Cut {leader} (the leader) off from the other servers.", f"Kill {leader}."]
+    assert re.fullmatch(r"Cut n\d and n\d off from n\d, n\d and n\d\.", told[2])
+    assert captions_so_far(scenario.lines, script, early, {})[1].text.startswith("Cut the leader off")
 
 
 def test_a_delay_after_a_request_counts_from_its_sending():
