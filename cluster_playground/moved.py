@@ -367,6 +367,7 @@ MOVED = {
     "tui.screens.inquiry:LOOK_BACK": "tui.screens.answers",
     "tui.screens.instruments:InstrumentsScreen": "tui.screens.main:MainScreen",
     "tui.screens.instruments:Loaded": "tui.screens.tools",
+    "tui.screens.inspector": "tui.views.inspector tui.dashboard.node",
     "tui.screens.menu": "tui.dialogs.menu",
     "tui.screens.modal": "tui.dialogs.modal",
     "tui.screens.panes": "tui.screens.main",

@@ -36,7 +36,7 @@ OF_0_2_0 = {
     "tui.drawing.passages:SEAM": ":BREAK",
     "tui.drawing.passages:SEAMS": ":BREAKS",
     "tui.input.key_commands:DEEDS": ":SYSTEM_KEYS",
-    "tui.screens.inspector:DEEDS": ":ACTION_KEYS",
+    "tui.screens.inspector:DEEDS": "tui.views.inspector:ACTION_KEYS",
     "playground.session.spec": "playground.session.assembly playground.session.spec_tables",
     "playground.session.plugin.registry": "playground.session.plugin.catalogue",
     "playground.cli.handlers.run:replay_file": "playground.cli.handlers.replay",

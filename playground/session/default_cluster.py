@@ -42,7 +42,9 @@ def showcase() -> Spec:
     """The cluster that `playground` opens: the same systems, with data, busy clients and timeouts made for watching."""
     services = sorted(side_by_side().services, key=lambda each: _showing(each).place)
     own_clients = dict.fromkeys(name for each in services for name in _showing(each).own_clients)
-    first, *others = (replace(_showing(each).workload, service=each.name, clients=APPLICATION) for each in services)
+    first, *others = (
+        replace(_showing(each).workload, service=each.name, clients=APPLICATION, numbered=True) for each in services
+    )
     return Spec(
         clients=(*APPLICATION, *own_clients),
         services=tuple(map(_as_shown, services)),

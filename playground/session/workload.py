@@ -90,6 +90,9 @@ class WorkloadSpec(Record, frozen=True, metaclass=AcceptsFlatFields):
     only: tuple[str, ...] = ()
     """If given, all other operations are skipped. "c1.12 put k3" makes operation 12 of c1 a put of the key k3, and
     "c1.2.12" is that of its second life."""
+    numbered: bool = False
+    """Whether the `clients` write plain numbers, such as "24", and not the names of their operations, such as "c2.12".
+    No two write the same number. A client that has restarted writes names again."""
 
     def of(self, client: str) -> WorkloadSpec:
         """The workload of this client, which may have its own."""
@@ -302,4 +305,7 @@ class Workload(WallClock):
             return None
         f, key = self._only.get(value, (self.spec.MIX[kind], key))
         self.latest = value, f, key
+        clients = self.spec.clients
+        if self.spec.numbered and self._life == 1 and self._name in clients:
+            value = str((self._count - 1) * len(clients) + clients.index(self._name) + 1)
         return self.operations.operation(f, key, value.ljust(self.spec.value_size, "."))

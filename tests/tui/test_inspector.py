@@ -49,28 +49,39 @@ def test_a_vote_waits_in_the_tree_until_the_disk_has_it() -> None:
     assert words["disk", "synced"] == "none"
 
 
+def point_at(app, *path):
+    """Put the cursor on the row with this path, or on the first below it if the path ends in nothing."""
+    place, depth = app.main.view.viewpoint.inspector, len(path)
+    rows = ((at, row.path) for at, row in enumerate(place.rows) if len(row.path) == depth)
+    place.select(next(at for at, own in rows if all(each in (name, "") for each, name in zip(path, own, strict=True))))
+
+
 async def test_keys_act_on_timers_and_messages_and_the_run_replays() -> None:
     async with opened(at=1_000) as (app, pilot):
-        await press(pilot, "I", "d")
-        assert "d does nothing to this line" in shown(app)
-        await press(pilot, *"jjjj", "l", "n")
-        assert "pre_candidate  (was follower)" in shown(app)
-        await press(pilot, "pageup", *"jj", *"lhn", "j", "d", "j", "n", "j", "2")
+        await press(pilot, "I")
+        point_at(app, "timers", "election")
+        await press(pilot, "l", "n", "end")
+        assert "pre_candidate  (was follower)" in [row.words for row in app.main.view.viewpoint.inspector.rows]
+        for keys in ("l", "d", "n", "2", "hn"):
+            point_at(app, "messages", "")
+            await press(pilot, *keys)
         verbs = [each.split()[0] for each in texts(app)]
-        assert verbs == ["postpone", "fire", "delay", "hold", "release", "drop", "deliver", "double"]
+        assert verbs == ["postpone", "fire", "delay", "drop", "deliver", "double", "hold", "release"]
         assert replay(app.main.run.session.recording()).world.in_flight() == app.main.run.session.world.in_flight()
+        point_at(app, "messages", "")
         await press(pilot, "colon")
         assert app.main.console.widget.prompt.value.startswith("delay #")
 
 
 async def test_the_inspector_goes_from_turn_to_turn_and_from_node_to_node() -> None:
     async with opened() as (app, pilot):
-        await press(pilot, "I", "tab", "tab", "shift+tab", "v", "full_stop", "enter", "y")
-        assert "n2 in Raft at" in shown(app)
-        assert "y Copy  esc Close" in shown(app)
+        await press(pilot, "I", "tab", "tab", "shift+tab", "full_stop")
+        assert "n2 in Raft" in shown(app)
         assert app.main.run.log.last_turns["n2", "raft"].at == app.main.run.now > 1_000_000
+        point_at(app, "last turn")
+        await press(pilot, "enter", "down", "down", "y")
         assert "effects" in app.clipboard
-        await press(pilot, "left")
+        await press(pilot, "up", "up", "enter")
         assert "effects" not in shown(app)
         await press(pilot, "escape")
-        assert (app.screen, app.main.run.paused) == (app.main, True)
+        assert ("n2 in Raft" in shown(app), app.main.run.paused) == (False, True)

@@ -1,7 +1,9 @@
 """Whatever a key enlarges stays in one frame, with the same header, story and timeline."""
 
+import re
+
 import pytest
-from helpers.screen.piloting import answer, let_pass, newcomer, opened, press, shown, texts
+from helpers.screen.piloting import answer, click_on, let_pass, newcomer, opened, press, shown, texts
 from textual import events
 from textual.actions import parse
 
@@ -94,21 +96,37 @@ async def test_up_and_down_choose_the_items_of_an_enlarged_picture_and_tab_the_n
 
 
 @pytest.mark.parametrize("size", SIZES)
-async def test_the_panel_of_a_node_tells_its_role_its_peers_and_its_troubles(size):
+async def test_enter_on_a_selected_node_tells_its_role_its_peers_and_its_troubles(size):
     async with opened(size) as (app, pilot):
         leader = app.main.run.session.leader("raft")
         other = next(name for name in ("n1", "n2") if name != leader)
-        app.main.selection.select(leader)
         app.main.playback.act(f"cut {leader} -- {other}")
-        assert (f"{leader} in Raft" in shown(app)) == (size[0] >= layout.WIDE)
-        await press(pilot, "[")
-        panel = app.main.view.parts[layout.NODE].plain
-        assert all(words in panel for words in (f"{leader}  leader", "term 1", f"{other} cut", "match 1, next 2"))
+        await press(pilot, leader[1])
+        assert (f"{leader} in Raft" in shown(app), f"enter Zoom {leader}" in shown(app)) == (False, True)
+        await press(pilot, "enter")
+        panel = " ".join(app.main.view.parts[layout.NODE].plain.split())
+        assert all(words in panel for words in ("role leader", "term 1", f"{other} cut", "match 1, next 2"))
+        await click_on(pilot, "esc: close")
+        assert f"{leader} in Raft" not in shown(app)
+
+
+async def test_an_upright_phone_shows_one_tile_at_a_time_and_taps_reach_every_service():
+    app = newcomer()
+    async with app.run_test(size=(48, 44)) as pilot:
+        await press(pilot, "escape")
+        seen = []
+        for words in ("✓ ring", "✓ broker", "+2 more", "+2 more"):
+            await click_on(pilot, words)
+            seen += re.findall(r"╭ (\w+) ─+ ✓", shown(app))
+        assert seen == ["ring", "broker", "Paxos", "keeper"]
+        for words in ("Partition", "Isolate the leader", "Heal"):
+            await click_on(pilot, words)
+        assert [each.split()[0] for each in texts(app)] == ["cut", "heal"]
 
 
 async def test_a_drag_chooses_a_link_and_a_click_a_message():
     async with opened() as (app, pilot):
-        tabs, panel = (app.main.view.parts[name] for name in (layout.TABS, layout.NODE))
+        tabs = app.main.view.parts[layout.TABS]
         await pilot.mouse_down(tabs, offset=place_of(tabs, "node", "n2"))
         await pilot.mouse_up(tabs, offset=place_of(tabs, "node", "n4"))
         await press(pilot, "f2", "o")
@@ -118,8 +136,8 @@ async def test_a_drag_chooses_a_link_and_a_click_a_message():
         await let_pass(app, pilot, 1)
         await press(pilot, "[")
         (number,) = (each.number for _, each in app.main.run.session.world.in_flight() if each.source == "c1")
-        await pilot.click(panel, offset=place_of(panel, "message"))
-        await press(pilot, "f2", "d")
+        await click_on(pilot, f"#{number} ")
+        await click_on(pilot, f"drop #{number}")
         assert number not in [each.number for _, each in app.main.run.session.world.in_flight()]
         assert texts(app)[-1].startswith("drop ")
 

@@ -1,6 +1,7 @@
-"""Everything about one machine as a tree: its last turn, messages, timers, state, disk, clocks and connections.
+"""Everything about one machine as a tree: a summary, then its timers, messages, last turn, disk, clocks and state.
 
-The tree is made of the values themselves, so it knows no system. Only open entries are unfolded.
+The system's display gives the summary. The rest is made of the values themselves, so it knows no system. Only open
+entries are unfolded.
 """
 
 from __future__ import annotations
@@ -20,12 +21,18 @@ from playground.io.amounts import duration
 from playground.io.escaping import visible
 from playground.session.events.faults import latency_words, signed
 from playground.session.language.quoting import write_key
+from playground.session.plugin.registry import system_of
+from playground.status.timeline import Timeline
 from tui.capture.log import ScreenLog
 from tui.drawing.paper import clip
 from tui.frame.link_words import trouble
+from tui.systems.display import NOTHING, Facts, Inspection, PeerFace
 
 MAX_CHILDREN = 300
 """Of a longer list, only the end is shown."""
+
+FEW_TIMERS = 4
+"""More of them stay folded, so that the messages are in sight."""
 
 LONGEST = 160
 """Characters of a value."""
@@ -129,22 +136,75 @@ def machine_tree(world: World, log: ScreenLog, name: str, service: str, before: 
     others: list[Entry] = []
     for due, packet in (*world.in_flight(), *((None, packet) for packet in world.held)):
         is_own = packet.service == service and name in (packet.source, packet.target)
-        (own if is_own else others).append(_message(log, packet, None if due is None else due - world.now))
+        (own if is_own else others).append(message_entry(log, packet, None if due is None else due - world.now, is_own))
     if view is None:
         state = Entry("state", words=f"none: {node.down_reason or 'the service does not run here'}")
     else:
-        state = Entry("state", view, "", UNSET if before is None else before, starts_open=True)
+        state = Entry("state", view, "all fields", UNSET if before is None else before)
+    timers = list(_timers(node, service, world.now))
     return [
+        *_condition(world, node, service),
+        *_summary(NOTHING if view is None else log.displays[service].inspect(view)),
+        Entry("timers", timers, starts_open=len(timers) <= FEW_TIMERS),
+        Entry("messages", own, starts_open=True),
+        Entry("others' messages", others),
         _last_turn(log, name, service, world.now),
-        Entry("messages in flight", own, starts_open=True),
-        Entry("messages of others", others),
-        Entry("timers", list(_timers(node, service, world.now)), starts_open=True),
         Entry("inbox", list(node.inbox)),
         _disk(node, service),
         _clocks(node, world.now),
         _connections(world, name),
         state,
     ]
+
+
+def _condition(world: World, node: Node, service: str) -> Iterator[Entry]:
+    """Whether the node runs, and what is wrong with it."""
+    role = system_of(Timeline.of(world, service).spec.kind).inspection.current_role(world, service, node.name)
+    if not node.up:
+        yield Entry("down", words=node.down_reason)
+    else:
+        words = "paused" if node.paused else f"up for {duration(world.now - node.booted_at)}"
+        yield Entry("process", words=f"{words}, incarnation {node.life}")
+    if role:
+        yield Entry("role", words=role.replace("_", " "))
+    if troubles := ", ".join(_troubles(world, node)):
+        yield Entry("trouble", words=troubles)
+
+
+def _troubles(world: World, node: Node) -> Iterator[str]:
+    disk, link = node.disk, world.network.link
+    wrong = {
+        f"{len(node.inbox)} waiting in the inbox": node.inbox,
+        f"clock {signed(node.clock.offset(world.now))}": node.clock.ppm or node.clock.offset(world.now),
+        f"slow: {duration(node.service_time)} a turn": node.service_time != node.usual_service_time,
+        f"disk slow: {duration(disk.latency)}": disk.latency != disk.usual_latency,
+        "disk lies": disk.lying,
+        "next write fails": disk.fails_next,
+        "disk full": disk.full,
+        "disk unreadable": disk.unreadable,
+    }
+    yield from (words for words, is_so in wrong.items() if is_so)
+    yield from filter(None, (trouble(link(node.name, o), link(o, node.name)) for o in world.names if o != node.name))
+
+
+def _summary(found: Inspection) -> Iterator[Entry]:
+    statuses = dict.fromkeys(each.status for each in found.neighbours)
+    rows: Facts = (
+        *found.facts,
+        *((each.name, _peer(each)) for each in found.peers),
+        *((word, " ".join(each.name for each in found.neighbours if each.status == word)) for word in statuses),
+        *found.rows,
+    )
+    yield from (Entry(name, words=words) for name, words in rows)
+    if found.store:
+        yield Entry("store", dict(found.store), "  ".join(f"{key}={value}" for key, value in found.store))
+
+
+def _peer(peer: PeerFace) -> str:
+    if peer.next_index:
+        snapshot = "" if peer.snapshot_offset is None else f", snapshot at {peer.snapshot_offset}"
+        return f"match {peer.match_index}, next {peer.next_index}, {peer.in_flight} in flight{snapshot}"
+    return {None: "has not voted", True: "grants its vote", False: "refuses its vote"}[peer.vote]
 
 
 def _last_turn(log: ScreenLog, node: str, service: str, now: int) -> Entry:
@@ -169,15 +229,16 @@ def turn_words(log: ScreenLog, turn: Turn) -> str:
             return "started"
 
 
-def _message(log: ScreenLog, packet: Arrival, left: int | None) -> Entry:
+def message_entry(log: ScreenLog, packet: Arrival, left: int | None, is_own: bool) -> Entry:
     """`left` is the time until it arrives; None while it is held."""
     number = f"#{packet.number}"
     if left is None:
         when, commands = "held", {"now": f"release {number}", "drop": f"drop {number}"}
     else:
-        when, commands = f"arrives in {duration(left)}", {"now": f"deliver {number}", "later": f"delay {number} 10ms"}
+        when, commands = f"in {duration(left)}", {"now": f"deliver {number}", "later": f"delay {number} 10ms"}
         commands |= {verb: f"{verb} {number}" for verb in ("double", "drop", "hold")}
-    what = f"{packet.service} {packet.source} → {packet.target}  {log.message_words(packet.service, packet.message)}"
+    what = f"{packet.source} → {packet.target}  {log.message_words(packet.service, packet.message)}"
+    what = what if is_own else f"{packet.service} {what}"
     return Entry(number, packet.message, f"{what}, {when}", commands=commands)
 
 

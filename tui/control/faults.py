@@ -12,7 +12,7 @@ from tui.widgets.part import LinkDrawn
 
 
 class Faults:
-    """Nodes, single links and single messages. `Partitions` and `Growth` have the keys for the rest."""
+    """Nodes and single links. `Partitions` and `Growth` have the keys for the rest."""
 
     def __init__(self, playback: Playback, selection: Selection, voice: Voice, menus: Menus) -> None:
         self._playback, self._selection = playback, selection
@@ -84,17 +84,6 @@ class Faults:
         self._selection.look_at_link(source, target)
         self._voice.paint()
         self._menus.open(f"{source} and {target}", key_commands.link_choices(source, target), self._picked)
-
-    def open_message(self, number: int) -> None:
-        """Pause, and offer what can be done to the message with this number."""
-        self._playback.stand_still()
-        run = self._playback.run
-        packet = next((each for _, each in run.session.world.in_flight() if each.number == number), None)
-        if packet is None:
-            self._voice.warn("That message is no longer under way. Pause first, then click one.")
-            return
-        title = f"{run.log.message_words(packet.service, packet.message)} from {packet.source} to {packet.target}"
-        self._menus.open(title, key_commands.message_choices(number), self._picked)
 
     def _picked(self, choice: Choice) -> None:
         self._playback.act(choice.command)

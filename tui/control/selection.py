@@ -16,6 +16,8 @@ class Selection:
         spec = playback.run.session.spec
         self.node = spec.nodes[0]
         self.service = spec.services[0].name
+        self.is_on_node = False
+        """Whether the user has selected a node last, and not a tile."""
         self.link: tuple[str, str] | None = None
         self.filter = ""
         """The words that an event must have to be shown."""
@@ -33,7 +35,7 @@ class Selection:
     def select(self, node: str) -> None:
         """Select a node. A name that is no node of the cluster changes nothing."""
         if node in self._playback.run.session.world.names:
-            self.node = node
+            self.node, self.is_on_node = node, True
             self._voice.paint()
 
     def select_leader(self) -> None:
@@ -90,7 +92,7 @@ class Selection:
 
     def pick_service(self, service: str) -> None:
         """Select a service, and show it."""
-        self.look_at(service)
+        self.service, self.is_on_node = service, False
         self._voice.paint()
 
     def action_previous_service(self) -> None:
@@ -101,6 +103,7 @@ class Selection:
         """Select the next service."""
         names = [each.name for each in self._playback.run.session.spec.services]
         if len(names) < 2:
+            self.is_on_node = False
             self._voice.warn(f"{names[0]} is the only service of this cluster")
         else:
             self.pick_service(names[(names.index(self.service) + distance) % len(names)])

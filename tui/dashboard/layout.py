@@ -18,6 +18,9 @@ BESIDE = 100
 NARROWEST = 26
 """Columns of a compact tile."""
 
+UPRIGHT = 3 * NARROWEST
+"""With fewer columns, the tiles are shown one at a time."""
+
 COMFORTABLE = 38
 """Columns in which a tile shows all of its picture."""
 
@@ -35,12 +38,12 @@ def tile_id(place: int) -> str:
 
 def usual_tiles(width: int, height: int) -> int:
     """How many tiles are shown unless the user chooses them."""
-    return 6 if height >= TWO_ROWS and width >= 3 * COMFORTABLE else max(1, min(3, width // NARROWEST))
+    return 6 if height >= TWO_ROWS and width >= 3 * COMFORTABLE else 3
 
 
 def most_tiles(width: int, height: int) -> int:
     """How many tiles fit at all."""
-    return max(1, width // NARROWEST) * (2 if height >= LOW else 1)
+    return max(3, width // NARROWEST) * (2 if height >= LOW else 1)
 
 
 def telling_width(width: int, height: int) -> int:

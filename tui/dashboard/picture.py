@@ -8,12 +8,13 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from algorithms.machine import counted
+from algorithms.machine import Record, counted
 from playground.session.plugin.adapter import WithClients
 from playground.session.plugin.followed import Followed, Tone
 from playground.session.session import Session
 from playground.status.values import Health, Line, Status
 from tui.capture.happenings import Happenings
+from tui.capture.tree import Path, Row
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
@@ -44,6 +45,34 @@ class EventPlace:
 
 
 @dataclass(slots=True)
+class NodePlace:
+    """The rows of the inspector as last drawn, and the user's place in them."""
+
+    rows: list[Row] = field(default_factory=list)
+    opened: dict[Path, bool] = field(default_factory=dict)
+    cursor: int = 0
+    first: int = 0
+    """The first row in sight."""
+    before: Record | None = None
+    """The machine's view before its last turn, if that is known."""
+
+    @property
+    def row(self) -> Row | None:
+        """The row with the cursor."""
+        return self.rows[self.cursor] if self.rows else None
+
+    def select(self, at: int) -> None:
+        """Put the cursor on this row, or on the nearest one."""
+        self.cursor = max(0, min(len(self.rows) - 1, at))
+
+    def show(self, rows: list[Row]) -> None:
+        """The cursor stays on its entry, or goes to what contained it."""
+        path, self.rows = self.row.path if self.row else (), rows
+        same = [at for at, row in enumerate(rows) if row.path == path[: len(row.path)]]
+        self.select(min(same, key=lambda at: (-len(rows[at].path), abs(at - self.cursor)), default=self.cursor))
+
+
+@dataclass(slots=True)
 class Viewpoint:
     """What the user has selected, and the texts that the run does not have."""
 
@@ -60,10 +89,13 @@ class Viewpoint:
     """What takes the place of the tiles: `tile` for that of `service`, or the name of a part; empty for nothing."""
     is_full: bool = False
     """Whether the story and the timeline have made room for it, too."""
+    is_upright: bool = False
+    """Whether the screen is so narrow, as a phone's, that it shows one of the tiles at a time."""
     link: tuple[str, str] | None = None
     events: EventPlace = field(default_factory=EventPlace)
+    inspector: NodePlace = field(default_factory=NodePlace)
     scrolled: int = 0
-    """Rows by which the focused charts or node are scrolled."""
+    """Rows by which the charts are scrolled."""
     diagram: Diagram | None = None
     line: Line | None = None
     """The selected sentence of the story."""

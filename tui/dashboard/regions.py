@@ -43,10 +43,11 @@ SHORTEST_STEPS = 4
 ALL_LANES = 34
 """A board with fewer rows has the timelines of all services in one row."""
 
-NODE_COLUMNS = 46
+ONE_ROW_OF_TABS = 64
+"""With fewer columns, the services and the machines have a row each."""
 
-WIDE = 170
-"""From so many columns on, the selected node always has its panel beside an enlarged tile."""
+BESIDE_NODE = 106
+"""From so many columns on, an enlarged part stands beside the inspector."""
 
 
 def paint_board(picture: Picture, size: Size, look: Look) -> Paper:
@@ -63,10 +64,9 @@ def regions(width: int, height: int, view: Viewpoint) -> dict[str, Region]:
     """The region of each part that the user wants to see."""
     is_scene = view.telling in (OPENING, RESULT) and not view.is_full
     has_about, rows = bool(view.description) and not is_scene, view.telling_rows
-    if view.zoom:
-        part = tile_id(view.tiles.index(view.service)) if view.zoom == TILE else view.zoom
-        has_node = view.focus == NODE or (view.zoom == TILE and width >= WIDE and not view.is_full)
-        found = enlarge(width, height, part, len(view.tiles), has_about, has_node, view.is_full, rows)
+    if view.zoom or view.is_upright:
+        part = tile_id(view.tiles.index(view.service)) if view.zoom in (TILE, "") else view.zoom
+        found = enlarge(width, height, part, len(view.tiles), has_about, view.focus == NODE, view.is_full, rows)
     else:
         found = arrange(width, height, len(view.tiles), has_about, rows)
     room = telling_width(width, height)
@@ -89,13 +89,18 @@ def enlarge(
     width: int, height: int, part: str, lanes: int, has_about: bool, has_node: bool, is_full: bool, telling: int = 0
 ) -> dict[str, Region]:
     """As `arrange`, with one part in place of the tiles. The machines share one row with the names of the services."""
-    rows = {HEADER: 1, TABS: 1, ABOUT: 1 if has_about and not is_full else 0, part: 0}
+    rows = {
+        HEADER: 1,
+        TABS: 1 if width >= ONE_ROW_OF_TABS else 2,
+        ABOUT: 1 if has_about and not is_full else 0,
+        part: 0,
+    }
     rows |= {STORY: 1} if is_full else _below(height, lanes, telling, sum(rows.values()))
     found = _stacked(width, height, rows, part)
     room = found[part]
-    if has_node and width >= NODE_COLUMNS + 60:
-        found[part], found[NODE] = room.split_vertical(width - NODE_COLUMNS)
-    elif has_node and room.height >= 22:
+    if has_node and width >= BESIDE_NODE:
+        found[part], found[NODE] = room.split_vertical(width - min(80, width * 9 // 20))
+    elif has_node and room.height >= 32:
         found[part], found[NODE] = room.split_horizontal(room.height * 11 // 20)
     elif has_node:
         found[NODE] = found.pop(part)

@@ -15,12 +15,13 @@ def draw_tabs(canvas: Canvas, picture: Picture) -> None:
     topology = picture.topology
     sides = [(*side.servers, *side.clients) for side in topology.sides]
     elsewhere = (*topology.shared, *topology.stranded)
-    if _width(picture, [*sides, elsewhere]) > canvas.width * 3 // 5:
+    is_one_row = canvas.height == 1
+    if _width(picture, [*sides, elsewhere]) > (canvas.width * 3 // 5 if is_one_row else canvas.width):
         sides = [tuple(name for name in side if _is_needed(picture, name)) for side in sides]
         elsewhere = tuple(name for name in elsewhere if _is_needed(picture, name))
     left = max(canvas.width // 5, canvas.width - _width(picture, [*sides, elsewhere]))
-    _services(canvas.part(0, 0, left - 1, 1), picture)
-    x = left
+    _services(canvas.part(0, 0, left - 1 if is_one_row else canvas.width, 1), picture)
+    x, canvas = left if is_one_row else 0, canvas.part(0, canvas.height - 1, canvas.width, 1)
     for place, side in enumerate(sides):
         if place:
             x = canvas.sign(x + 1, 0, "╳", canvas.colors.vermilion, WALL) + 1
@@ -60,7 +61,8 @@ def _services(canvas: Canvas, picture: Picture) -> None:
         style = ink(colors.bright, ground, bold=True, underline=True) if name == selected else ink(colors.dim, ground)
         x = canvas.put(canvas.put(x, 0, picture.called(name), style), 0, " ", ink(colors.dim, ground))
         canvas.target(start, 0, x - start, "service", name)
-    others = [name for name in monitor.services if name not in names]
-    more = f" +{len(others)} more"
+    every = list(monitor.services)
+    others = [name for name in (*every[every.index(selected) :], *every) if name not in names]
+    more = f" +{len(set(others))} more"
     if others and x + len(more) <= canvas.width:
         canvas.target(x, 0, canvas.text(x, 0, more) - x, "service", others[0])

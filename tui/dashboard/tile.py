@@ -5,7 +5,7 @@ from __future__ import annotations
 from playground.status.values import Health, RequestCounts, Status
 from playground.status.words import lasting
 from tui.dashboard.about import wrapped
-from tui.dashboard.picture import Picture, badge, draw_box, gateways_of
+from tui.dashboard.picture import Picture, badge, draw_box, draw_hint, gateways_of
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 
@@ -23,7 +23,7 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     """Draw the tile of one service on the whole canvas."""
     status, view = picture.status(service), picture.view
     sign, color = badge(canvas, status)
-    is_selected = service == view.service and len(view.tiles) > 1 and not view.zoom
+    is_selected = service == view.service and len(view.tiles) > 1 and not (view.zoom or view.is_upright)
     is_well = status.health is Health.OK or status.is_starting
     end = draw_box(canvas, picture.called(service), "" if is_well else color, is_selected)
     # The sentence below says the same at length, so a headline that does not fit gives way to one word.
@@ -32,6 +32,8 @@ def draw_tile(canvas: Canvas, picture: Picture, service: str) -> None:
     headline = next((each for each in headlines if end + len(each) < canvas.width), "")
     canvas.part(0, 0, canvas.width - 1, 1).right(0, headline, color, True)
     canvas.explain(sign, color, "a service that is starting" if status.is_starting else MEANINGS[status.health])
+    if view.zoom and view.keys and view.focus != "node" and len(picture.run.log.services) > 1:
+        draw_hint(canvas.part(0, 0, canvas.width - len(headline), 1), 0, f"{view.keys['out']}: zoom out", after=end)
     margin = 1 if canvas.width < 34 else 2
     inner = canvas.part(margin, 1, canvas.width - 2 * margin, canvas.height - 2)
     rows = 1 if inner.width >= 72 or inner.height < 9 else 2 if inner.width >= 34 else 3

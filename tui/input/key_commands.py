@@ -62,17 +62,6 @@ def link_choices(source: str, target: str) -> tuple[Choice, ...]:
     )
 
 
-def message_choices(number: int) -> tuple[Choice, ...]:
-    """What can be done to a message that is under way."""
-    return (
-        Choice("n", "deliver it now", f"deliver #{number}"),
-        Choice("l", "delay it by 10 ms", f"delay #{number} 10ms"),
-        Choice("2", "deliver it twice", f"double #{number}"),
-        Choice("d", "drop it", f"drop #{number}"),
-        Choice("h", "hold it until it is released", f"hold #{number}"),
-    )
-
-
 def partition_choices(selected: str) -> tuple[Choice, ...]:
     """Ways to partition the network."""
     return (

@@ -20,7 +20,7 @@ from textual.widget import Widget
 from tui.config import Config
 from tui.control.controls import Controls
 from tui.control.routing import deliver
-from tui.dashboard.layout import TILE
+from tui.dashboard.layout import NODE, TILE
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
 from tui.input.keys import KEYS, taught
@@ -157,10 +157,12 @@ class MainScreen(SteadyScreen[None]):
 
     def labels(self) -> dict[str, str]:
         """What the footer calls its keys now, by action. An empty name hides a key that has no meaning here."""
-        run, selection = self.run, self.selection
+        run, selection, subject = self.run, self.selection, self.view.zoom_subject
+        name = run.monitor.title(subject).removeprefix("the ") if subject == selection.service else subject
         return {key.action: key.label for key in taught(self.controls.keys)} | {
             "pause": ("Resume" if run.following is None else "Next") if run.standing else "Pause",
             "kill": "Kill" if run.session.world.node(selection.node).up else "Restart",
+            "zoom": "Open" if self.view.viewpoint.focus == NODE else f"Zoom {name if len(name) < 7 else ''}".strip(),
             "grow": "Add node" if selection.able("grow") else "",
             "add_consumer": "Add consumer" if takes_consumers(run.session) else "",
         }

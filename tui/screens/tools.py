@@ -1,4 +1,4 @@
-"""The keys and console commands of the program itself: help, the inspector, themes, files, the clipboard, leaving.
+"""The keys and console commands of the program itself: help, themes, files, the clipboard, leaving.
 
 What they need is imported when it is first used, since the first picture needs none of it.
 """
@@ -88,12 +88,6 @@ class Tools:
         from tui.screens.palette import Palette
 
         self._screen.app.push_screen(Palette(self._controls))
-
-    def action_inspect(self) -> None:
-        """Open the full inspector on the selected node."""
-        from tui.screens.inspector import Inspector
-
-        self._screen.app.push_screen(Inspector(self._controls))
 
     def action_theme(self) -> None:
         """Switch to the next of the playground's own themes."""

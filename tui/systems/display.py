@@ -58,7 +58,7 @@ class NeighbourFace(Struct, frozen=True):
 
 @dataclass(frozen=True, slots=True)
 class Inspection:
-    """The content of a machine's view, for the panel of the selected node."""
+    """The content of a machine's view, for the first rows of the inspector."""
 
     facts: Facts = ()
     rows: Facts = ()

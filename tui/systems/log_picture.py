@@ -18,7 +18,7 @@ from tui.drawing.paper import clip
 from tui.frame.scene import Flight, Scene
 from tui.tiles.election import Campaign, Refusal, tell_election
 from tui.tiles.graph import Graph
-from tui.tiles.logs import Column, Logs, draw_digits, draw_logs, draw_outline, explain_cells
+from tui.tiles.logs import Column, Logs, draw_indexes, draw_logs, draw_outline, explain_cells
 from tui.tiles.member import with_timers
 from tui.tiles.replicas import DETAILED, ROOMY_GRAPH, draw_list, draw_with_graph
 
@@ -48,7 +48,7 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
 
     def draw_panel(panel: Canvas) -> None:
         logs = consensus.logs()
-        if not is_detailed or panel.width < 28 or panel.height < servers + 2:
+        if not is_detailed or panel.width < 28 or panel.height < servers + 1:
             draw_outline(panel, scene, logs)
             return
         used = draw_logs(panel, scene, logs, [*_followed_key(scene, consensus), *consensus.columns()], NOTES)
@@ -56,9 +56,9 @@ def draw_consensus(canvas: Canvas, scene: Scene, consensus: Consensus) -> None:
         _notes(Flow(panel.part(0, used, panel.width, panel.height)), scene, consensus, logs)
 
     def draw_row(row: Canvas, name: str) -> None:
-        draw_digits(row, consensus.logs(), name)
+        draw_indexes(row, scene, consensus.logs(), name)
 
-    rows = servers + (2 if is_detailed else 1)
+    rows = servers + 1
     wanted = rows + NOTES if is_detailed else rows
     if is_detailed and canvas.height >= wanted + servers + 2 + ROOMY_GRAPH:
         wanted += servers + 2  # For an empty row above each log.

@@ -1,13 +1,14 @@
 """The servers' copies of a replicated log, one above the other, with the same index in the same column.
 
-An entry is a digit, its term. With more room the newest entries show their values, between the indexes and the terms.
+An entry is a cell with its index. With more room the newest show their values, below their indexes. In each row, `t2`
+stands where term 2 begins, and a bar where the server's commit index is.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache, partial
-from itertools import groupby, takewhile
+from itertools import takewhile
 from typing import NamedTuple
 
 from rich.cells import cell_len
@@ -23,7 +24,9 @@ from tui.tiles.member import draw_rows, rows_of, wall_row
 IN_TRANSIT = 2
 """So many entries are not final for a moment in any healthy log. Only a longer tail is pointed out."""
 
-SHORT_VALUE, LONG_VALUE = 5, 14
+COMMIT_POINT = "┃"
+
+SHORT_VALUE, LONG_VALUE = 3, 14
 """The least and the most columns for a value."""
 LEAST_ROOM = 44
 """A column of figures is added only if the entries keep so many columns, or all that they need."""
@@ -63,8 +66,6 @@ class Logs(NamedTuple):
     copies: Mapping[str, Log]
     terms: Terms
     words: Callable[[object, int], str]
-    newest: str
-    """The server whose copy the others will end up with: the leader, or else the most up to date."""
 
     @property
     def last(self) -> int:
@@ -84,55 +85,38 @@ class Column(NamedTuple):
         return 2 + max(map(cell_len, (self.title, *self.values.values())))
 
 
-class Window(NamedTuple):
-    """The indexes that are shown as digits and as values, and the columns of each value with its gap."""
+class Cell(NamedTuple):
+    """The columns of one index in all rows. The `mark` columns before `x` are for a term that begins here."""
 
-    digits: range
-    values: range
-    pitches: tuple[int, ...]
-
-    def column_of(self, index: int) -> int:
-        """Where this entry begins."""
-        if index < self.values.start:
-            return index - self.digits.start
-        return len(self.digits) + bool(self.digits) + sum(self.pitches[: index - self.values.start])
-
-    def width_of(self, first: int, last: int) -> int:
-        """The columns from the beginning of one value to the end of another, or of the same one."""
-        return self.column_of(last + 1) - self.column_of(first) - 1
+    index: int  # type: ignore[assignment]
+    x: int
+    width: int
+    mark: int
+    has_value: bool
 
 
-# ---------------------------------------------------------------- a digit for each entry
+def _cells(logs: Logs, room: int, last: int, values: int = 0, width_of: Callable[[int], int] = int) -> list[Cell]:
+    """As many cells as fit, up to the index `last`. The newest `values` of them are `width_of` their index wide."""
+    found: list[Cell] = []
+    used = first_mark = 0
+    for index in range(last, 0, -1):
+        terms = [(_term(log, index), _term(log, index - 1)) for log in logs.copies.values()]
+        marks = [(len(str(term)) + 2, term != before) for term, before in terms if term is not None]
+        width = width_of(index) if len(found) < values else len(str(index))
+        mark = max((each for each, _ in marks), default=0) if room > 12 else 0
+        if used + width + 1 + mark > room and found:
+            break
+        own = mark if any(is_new for _, is_new in marks) else 0
+        found.append(Cell(index, used, width, own, len(found) < values))
+        used, first_mark = used + width + 1 + own, mark
+    if found:  # The first cell in sight always says its term.
+        used += first_mark - found[-1].mark
+        found[-1] = found[-1]._replace(mark=first_mark)
+    return [each._replace(x=used - each.x - each.width - 1) for each in reversed(found)]
 
 
-def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
-    """A heading, and a row of digits for each server."""
-    heading = f"{logs.terms.title}: each entry shows its {logs.terms.term}"
-    canvas.fitted(0, 0, heading if len(heading) <= canvas.width else logs.terms.title)
-    draw_rows(canvas.part(0, 1, canvas.width, canvas.height), scene, lambda row, name: draw_digits(row, logs, name))
-
-
-def draw_digits(row: Canvas, logs: Logs, name: str) -> None:
-    """The end of one server's log. A log that ends before the columns of the others shows its own last entries."""
-    if name not in logs.copies:
-        row.fitted(0, 0, "not a member" if row.width > 11 else "")
-        return
-    log, last, word = logs.copies[name], logs.last, logs.terms.open
-    first = max(1, last - row.width + (len(word) + 1 if row.width > 30 else 0) + 1)
-    if log.last < first + 2 < last and first > 1:
-        x = _digits(row, log, range(max(1, log.last - 3), log.last + 1), logs.terms)
-        behind = f"{last - log.last} behind"
-        row.fitted(x + 1, 0, behind if x + len(behind) < row.width else f"-{last - log.last}")
-        return
-    _digits(row, log, range(first, last + 1), logs.terms)
-    end = log.last + 1 - first
-    if end + len(word) < row.width and _has_open_tail(log):
-        row.text(end, 0, f" {word}".ljust(last - log.last), row.colors.gold)
-
-
-def _has_open_tail(log: Log) -> bool:
-    entry = log.entry(log.last - IN_TRANSIT)
-    return entry is not None and not entry.is_final
+def _term(log: Log, index: int) -> int | None:
+    return entry.term if (entry := log.entry(index)) is not None else None
 
 
 def _open_tail(log: Log) -> int:
@@ -141,25 +125,78 @@ def _open_tail(log: Log) -> int:
     return sum(1 for _ in takewhile(lambda entry: entry is not None and not entry.is_final, entries))
 
 
-def _digits(row: Canvas, log: Log, indexes: range, terms: Terms, is_quiet: bool = False) -> int:
-    """Beside values, the digits are quiet."""
-    colors, glyphs, x = row.colors, row.look.glyphs, 0
-    kinds = ((entry[:3] if (entry := log.entry(index)) else index <= log.compacted) for index in indexes)
-    for kind, same in groupby(kinds):
-        if isinstance(kind, bool):
-            sign, style = (glyphs.compacted if kind else glyphs.missing), ink(colors.faint, row.ground)
-            row.explain(
-                sign, style, "log entries in a snapshot" if kind else "a log entry that this node does not have"
-            )
-        else:
-            term, author, is_final = kind
-            sign, color = str(term % 10), _color(row, term, author)
-            final = _tinted(row, color) if is_quiet else _filled(row, color)
-            style = final if is_final else ink(color, row.ground, bold=True, underline=True)
-            meaning = f"{terms.final}, in the colour of its leader" if is_final else f"{terms.open}: it may be lost"
-            row.explain(sign, style, f"the {terms.term} of a log entry that is {meaning}")
-        x = row.put(x, 0, sign * len(list(same)), style)
-    return x
+# ---------------------------------------------------------------- rows of cells
+
+
+def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
+    """A heading, and a row of indexes for each server."""
+    title, term, final, _ = logs.terms
+    point = f"{COMMIT_POINT} {final}"
+    headings = (f"{title}  {term[0]}: {term}  {point}", f"{title}  {point}")
+    canvas.fitted(0, 0, next((each for each in headings if len(each) <= canvas.width), title))
+    cells = cache(lambda width: _cells(logs, width, logs.last))
+    rows = canvas.part(0, 1, canvas.width, canvas.height)
+    draw_rows(rows, scene, lambda row, name: _row(row, scene, logs, name, cells(row.width)))
+
+
+def draw_indexes(row: Canvas, scene: Scene, logs: Logs, name: str) -> None:
+    """The end of one server's log."""
+    _row(row, scene, logs, name, _cells(logs, row.width, logs.last))
+
+
+def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]) -> None:
+    """A log that ends before the cells of the others shows its own last entries."""
+    log = logs.copies.get(name)
+    if log is None or not (log.last and cells):
+        row.fitted(0, 0, "" if row.width < 12 else "not a member" if log is None else "empty")
+        return
+    if log.last < cells[0].index:
+        tail, behind = _open_tail(log), logs.last - log.last
+        words = f"{tail} {logs.terms.open}" if tail > IN_TRANSIT else f"{behind} behind"
+        words = words if row.width > len(words) + 8 else f"-{behind}"
+        cells = _cells(logs._replace(copies={name: log}), min(30, row.width - len(words) - 1), log.last)
+        row.fitted(cells[-1].x + cells[-1].width + 1, 0, words, row.colors.gold)
+    elif log.last < cells[-1].index and _open_tail(log) > IN_TRANSIT:
+        end = next(each.x + each.width + 1 for each in cells if each.index == log.last)
+        row.text(end, 0, logs.terms.open if end + len(logs.terms.open) <= row.width else "", row.colors.gold)
+    for cell in cells:
+        entry = log.entry(cell.index)
+        if entry is not None:
+            _entry(row, scene, logs, name, cell, entry)
+            if cell.mark:
+                mark, color = f"{logs.terms.term[0]}{entry.term}", _color(row, entry.term, entry.author)
+                meaning = f"the {logs.terms.term} of the log entries after it, in the colour of its leader"
+                row.sign(cell.x - cell.mark, 0, mark, color, meaning)
+        elif cell.index <= log.compacted:
+            row.sign(cell.x, 0, row.look.glyphs.compacted * cell.width, row.colors.faint, "a log entry in a snapshot")
+        elif cell.index < log.last:
+            row.sign(cell.x, 0, row.look.glyphs.missing * cell.width, row.colors.faint, "a hole in a log")
+        if cell.index == log.known:
+            meaning = f"in a log: the node knows that the entries up to here are {logs.terms.final}"
+            row.sign(cell.x + cell.width, 0, COMMIT_POINT, row.colors.bright, meaning)
+
+
+def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: Entry) -> None:
+    log, colors, followed, terms = logs.copies[name], row.colors, scene.followed, logs.terms
+    text, color, room = str(cell.index), _color(row, entry.term, entry.author), cell.width - 2
+    is_followed = followed is not None and followed.index == cell.index and name in followed.holders
+    if followed is not None:
+        color = colors.bright if is_followed else mix(row.ground, color, 0.6)
+    if cell.has_value:
+        text = clip(followed.label if followed and is_followed else logs.words(entry.payload, room), room)
+        text += " " * (room - cell_len(text))
+    if entry.is_final and cell.index <= log.known:
+        ends, style, meaning = "  ", _filled(row, color), terms.final
+    elif entry.is_final and log.is_on_disk(cell.index):
+        ends, style, meaning = "  ", _tinted(row, color), f"{terms.final}, but its node has not heard that yet"
+    elif log.is_on_disk(cell.index) or not cell.has_value:
+        style = ink(color, row.ground, bold=True, underline=not cell.has_value)
+        ends, meaning = "[]", f"{terms.open}: it may be lost"
+    else:
+        ends, style, meaning = "()", ink(colors.text if is_followed else colors.dim, row.ground), "not on disk yet"
+    text = text.join(ends) if cell.has_value else text
+    row.put(cell.x, 0, text, style)
+    row.explain(text, style, f"a log entry, by its {'value' if cell.has_value else 'index'}, that is {meaning}")
 
 
 def _color(canvas: Canvas, term: int, author: str) -> str:
@@ -175,7 +212,7 @@ def _tinted(canvas: Canvas, color: str) -> Style:
     return ink(color, mix(canvas.ground, color, 0.22))
 
 
-# ---------------------------------------------------------------- with indexes and values
+# ---------------------------------------------------------------- with values
 
 
 def draw_logs(canvas: Canvas, scene: Scene, logs: Logs, columns: Sequence[Column], notes: int) -> int:
@@ -183,24 +220,31 @@ def draw_logs(canvas: Canvas, scene: Scene, logs: Logs, columns: Sequence[Column
 
     While a request is followed, the first column is always drawn.
     """
-    rows = rows_of(scene, canvas.height - 2)
-    pitch = 2 if 2 * len(rows) + 3 + notes <= canvas.height else 1
+    rows = rows_of(scene, canvas.height - 1)
+    pitch = 2 if 2 * len(rows) + 2 + notes <= canvas.height else 1
     left = max(len(logs.terms.title), *(len(name) for name in scene.moment.servers)) + 1
     label = scene.followed.label if scene.followed is not None else ""
     most = min(LONG_VALUE, (canvas.width - left) // 2 - 3)  # Two values are shown in any case.
-    pitch_of = cache(partial(_pitch, scene, logs, most))
-    shown, needed = list(columns), left + min(LEAST_ROOM, sum(map(pitch_of, range(1, min(logs.last, 6) + 1))))
+    width_of = cache(partial(_width, scene, logs, most))
+    shown, needed = (
+        list(columns),
+        left + min(LEAST_ROOM, sum(width_of(index) + 3 for index in range(1, min(logs.last, 6) + 1))),
+    )
     while len(shown) > bool(label) and needed + sum(each.width for each in shown) > canvas.width:
         shown.pop()
     right = canvas.width - sum(each.width for each in shown)
-    window = _window(scene, logs, right - left, pitch_of)
+    cells = _window(scene, logs, right - left, width_of)
     canvas.text(0, 0, logs.terms.title, canvas.colors.text, bold=True)
-    _ruler(canvas.part(left, 0, right - left, 1), scene, window)
+    for cell in cells:
+        is_followed = scene.followed is not None and scene.followed.index == cell.index
+        if cell.has_value:
+            color = canvas.colors.bright if is_followed else ""
+            canvas.centred(left + cell.x + cell.width // 2, 0, str(cell.index), color, is_followed)
     ys = range(pitch, pitch * (len(rows) + 1), pitch)
     for y, name in zip(ys, rows, strict=True):
         if name:
             canvas.name(0, y, name)
-            _row(canvas.part(left, y, right - left, 1), scene, logs, name, window)
+            _row(canvas.part(left, y, right - left, 1), scene, logs, name, cells)
         else:
             wall_row(canvas, y, "cut off")
     for column in shown:
@@ -211,138 +255,46 @@ def draw_logs(canvas: Canvas, scene: Scene, logs: Logs, columns: Sequence[Column
     if missing := len(scene.moment.servers) - sum(map(bool, rows)):
         canvas.text(0, below, f"and {missing} more")
         below += 1
-    _brackets(canvas.part(left, below, canvas.width, 1), logs, window)
-    return below + 1
+    return below
 
 
-def _pitch(scene: Scene, logs: Logs, most: int, index: int) -> int:
-    """The columns for the values at this index, with their brackets and the gap."""
-    entries, followed = _entries_at(logs, index), scene.followed
-    longest = max((cell_len(_words(logs, each, len(entries) > 1, most)) for each in entries), default=0)
+def _width(scene: Scene, logs: Logs, most: int, index: int) -> int:
+    """The columns for the values at this index, with their brackets."""
+    entries, followed = (log.entry(index) for log in logs.copies.values()), scene.followed
+    longest = max((cell_len(logs.words(each.payload, most)) for each in entries if each is not None), default=0)
     label = followed.label if followed is not None and followed.index == index else ""
-    return max(SHORT_VALUE, min(longest, most), cell_len(label)) + 3
+    return max(SHORT_VALUE, min(longest, most), cell_len(label), len(str(index)) - 2) + 2
 
 
-def _entries_at(logs: Logs, index: int) -> list[Entry]:
-    """One for each term that some copy has there."""
-    return [*{entry.term: entry for log in logs.copies.values() if (entry := log.entry(index)) is not None}.values()]
-
-
-def _words(logs: Logs, entry: Entry, with_term: bool, room: int) -> str:
-    prefix = f"{logs.terms.term[0]}{entry.term} " if with_term else ""
-    return prefix + logs.words(entry.payload, max(1, room - len(prefix)))
-
-
-def _window(scene: Scene, logs: Logs, width: int, pitch_of: Callable[[int], int]) -> Window:
-    """Digits get half of the room while the logs differ in more entries than have values."""
-
-    def ending_at(last: int, room: int, least: int = 1) -> range:
-        first = last + 1
-        while first > 1 and (pitch_of(first - 1) <= room or last + 1 - first < least):
-            first -= 1
-            room -= pitch_of(first)
-        return range(first, last + 1)
-
+def _window(scene: Scene, logs: Logs, room: int, width_of: Callable[[int], int]) -> list[Cell]:
+    """Values give way to indexes if that brings into sight where the logs' open ends begin."""
     last, followed = logs.last, scene.followed.index if scene.followed is not None else None
-    values = ending_at(last, width + 1)
-    if values.start > 1:
-        values = ending_at(last, width - 2, least=min(len(values), 2))
-    if followed is not None and followed <= last:
-        while followed < values.start + (len(values) > 2 and values.start > 1) and values.stop > followed + 1:
-            values = ending_at(max(followed, min(values.stop - 2, followed + len(values))), width - 2)
-    elif any(0 < each.last < values.start - 1 or _has_open_tail(each) for each in logs.copies.values()):
-        values = ending_at(last, width - max(2, min(width // 2, values.start - 1)), least=min(len(values), 2))
-    pitches = tuple(map(pitch_of, values))
-    return Window(range(max(1, values.start - (width - sum(pitches))), values.start), values, pitches)
-
-
-def _ruler(row: Canvas, scene: Scene, window: Window) -> None:
-    if not window.values:
-        row.fitted(0, 0, "are empty")
-    if len(window.digits) >= len(str(window.digits.start)):
-        row.text(0, 0, str(window.digits.start))
-    for index in window.values:
-        is_followed = scene.followed is not None and scene.followed.index == index
-        middle = window.column_of(index) + window.width_of(index, index) // 2
-        row.centred(middle, 0, str(index), row.colors.bright if is_followed else "", is_followed)
-
-
-def _row(row: Canvas, scene: Scene, logs: Logs, name: str, window: Window) -> None:
-    if name not in logs.copies:
-        row.fitted(0, 0, "not a member")
-        return
-    log = logs.copies[name]
-    _digits(row, log, range(window.digits.start, min(window.digits.stop, log.last + 1)), logs.terms, is_quiet=True)
-    if log.last < window.values.start - 1:
-        words = f"{logs.last - log.last} behind" if log.last else "empty"
-        if tail := _open_tail(log):
-            words = f"{tail} {logs.terms.open}"
-        row.fitted(window.column_of(window.values.start), 0, words, row.colors.gold if log.last else "")
-        if 0 < log.last < window.digits.start:
-            row.fitted(window.column_of(window.values.start) + len(words), 0, f": ends at {log.last}")
-    for index in range(window.values.start, min(window.values.stop, log.last + 1)):
-        _value(row.part(window.column_of(index), 0, window.width_of(index, index), 1), scene, logs, name, index)
-
-
-def _value(cell: Canvas, scene: Scene, logs: Logs, name: str, index: int) -> None:
-    log, room, colors, followed = logs.copies[name], cell.width - 2, cell.colors, scene.followed
-    entry = log.entry(index)
-    if entry is None:
-        sign = cell.look.glyphs.compacted if index <= log.compacted else cell.look.glyphs.missing
-        cell.text(0, 0, sign * cell.width, colors.faint)
-        return
-    is_disputed = len(_entries_at(logs, index)) > 1  # Then the bracket below does not hold for all.
-    text, color = _words(logs, entry, is_disputed, room), _color(cell, entry.term, entry.author)
-    if followed is not None and followed.index == index and name in followed.holders:
-        text, color = followed.label, colors.bright
-    elif followed is not None:
-        color = mix(cell.ground, color, 0.6)
-    text = clip(text, room)
-    text += " " * (room - cell_len(text))
-    if entry.is_final and index <= log.known:
-        cell.put(0, 0, f" {text} ", _filled(cell, color))
-    elif entry.is_final and log.is_on_disk(index):
-        cell.put(0, 0, f" {text} ", _tinted(cell, color))
-    elif log.is_on_disk(index):
-        cell.text(0, 0, f"[{text}]", color, bold=True)
-    else:
-        cell.text(0, 0, f"({text})", colors.text if color == colors.bright else "")
-
-
-def _brackets(row: Canvas, logs: Logs, window: Window) -> None:
-    """The terms of the newest log's values, and what the digits before them are."""
-    captions = (f"older entries, by {logs.terms.term}", f"by {logs.terms.term}", "")
-    row.text(0, 0, next(each for each in captions if len(each) <= len(window.digits)))
-    if logs.newest not in logs.copies:
-        return
-    entries = ((index, logs.copies[logs.newest].entry(index)) for index in window.values)
-    for kind, same in groupby(entries, lambda each: each[1] and each[1][:2]):
-        indexes = [index for index, _ in same]
-        if kind:
-            inner = window.width_of(indexes[0], indexes[-1]) - 2
-            words = (f" {logs.terms.term} {kind[0]} ", f"{logs.terms.term} {kind[0]}", f" {kind[0]} ")
-            text = next((each for each in words if len(each) <= inner), words[-1])
-            row.text(window.column_of(indexes[0]), 0, f"╰{text.center(inner, '─')}╯", _color(row, *kind))
+    cells = _cells(logs, room, last, last, width_of)
+    if followed is not None and 0 < followed <= last:
+        for end in range(min(last, followed + len(cells)), followed - 1, -1):
+            cells = _cells(logs, room, end, end, width_of)
+            if cells[0].index <= max(1, followed - 1):
+                break
+        return cells
+    reach = next((each.index for each in _cells(logs, room, last)), 0)
+    starts = (log.last - tail + 1 for log in logs.copies.values() if (tail := _open_tail(log)) > IN_TRANSIT)
+    wanted = min((max(reach, each - 1) for each in starts if each >= reach), default=last)
+    values = len(cells)
+    while values and cells[0].index > wanted:
+        values -= 1
+        cells = _cells(logs, room, last, values, width_of)
+    return cells
 
 
 def explain_cells(flow: Flow, terms: Terms) -> None:
-    """What the four kinds of cell mean, in one row or two."""
+    """What the marks and the four kinds of cell mean, in one row or two."""
     canvas = flow.canvas
-    color, plain = canvas.colors.text, ink(canvas.colors.dim, canvas.ground)
-    keys = (
-        (" x ", _filled(canvas, color), terms.final, f"an entry that is {terms.final}, and its node knows it"),
-        ("[x]", ink(color, canvas.ground, True), terms.open, f"an entry that is on disk, but {terms.open}"),
-        (
-            " x ",
-            _tinted(canvas, color),
-            f"{terms.final}, node not told",
-            f"a {terms.final} entry whose node has not heard that yet",
-        ),
-        ("(x)", plain, "not on disk yet", "an entry that its node is still writing to disk"),
-    )
-    has_two_rows = flow.line().rows_left > 3
-    for place, (sample, style, words, meaning) in enumerate(keys):
-        if place == 2 and has_two_rows and canvas.width < 81:
-            flow.line()
-        flow.key(sample, style, words)
-        canvas.explain(sample, style, meaning)
+    color = canvas.colors.text
+    strong = ink(color, canvas.ground, bold=True)
+    flow.line().key(f"{terms.term[0]}1", strong, f"{terms.term} 1")
+    flow.key(" x ", _filled(canvas, color), f"{terms.final} up to {COMMIT_POINT}")
+    flow.key("[x]", strong, terms.open)
+    if flow.rows_left > 3 and canvas.width < 96:
+        flow.line()
+    flow.key(" x ", _tinted(canvas, color), f"{terms.final}, node not told")
+    flow.key("(x)", ink(canvas.colors.dim, canvas.ground), "not on disk yet")

@@ -33,8 +33,9 @@ from tui.live.following import Following
 from tui.live.live import LiveRun
 from tui.views.events import EventBrowser
 from tui.views.guidance import ABOUTS, TILES, TIME
+from tui.views.inspector import Inspector
 from tui.widgets.part import Part, PartClicked, PartScrolled
-from tui.widgets.parts import Parts
+from tui.widgets.parts import MOVES, Parts
 
 if TYPE_CHECKING:
     from tui.widgets.typing_line import FilterLine
@@ -82,6 +83,8 @@ class DashboardView:
         self.parts = {name: Part(name, self._paint, glyphs) for name in names}
         self.widgets: dict[str, Widget] = dict(self.parts)
         self.events = EventBrowser(controls, self.viewpoint.events, self.parts[EVENTS])
+        self.inspector = Inspector(controls, self.viewpoint, self.zoom)
+        controls.shared.insert(0, self.inspector)
 
     @cached_property
     def widget(self) -> Parts:
@@ -154,6 +157,8 @@ class DashboardView:
         view.chosen, view.pace = selection.items(shown), run.pace_words()
         if EVENTS in self._placed:
             self.events.update(shown)
+        if NODE in self._placed:
+            self.inspector.update(shown)
         if self._controls.presenting.is_on:
             view.pace = f"presenting, {view.pace}"
         if len(run.branches.all) > 1:
@@ -196,6 +201,7 @@ class DashboardView:
     def _regions(self, size: Size) -> dict[str, Region]:
         view, size = self.viewpoint, size if size.area else self._controls.screen.app.size
         view.tiles, view.service = self._tiles(size), self._selection.service
+        view.is_upright = size.width < layout.UPRIGHT
         choose_telling(view, self.past or self._controls.run, size.width, size.height)
         self._placed = self.place(size.width, size.height, view)
         return self._placed
@@ -218,24 +224,41 @@ class DashboardView:
         self._focus(focus or (part if part in (EVENTS, CHARTS) else TILES))
 
     def action_zoom(self) -> None:
-        """Go to the selected sentence. Else enlarge the selected tile, or give what is enlarged the whole screen."""
+        """Look closer at what was selected last: a sentence, a row of the inspector, a machine or a tile.
+
+        What is enlarged already gets the whole screen.
+        """
         view = self.viewpoint
         self._controls.touring.acted("zoom")
         if (line := view.line) is not None:
             names = self._controls.run.session.world.names
             self._selection.node = next((name for name in line.nodes if name in names), self._selection.node)
             self._voice.attempt(lambda: self._voice.say(self._controls.travel.go_to_moment(line.at)))
+        elif view.focus == NODE:
+            self.inspector.open_row()
+        elif self.zoom_subject == self._selection.node:
+            self.zoom(TILE, NODE)
         elif view.zoom:
             view.is_full = not view.is_full
             self._focus(self._foci()[0] if view.focus in (STORY, TIME) else view.focus)
         else:
             self.zoom(TILE)
 
+    @property
+    def zoom_subject(self) -> str:
+        """The machine or service that `action_zoom` would show; empty if it would do something else."""
+        view, selection = self.viewpoint, self._selection
+        if view.focus != TILES or view.is_full:
+            return ""
+        return selection.node if selection.is_on_node else "" if view.zoom else view.service
+
     def action_out(self) -> None:
         """Give up one thing: the whole screen, the focus, the zoom, the selected item or link, or the tour."""
         view, selection = self.viewpoint, self._selection
         if view.is_full:
             view.is_full = False
+        elif self.inspector.held is not None:
+            self.inspector.action_inspect()
         elif view.focus != self._foci()[0]:
             self._focus(self._foci()[0])
         elif view.zoom:
@@ -275,7 +298,7 @@ class DashboardView:
         self._voice.paint()
 
     def _foci(self) -> tuple[str, ...]:
-        """Where the focus can be, in order. The node's panel comes into sight when it gets the focus."""
+        """Where the focus can be, in order. The inspector comes into sight when it gets the focus."""
         view = self.viewpoint
         first = view.zoom if view.zoom in (EVENTS, CHARTS) else TILES
         below = () if view.is_full else (STORY, TIME)
@@ -300,6 +323,8 @@ class DashboardView:
         view.focus, view.scrolled = focus, 0
         view.line = next(lines_of(self._controls.run, view.tiles), None) if focus == STORY else None
         self.events.follow()
+        if focus != NODE:
+            self.inspector.release()
         self._voice.paint()
 
     # ------------------------------------------------------------ keys within a part
@@ -307,9 +332,13 @@ class DashboardView:
     def _move(self, key: str) -> bool:
         """See `Parts`."""
         view = self.viewpoint
+        if view.focus == NODE:
+            return self.inspector.press(key)
+        if key not in MOVES:
+            return False
         if view.focus == EVENTS:
             self.events.move(key)
-        elif view.focus in (CHARTS, NODE) and key not in ("up", "down"):
+        elif view.focus == CHARTS and key not in ("up", "down"):
             page = max(1, self.parts[view.focus].size.height - 3)
             view.scrolled += {"pageup": -page, "pagedown": page, "home": -FAR, "end": FAR}[key]
         elif view.focus == TILES and view.zoom == TILE and key in ("up", "down"):
@@ -393,20 +422,18 @@ class DashboardView:
     # ------------------------------------------------------------ the mouse
 
     def on_part_clicked(self, event: PartClicked) -> None:
-        """A click selects what is under it. A double click on a tile or a sentence acts like Enter, and on a machine
-        of an enlarged tile it opens the node's panel.
-        """
-        view, service = self.viewpoint, event.service
+        """A click selects what is under it, and a double click acts like Enter."""
+        view, service, selection = self.viewpoint, event.service, self._selection
         kind = event.target.kind if event.target is not None else ""
-        if kind != "key":
-            view.focus, view.line = event.part if event.part in (EVENTS, NODE) else self._foci()[0], None
-        if service:
-            self._selection.look_at(service)
+        if kind != "key" and view.focus != NODE:
+            view.focus, view.line = event.part if event.part == EVENTS else self._foci()[0], None
+        if kind != "key" and (service or kind == "service"):
+            selection.look_at(service or selection.service)
+            selection.is_on_node = False
         if event.target is not None:
             self._pick(event.target, service, event.x)
-        if event.is_double and kind == "node" and view.zoom:
-            self._focus(NODE)
-        elif event.is_double and ((service and not view.zoom) or view.line is not None):
+        is_zoomable = kind in ("node", "line") or (service and not view.zoom)
+        if event.is_double and is_zoomable and view.focus != NODE:
             self.action_zoom()
         self._voice.paint()
 
@@ -422,11 +449,12 @@ class DashboardView:
             case "link":
                 controls.faults.open_link(*value.split())
             case "message":
-                controls.faults.open_message(int(value))
+                self.inspector.open_message(int(value))
             case "key":
-                actions = {shown: action for action, shown in controls.key_names.items()}
-                if action := actions.get(value) or actions.get(value.lower()):
-                    controls.screen.call_next(controls.perform, action)
+                self._press(value)
+            case "row":
+                view.inspector.select(int(value))
+                self.inspector.open_row()
             case "event":
                 self.events.select(int(value))
             case "line":
@@ -436,12 +464,22 @@ class DashboardView:
                 at = min(controls.run.end, int(value) * (x - target.x) // target.width)
                 self._voice.attempt(lambda: self._voice.say(controls.travel.go_to_moment(at)))
 
+    def _press(self, shown: str) -> None:
+        """Press the key that a hint names."""
+        actions = {name: action for action, name in self._controls.key_names.items()}
+        if action := actions.get(shown) or actions.get(shown.lower()):
+            self._controls.screen.call_next(self._controls.perform, action)
+        elif shown.endswith("PgDn"):
+            self._move("pagedown")
+
     def on_part_scrolled(self, event: PartScrolled) -> None:
-        """The wheel scrolls the event log, the charts and the node's panel."""
+        """The wheel scrolls the event log, the charts and the inspector."""
         view = self.viewpoint
         if event.part == EVENTS:
             self.events.scroll_back(-event.rows)
-        elif event.part in (CHARTS, NODE):
+        elif event.part == NODE:
+            view.inspector.select(view.inspector.cursor + event.rows)
+        elif event.part == CHARTS:
             view.focus, view.line, view.scrolled = event.part, None, view.scrolled + event.rows
         self._voice.paint()
 

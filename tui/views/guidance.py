@@ -31,9 +31,10 @@ ABOUTS = {
         ),
         About(
             layout.NODE,
-            "node",
-            "The selected node in the selected service: its role, its next timer, what it holds, and the messages on "
-            "their way to it and from it. Click a message to deliver, delay or drop it.",
+            "inspector",
+            "The selected node in the selected service. Up and down select a row. Enter or a click unfolds it, or "
+            "offers to deliver, delay or drop a message and to fire a timer. While time stands, a star marks what the "
+            "node's last turn changed.",
         ),
         About(
             layout.CHARTS,

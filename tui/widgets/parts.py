@@ -14,6 +14,9 @@ from textual.widget import Widget
 MOVES = ("up", "down", "pageup", "pagedown", "home", "end")
 """Keys that move within the focused part. Where they cannot, they keep their meaning in the table of keys."""
 
+LETTERS = ("j", "k", "n", "l", "2", "d", "h", "colon")
+"""These too, in the inspector."""
+
 
 class Regions(Layout):
     """Puts each widget where a function of the size says, and hides those that it leaves out."""
@@ -29,10 +32,10 @@ class Regions(Layout):
 
 
 class Parts(Widget):
-    """Its `widgets` cover it. `move` gets each of `MOVES`, and returns whether the key has done something."""
+    """Its `widgets` cover it. `move` gets each of those keys, and returns whether the key has done something."""
 
     BLANK = True
-    BINDINGS: ClassVar[list[BindingType]] = [(key, f"move('{key}')", "") for key in MOVES]
+    BINDINGS: ClassVar[list[BindingType]] = [(key, f"move('{key}')", "") for key in (*MOVES, *LETTERS)]
 
     def __init__(
         self, widgets: Mapping[str, Widget], regions: Callable[[Size], dict[str, Region]], move: Callable[[str], bool]

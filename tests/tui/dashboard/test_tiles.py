@@ -82,13 +82,15 @@ def test_an_election_shows_the_tally_and_then_the_new_term_in_the_logs(board):
     board.do(then=300 * MS)
     text = board.text("raft")
     assert f"♛{board.run.session.leader('raft')}" in text
-    assert re.search(r"1+2+", row(text, "n1 1"))
-    assert "2" not in row(text, f"{old} 1").split()[2]
+    commit = board.run.session.world.view("n1", "raft").commit_index
+    before, after = re.search(r"t1 .*?(\d+) t2 (\d+)", row(text, "n1 t1")).groups()
+    assert (int(after), f"{commit}┃" in row(text, "n1 t1")) == (int(before) + 1, True)
+    assert "t2" not in row(text, f"{old} t1")
 
 
 def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_are_dropped(board):
     board.do(f"partition {board.run.session.leader('raft')} app1 app2 | rest", then=900 * MS)
-    assert "uncommitted" in row(board.text("raft"), "n3 1")
+    assert "uncommitted" in row(board.text("raft"), "n3 t1")
     board.do("heal", then=1_500 * MS)
     assert "uncommitted" not in board.text("raft")
 

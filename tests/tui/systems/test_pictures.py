@@ -147,7 +147,7 @@ def test_the_logs_have_indexes_values_and_terms(board):
     text = text_of(board, "raft", SIZES[-1])
     assert re.search(rf"logs .* {leader.log.last_index} +commit", text)
     assert f"{put.key}={put.value}" in text
-    assert "term 1 ─" in text
+    assert re.search(rf"{leader.name} +t1 .* ┃.* {leader.commit_index}\b", text)
     assert {"app1", "app2"} <= set(text.split())
 
 
@@ -157,8 +157,8 @@ def test_committed_entries_stay_committed_when_all_servers_are_down(board, servi
     board.do("kill n1 n2 n3 n4 n5", then=10 * MS)
     canvas = drawn(board, service, TILE)
     assert word not in canvas.page.plain()
-    assert "111" in canvas.page.plain()
-    assert any("in the colour of its leader" in meaning for meaning in canvas.marks.legend)
+    assert re.search(r"n1 [tb]1( \d+){5}", canvas.page.plain())
+    assert not any(word in meaning for meaning in canvas.marks.legend)
 
 
 def test_each_voter_shows_its_term_and_its_vote(board):

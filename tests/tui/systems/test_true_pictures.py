@@ -54,7 +54,7 @@ def paxos_with_a_hole(cluster):
 
 def test_a_value_on_a_quorum_of_disks_is_chosen_before_anybody_knows(cluster):
     text = text_of(paxos_with_a_hole(cluster), "paxos", LESSON)
-    assert re.search(r"\[x=3 *\] +y=4", row_of(text, "n1"))
+    assert re.search(r"\[x=3\] b1  y=4", row_of(text, "n1"))
     assert "[y=4" not in text
 
 
@@ -81,9 +81,8 @@ def test_an_entry_that_differs_from_a_committed_one_is_not_committed(cluster):
     board.do("kill n5", "fire election on n1", then=100 * MS)
     for size in (LESSON, SMALL_ZOOM, ZOOM):
         text = text_of(board, "raft", size)
-        assert "[t3 x=blue]" in text, text
-        assert text.count(" t2 x=red") == 4
-        assert "term 2" in text
+        assert "t3 [x=blue]" in text, text
+        assert text.count(" t2  x=red") == 4
 
 
 def test_values_are_whole_at_every_size_that_shows_them():
@@ -91,7 +90,9 @@ def test_values_are_whole_at_every_size_that_shows_them():
         board.do(then=1_500 * MS)
         for size in SIZES[2:]:
             text = text_of(board, "raft", size)
-            assert len(re.findall(r"k\d[=+→]app\d\.\d\d", text)) >= 10, text
+            assert len(re.findall(r"k\d=\d\d\b", text)) >= 10, text
+            store = board.run.session.world.view(board.view.node, "raft").store.pairs
+            assert all(f"{each.key}={each.value}" in text for each in store) or "store" not in text
             assert "…" not in text
 
 

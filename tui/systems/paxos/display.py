@@ -17,8 +17,8 @@ def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) ->
 
 DISPLAY = Display(
     name="paxos",
-    help="The acceptors with the ballots that they have promised, and the slots that each has accepted. A digit is a "
-    "slot's ballot, and a dot is a hole. With more room, the newest slots show their values.",
+    help="The acceptors with the ballots that they have promised, and the slots that each has accepted. Each cell is a "
+    "slot, with its number or its value. b2 marks where ballot 2 begins, and a dot is a hole.",
     picture=draw_tile,
     inspect=inspect,
     messages=MESSAGES,

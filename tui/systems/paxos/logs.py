@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
+from functools import cache
 from typing import NamedTuple
 
 from algorithms.paxos.messages import Proposal, Snapshot
@@ -62,13 +63,9 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
                 return None
             return Entry(found.ballot.round, found.ballot.proposer, slot <= known or is_chosen(found), found.value)
 
-        return Log(entry, own.last, own.base, known, lambda slot: slot not in writing[name])
+        return Log(cache(entry), own.last, own.base, known, lambda slot: slot not in writing[name])
 
-    ranks = {
-        name: (name == scene.timeline.leader, each.commit_index, stored[name].last) for name, each in states.items()
-    }
-    newest = max(ranks, key=ranks.__getitem__, default=next(iter(stored)))
-    return Logs({name: copy_of(name, own) for name, own in stored.items()}, TERMS, payload_words, newest)
+    return Logs({name: copy_of(name, own) for name, own in stored.items()}, TERMS, payload_words)
 
 
 def _being_written(node: Node, service: str) -> set[int]:

@@ -31,8 +31,8 @@ def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) ->
 
 DISPLAY = Display(
     name="raft",
-    help="The servers with their terms, election timers and votes, and their logs. A digit is an entry's term, in the "
-    "colour of that term's leader. With more room, the newest entries show their values under their indexes.",
+    help="The servers with their terms, election timers and votes, and their logs. Each cell is an entry, with its "
+    "index or its value. t2 marks where term 2 begins, and a bar the server's commit index.",
     picture=draw_tile,
     inspect=inspect,
     messages=MESSAGES,

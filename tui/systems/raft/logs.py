@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import cache
 from typing import NamedTuple
 
 from algorithms.raft import messages
@@ -68,9 +69,9 @@ def logs_of(scene: Scene, states: Mapping[str, State]) -> Logs:
             is_final = index <= known or (index <= committed and agrees)
             return Entry(found.term, authors.get(found.term, ""), is_final, found.payload)
 
-        return Log(entry, own.last, own.base, known, lambda index: index < writing or name not in states)
+        return Log(cache(entry), own.last, own.base, known, lambda index: index < writing or name not in states)
 
-    return Logs({name: copy_of(name, own) for name, own in stored.items()}, TERMS, payload_words, newest)
+    return Logs({name: copy_of(name, own) for name, own in stored.items()}, TERMS, payload_words)
 
 
 def _in_memory(state: State) -> Stored:
