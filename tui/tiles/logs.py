@@ -130,9 +130,11 @@ def _open_tail(log: Log) -> int:
 
 def draw_outline(canvas: Canvas, scene: Scene, logs: Logs) -> None:
     """A heading, and a row of indexes for each server."""
-    title, term, final, _ = logs.terms
+    title, term, final, not_final = logs.terms
     point = f"{COMMIT_POINT} {final}"
-    headings = (f"{title}  {term[0]}: {term}  {point}", f"{title}  {point}")
+    headings = [f"{title}  {term[0]}: {term}  {point}", f"{title}  {point}"]
+    if any(_open_tail(log) > IN_TRANSIT for log in logs.copies.values()):
+        headings.insert(0, f"{title}  {final} {COMMIT_POINT} {not_final}")
     canvas.fitted(0, 0, next((each for each in headings if len(each) <= canvas.width), title))
     cells = cache(lambda width: _cells(logs, width, logs.last))
     rows = canvas.part(0, 1, canvas.width, canvas.height)
