@@ -9,20 +9,11 @@ INSTALL := $(BIN)/python -m pip install --quiet --constraint constraints.txt --e
 
 # A process that runs out of tests takes some from another. Neighbours mostly stay together, and share what they cache.
 PYTEST := -m pytest --numprocesses auto --dist worksteal
-# These files play whole clusters under many random schedules, so `make quick` leaves them to `make test`.
-SEARCHES := *_safety *_liveness *_planted_bugs *_worlds *_in_the_world */test_showcase
-UNIT_TESTS := tests/algorithms tests/nodes tests/playground/io tests/playground/session \
-  $(foreach name,$(SEARCHES),--ignore-glob='$(name).py')
-
-# pytest with these arguments. mypy uses only one core, so it runs meanwhile and has the last word.
-types_and_tests = mkdir -p build; $(BIN)/mypy > build/mypy.txt 2>&1 & mypy=$$!; \
-  $(BIN)/python $(PYTEST) $(1); tests=$$?; \
-  wait $$mypy; types=$$?; printf 'mypy: '; cat build/mypy.txt; exit $$((tests || types))
 
 # The tests start many interpreters, and without cached bytecode each would compile the project again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: play fast quick style test test-fast test-long kazoo stories digests pictures animation lint tables docs bench bench-compare clean
+.PHONY: play fast quick style test test-ci test-fast test-long kazoo stories digests pictures animation lint tables docs bench bench-compare clean
 
 play: $(VENV)/.installed
 	@$(BIN)/playground
@@ -32,13 +23,20 @@ fast: $(VENV)/.installed-fast
 	@$(BIN)/python -P tests/compiled.py
 
 test-fast: fast $(VENV)/.installed-test
-	cd build/fast && PYTHONPATH="$$PWD" "$(abspath $(BIN))/python" $(PYTEST)
+	cd build/fast && PYTHONPATH="$$PWD" "$(abspath $(BIN))/python" $(PYTEST) -m 'not long'
 
-quick: style
-	@$(call types_and_tests,--quiet $(UNIT_TESTS))
-
+# mypy uses only one core, so it runs beside the tests and has the last word.
 test: style
-	@$(call types_and_tests,--durations 15)
+	@mkdir -p build; $(BIN)/mypy > build/mypy.txt 2>&1 & mypy=$$!; \
+	  $(BIN)/python $(PYTEST) --quiet; tests=$$?; \
+	  wait $$mypy; types=$$?; printf 'mypy: '; cat build/mypy.txt; exit $$((tests || types))
+
+# The released name of `test`.
+quick: test
+
+# All that CI checks. Its last lines name each test that was skipped, and the program that it lacks.
+test-ci: test
+	$(BIN)/python $(PYTEST) --quiet --durations 10 -m 'slow and not long'
 
 # Monkeys with much time, the README's installs, and twenty times as many hostile inputs, other ones each time.
 test-long: $(VENV)/.installed-test $(VENV)/.installed-install $(CLIENTS)/.installed
