@@ -55,7 +55,11 @@ if TYPE_CHECKING:
     from playground.serving.server import Server
     from playground.teaching.lessons.progress import Sitting
     from tui.live.what_if import WhatIf
-    from tui.terminal.driver import Terminal
+
+    if sys.platform == "win32":
+        Terminal = Any
+    else:
+        from tui.terminal.driver import Terminal
 
 STORY_SPEED = 0.02
 """Virtual seconds per real second, at least, for scenarios and lessons: they are slower than single messages."""
@@ -252,11 +256,11 @@ class PlaygroundApp(App[int]):
 
     def get_driver_class(self) -> type[Driver]:
         """On Unix, a driver that survives what real terminals send."""
-        if sys.platform == "win32" or is_served():
-            return super().get_driver_class()
-        from tui.terminal.driver import Terminal
+        if sys.platform != "win32" and not is_served():
+            from tui.terminal.driver import Terminal
 
-        return Terminal
+            return Terminal
+        return super().get_driver_class()
 
     # ------------------------------------------------------------ the end
 

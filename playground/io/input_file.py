@@ -97,12 +97,13 @@ def _open(path: str | os.PathLike[str], name: str) -> BinaryIO:
         raise BadInput(f"{name} cannot be read: it is a folder")
     if not (stat.S_ISREG(mode) or stat.S_ISFIFO(mode)):
         raise BadInput(f"{name} cannot be read: it is neither a file nor a pipe")
-    # Windows has no O_NONBLOCK, and needs none: there, opening a pipe does not wait for a writer.
-    return _open_pipe(path, name) if stat.S_ISFIFO(mode) and hasattr(os, "O_NONBLOCK") else open(path, "rb")
+    return _open_pipe(path, name) if stat.S_ISFIFO(mode) else open(path, "rb")
 
 
 def _open_pipe(path: str | os.PathLike[str], name: str) -> BinaryIO:
     """Open a pipe that has a writer or unread data. A plain `open` would wait for a writer for ever."""
+    if sys.platform == "win32":  # There it does not wait.
+        return open(path, "rb")
     pipe = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
     if not select.select([pipe], [], [], PATIENCE)[0] and _has_no_writer(pipe):
         os.close(pipe)

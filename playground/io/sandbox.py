@@ -97,10 +97,10 @@ def _limit_resources() -> None:
         from playground.io.windows import limit_this_process
 
         limit_this_process(SECONDS, MEMORY)
-        return
-    for kind, limit in LIMITS.items():
-        with suppress(ValueError, OSError):  # It is lower already, or macOS refuses a limit on memory.
-            setrlimit(kind, (limit, limit))
+    else:
+        for kind, limit in LIMITS.items():
+            with suppress(ValueError, OSError):  # It is lower already, or macOS refuses a limit on memory.
+                setrlimit(kind, (limit, limit))
 
 
 def refuse_system_calls() -> bool:

@@ -33,6 +33,8 @@ from tui.terminal.flow import Flow
 from tui.terminal.output import Output
 from tui.widgets.themes import palette_of
 
+assert sys.platform != "win32", "Type checkers skip the rest on Windows."
+
 WATCH = 0.5
 """Real seconds between two checks that the terminal is still there."""
 RETRY = 0.01

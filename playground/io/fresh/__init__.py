@@ -150,6 +150,8 @@ class _WarmParent:
             )
 
     def fork(self) -> Child:
+        if sys.platform == "win32":
+            raise NotImplementedError
         (questions, writing), (reading, answers), errors = os.pipe(), os.pipe(), TemporaryFile()  # noqa: SIM115
         child = Child(Line(reading, writing), errors)
         try:
@@ -254,6 +256,6 @@ def end_all(wait: bool = True) -> None:
         _parents.popitem()[1].close(wait)
 
 
-if CAN_FORK:
+if sys.platform != "win32" and CAN_FORK:
     # A worker that is forked from this process must neither use these pipes nor keep them open.
     os.register_at_fork(after_in_child=lambda: end_all(wait=False))

@@ -76,8 +76,8 @@ class ChildLine(Line):
 
 def serve(control: int, prepare: str, preload: list[str]) -> None:
     """Be a warm parent: fork a child for each set of pipes that arrives on the socket `control`, until it is closed."""
-    assert sys.platform != "win32"
-    assert _fork is not None, "There are warm parents only where there is fork."
+    if sys.platform == "win32" or _fork is None:
+        raise NotImplementedError("There are warm parents only where there is fork.")
     requests = socket.socket(fileno=control)
     receive, confirm, room = requests.recvmsg, requests.send, socket.CMSG_SPACE(3 * 4)
     _warm_up(prepare, preload)
@@ -119,7 +119,7 @@ def _warm_up(prepare: str, preload: list[str]) -> None:
 
 def _collect_children() -> None:
     with suppress(ChildProcessError):
-        while _waitpid(-1, os.WNOHANG)[0]:
+        while sys.platform != "win32" and _waitpid(-1, os.WNOHANG)[0]:
             pass
 
 
@@ -127,7 +127,7 @@ def _live(line: ChildLine) -> NoReturn:
     errors = sys.__stderr__
     try:
         _enable(2)
-        if _register is not None:
+        if sys.platform != "win32" and _register is not None:
             for each in (signal.SIGPROF, signal.SIGALRM):
                 _set_handler(each, signal.SIG_DFL)
                 _register(each, 2, chain=True)

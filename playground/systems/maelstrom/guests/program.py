@@ -84,8 +84,9 @@ class Program(Guest):
         warden = _start(["/bin/sh", "-c", f"read _; kill -9 -{process.pid}"])
         weakref.finalize(self, _stop, os.getpid(), warden, process)
         pipes = [each.fileno() for each in (process.stdin, process.stdout, process.stderr) if each]
-        for pipe in pipes:
-            os.set_blocking(pipe, False)
+        if sys.platform != "win32":
+            for pipe in pipes:
+                os.set_blocking(pipe, False)
         self._stdin, self._stdout, self._stderr = pipes
         self._unsent, self._written, self._logged = bytearray(), bytearray(), bytearray()
         self._open = {self._stdout: self._written, self._stderr: self._logged}
@@ -116,7 +117,7 @@ class Program(Guest):
 
     def pause(self) -> None:
         self._is_paused = True
-        _signal(self._process, signal.SIGSTOP)
+        _signal(self._process, "SIGSTOP")
 
     def _wait_for_timers(self, now: float) -> None:
         """While a timer may wake the program, give it as much real time since its last turn as has passed virtually."""
@@ -151,7 +152,7 @@ class Program(Guest):
         """Give the program a line, and take what it writes until it is idle, or else within `wait` seconds."""
         if self._is_paused:
             self._is_paused = False
-            _signal(self._process, signal.SIGCONT)
+            _signal(self._process, "SIGCONT")
         if line:
             self._unsent += f"{line}\n".encode()
         self._exchange()
@@ -226,7 +227,9 @@ class Program(Guest):
         return True
 
     def _has_unread_input(self) -> bool:
-        import fcntl  # These two do not exist on Windows.
+        if sys.platform == "win32":
+            raise NotImplementedError
+        import fcntl
         import termios
 
         return bool(self._unsent) or any(fcntl.ioctl(self._stdin, termios.FIONREAD, bytes(4)))
@@ -252,13 +255,14 @@ def _start(arguments: list[str]) -> subprocess.Popen[bytes]:
         raise BadInput(f'"{brief(arguments[0])}" cannot be started: {error.strerror}') from None
 
 
-def _signal(process: subprocess.Popen[bytes], number: int) -> None:
-    with suppress(ProcessLookupError, PermissionError):
-        os.killpg(process.pid, number)
+def _signal(process: subprocess.Popen[bytes], name: str) -> None:
+    if sys.platform != "win32":
+        with suppress(ProcessLookupError, PermissionError):
+            os.killpg(process.pid, signal.Signals[name])
 
 
 def _stop(parent: int, *processes: subprocess.Popen[bytes]) -> None:
     """A worker of a sweep may have inherited the objects, and must leave their processes alone."""
     for process in processes if os.getpid() == parent else ():
         with process:
-            _signal(process, signal.SIGKILL)
+            _signal(process, "SIGKILL")

@@ -74,15 +74,17 @@ class _Forked:
             self._process = _python("fork", words, theirs.fileno(), subprocess.DEVNULL)
 
     def connect(self) -> socket.socket:
+        if sys.platform == "win32":
+            raise NotImplementedError
         ours, theirs = socket.socketpair()
         with theirs, suppress(OSError):  # The first turn then finds the connection closed.
-            assert sys.platform != "win32"
             socket.send_fds(self._requests, [b"."], [theirs.fileno()])
             self._requests.recv(1)  # macOS may lose a descriptor that is closed before it has been received.
         return ours
 
     def close(self) -> None:
-        assert sys.platform != "win32"
+        if sys.platform == "win32":
+            raise NotImplementedError
         with self._process, self._requests, suppress(ProcessLookupError, PermissionError):
             os.killpg(self._process.pid, signal.SIGKILL)
 
@@ -197,7 +199,8 @@ class _Confined(Guest):
 
 def _serve(code: Code, kind: Callable[[Code], Guest]) -> None:
     """Fork for each connection that arrives on standard input. When that ends, so does the whole group."""
-    assert sys.platform != "win32"
+    if sys.platform == "win32":
+        raise NotImplementedError
     requests = socket.socket(fileno=0)
     while connections := socket.recv_fds(requests, 1, 1)[1]:
         requests.send(b".")

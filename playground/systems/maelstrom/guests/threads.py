@@ -97,6 +97,8 @@ def _seconds_at(folder: str, address: int) -> int:
 
 def _has_kernel_timer(pid: int) -> bool:
     """A POSIX timer, a timerfd, or a handler for alarms. A runtime that catches every signal does not count."""
+    if sys.platform == "win32":
+        raise NotImplementedError
     caught = int(_read(f"/proc/{pid}/status").partition(b"SigCgt:")[2].split(b"\n")[0], 16)
     if caught >> (signal.SIGALRM - 1) & 1 and not caught >> (signal.SIGHUP - 1) & 1:
         return True

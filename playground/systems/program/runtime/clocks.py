@@ -56,7 +56,7 @@ def sleep(seconds: float) -> None:
 
 
 def _clock_gettime_ns(clock: int) -> int:
-    is_wall = clock in (time.CLOCK_REALTIME, getattr(time, "CLOCK_TAI", None))
+    is_wall = clock in (getattr(time, name, None) for name in ("CLOCK_REALTIME", "CLOCK_TAI"))
     return wall_ns() if is_wall else monotonic_ns()
 
 

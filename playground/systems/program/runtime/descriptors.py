@@ -134,6 +134,8 @@ def _dup2(number: int, other: int, inheritable: bool = True) -> int:
 
 
 def _install_fcntl() -> None:
+    if sys.platform == "win32":
+        return
     import fcntl
 
     def control(description: Description, command: int, argument: Any = 0) -> Any:
@@ -169,5 +171,4 @@ def install() -> None:
     for name in ("set_inheritable", "fchmod", "fchown", "posix_fadvise", "lockf"):
         for_descriptors(os, name, lambda *arguments: None)
     remove(os, "sendfile", "splice", "copy_file_range", "eventfd", "memfd_create", "pidfd_open", "timerfd_create")
-    if sys.platform != "win32":
-        _install_fcntl()
+    _install_fcntl()

@@ -19,6 +19,7 @@ from contextlib import suppress
 from multiprocessing.process import BaseProcess
 from typing import Any
 
+from playground.io import sandbox
 from playground.systems.program.calls import Imported, Launch
 from playground.systems.program.runtime import sqlite
 from playground.systems.program.runtime.ending import NotSimulated, refuse
@@ -28,8 +29,6 @@ from playground.systems.program.runtime.stand_ins import replace
 
 if sys.platform == "linux":
     import resource
-
-    from playground.io import sandbox
 
 WITH_OWN_IO = {
     "uvloop": "uvloop", "winloop": "winloop", "confluent_kafka": "librdkafka", "grpc": "gRPC", "zmq": "ZeroMQ",
@@ -120,13 +119,12 @@ def install() -> None:
 def begin(launch: Launch) -> None:
     """The warm parent must be able to fork, so only a program's own process gets the audit hook."""
     sys.dont_write_bytecode, Gate.clients = True, launch.clients
-    if sys.platform == "linux":
-        _trap_system_calls()
+    _trap_system_calls()
     sys.addaudithook(_audit if launch.is_for_trio else _audit_with_files)
 
 
 def _trap_system_calls() -> None:
-    """Let the kernel end the process when any code in C opens a socket for the Internet or starts a program.
+    """Let Linux end the process when any code in C opens a socket for the Internet or starts a program.
 
     The stack of the thread is printed first. The C library tries local sockets to look up users, so those only fail.
     """
@@ -142,6 +140,7 @@ def _trap_system_calls() -> None:
             sandbox.REFUSE,
         ]
 
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    faulthandler.register(signal.SIGSYS, 2, all_threads=False, chain=True)
-    sandbox.filter_system_calls(rules)
+    if sys.platform == "linux":
+        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+        faulthandler.register(signal.SIGSYS, 2, all_threads=False, chain=True)
+        sandbox.filter_system_calls(rules)

@@ -103,7 +103,8 @@ def _set_timer(which: int, seconds: float, interval: float = 0.0) -> tuple[float
 def _ring(alarm: tuple[int, float]) -> None:
     if not SCHEDULER.wait(lambda: _alarm is not alarm, (alarm[0] - SCHEDULER.now) / 1e6):
         _set_timer(0, alarm[1], alarm[1])
-        _raise(signal.SIGALRM)
+        if sys.platform != "win32":
+            _raise(signal.SIGALRM)
 
 
 def _pause() -> None:
