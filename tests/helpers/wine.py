@@ -6,10 +6,13 @@ folder that `WINE_FOLDER` names. Remove that folder to start anew.
 
 from __future__ import annotations
 
+import json
 import os
+import select
 import shutil
 import subprocess
 import sys
+import tempfile
 import tomllib
 from pathlib import Path
 
@@ -18,7 +21,9 @@ FOLDER = Path(os.environ.get("WINE_FOLDER") or ROOT / "build" / "wine").absolute
 PYTHON = FOLDER / "python"
 PACKAGES = PYTHON / "Lib" / "site-packages"
 VERSION = "3.12"
-MISSING = [each for each in ("wine", "wineserver", *(() if PYTHON.exists() else ["micromamba"])) if not shutil.which(each)]
+MISSING = [
+    each for each in ("wine", "wineserver", *(() if PYTHON.exists() else ["micromamba"])) if not shutil.which(each)
+]
 PATIENCE = 600
 
 ONLY_ON_WINDOWS = ("cffi", "colorama")
@@ -41,7 +46,11 @@ def windows_path(path):
 def environment(**more):
     """Wine takes its code pages from the locale: 1252 for files and pipes, and 437 for the console."""
     kept = {name: os.environ[name] for name in ("PATH", "HOME", "TERM") if name in os.environ}
-    wine = {"WINEPREFIX": str(FOLDER / "prefix"), "WINEDEBUG": "-all", "WINEDLLOVERRIDES": "mscoree,mshtml,winedbg.exe="}
+    wine = {
+        "WINEPREFIX": str(FOLDER / "prefix"),
+        "WINEDEBUG": "-all",
+        "WINEDLLOVERRIDES": "mscoree,mshtml,winedbg.exe=",
+    }
     return kept | wine | {"WINEPATH": windows_path(PYTHON), "LC_ALL": "C.UTF-8", "COLUMNS": "120"} | more
 
 
@@ -77,3 +86,47 @@ def start():
 def stop():
     """End Wine, and every program of this prefix."""
     subprocess.run(["wineserver", "--kill"], env=environment())
+
+
+class Playground:
+    """Runs commands in one Windows process, because importing takes many seconds under Wine.
+
+    Their streams are files, which have the code page of pipes.
+    """
+
+    def __init__(self, **variables):
+        command, pipe = ["wine", "python", "-P", "-c", COMMANDS], subprocess.PIPE
+        self._process = subprocess.Popen(command, -1, None, pipe, pipe, pipe, env=environment(**variables), text=True)
+
+    def __call__(self, *arguments, typed=b""):
+        """Like `subprocess.run` for `playground ARGUMENTS` in the current folder."""
+        with tempfile.TemporaryDirectory() as folder:
+            streams = [Path(folder, name) for name in ("stdin", "stdout", "stderr")]
+            for stream, content in zip(streams, (typed, b"", b""), strict=True):
+                stream.write_bytes(content)
+            request = [arguments, windows_path(Path.cwd()), [*map(windows_path, streams)]]
+            print(json.dumps(request), file=self._process.stdin, flush=True)
+            assert select.select([self._process.stdout], [], [], PATIENCE)[0], f"{arguments} hangs"
+            code = self._process.stdout.readline()
+            output, errors = (each.read_bytes() for each in streams[1:])
+            assert code, f"{arguments} has ended the process: {errors}"
+            return subprocess.CompletedProcess(arguments, int(code), output, errors)
+
+    def close(self):
+        with self._process:
+            self._process.kill()
+
+
+COMMANDS = """
+import json, os, sys
+from playground.cli.main import _main
+requests, replies = open(os.dup(0)), open(os.dup(1), "w")
+for line in requests:
+    arguments, folder, streams = json.loads(line)
+    os.chdir(folder)
+    for number, path in enumerate(streams):
+        with open(path, "r+b") as file:
+            os.dup2(file.fileno(), number)
+    sys.stdin = open(0, closefd=False)
+    print(_main(arguments), file=replies, flush=True)
+"""
