@@ -23,8 +23,8 @@ from playground.systems.maelstrom.search.shrinking import Failing, Shrinker, cho
 from playground.systems.maelstrom.search.story import Story
 from playground.systems.maelstrom.search.tally import Tally
 
-BY_ROUNDS = 0.65
-"""The share of the runs that are chosen round by round."""
+BY_ROUNDS = 0.5, 0.85
+"""The share of the runs that are chosen round by round, on up to three servers and on more."""
 SHORT = 15
 """A failure of at most this many steps is good enough. After a longer one, the batch looks for another."""
 SHRINKING = 30_000
@@ -111,7 +111,7 @@ class Batch:
 def _choose(seed: int, cluster: Cluster) -> None:
     driver = Driver(cluster, Random(seed))
     has_rounds = driver.allows.loses and len(cluster.names) > 1
-    (Rounds if has_rounds and driver.chance(BY_ROUNDS) else Packets)(driver).play()
+    (Rounds if has_rounds and driver.chance(BY_ROUNDS[len(cluster.names) > 3]) else Packets)(driver).play()
 
 
 def _hangs(broken: Broken) -> bool:

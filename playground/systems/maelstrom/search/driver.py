@@ -28,6 +28,8 @@ KEYS = {
     "txn-rw-register": (1, 2, 2, 3),
 }
 """How many keys a run may use."""
+PATIENCE = 8
+"""Some servers count ticks, and act only after several."""
 QUIET = 12
 """Hops after which an exchange is broken off."""
 
@@ -43,8 +45,9 @@ class Driver:
         has_cas = self.workload == "kafka" or (self.workload == "lin-kv" and cluster.plan.has_cas)
         self._kinds = [WRITE, WRITE, *[READ] * rng.choice((1, 1, 2)), *[CAS] * rng.choice((0, 0, 2)) * has_cas]
         self._value = FIRST_VALUE - 1
-        self.loss = 0.0
-        """The share of the packets within a group that `talk` loses."""
+        self._audited: object = None
+        self.loss = self.copies = 0.0
+        """The shares of the packets within a group that `talk` loses, and delivers twice."""
 
     def rate(self, is_allowed: bool, *rates: float) -> float:
         """One of the rates for a kind of fault; 0 if it is not allowed."""
@@ -73,11 +76,11 @@ class Driver:
 
     # ------------------------------------------------------------ groups
 
-    def around(self, node: str, size: int, preferred: Collection[str] = ()) -> list[str]:
-        """A random group of this size that begins with the server."""
+    def around(self, node: str, size: int, *preferred: Collection[str]) -> list[str]:
+        """A random group of this size that begins with the server. Those in the first of `preferred` come next."""
         others = [each for each in self.names if each != node]
         self.rng.shuffle(others)
-        return [node, *sorted(others, key=lambda each: each not in preferred)[: size - 1]]
+        return [node, *sorted(others, key=lambda each: [each not in group for group in preferred])[: size - 1]]
 
     def talk(self, group: Collection[str], hops: int = QUIET, until_leads: str = "") -> None:
         """Deliver what is sent within the group, and to and from services. The rest is lost, or comes later."""
@@ -90,6 +93,8 @@ class Driver:
                     self._deliver_in_order(packet, group)
                 elif packet.source in group and packet.target in group and not self.chance(self.loss):
                     cluster.deliver(packet)
+                    if self.chance(self.copies) and not (until_leads and self.leads(until_leads)):
+                        cluster.deliver(packet)
 
     def _deliver_in_order(self, packet: Packet, group: Collection[str]) -> None:
         if packet.source in group or packet.target in group or not self.allows.delays:
@@ -102,6 +107,14 @@ class Driver:
         timers = self.cluster.hosts[node].timers
         return bool(timers) and self.cluster.fire(node, min(timers, key=timers.__getitem__))
 
+    def _provoke(self, node: str) -> bool:
+        """Let timers run out until the server sends something. Returns False if it has none."""
+        before = len(self.cluster.fresh)
+        for count in range(PATIENCE):
+            if len(self.cluster.fresh) > before or not self.time_out(node):
+                return count > 0
+        return True
+
     def restart(self, node: str) -> None:
         unsynced = len(self.cluster.hosts[node].unsynced)
         self.cluster.restart(node, self.rng.randrange(unsynced) if unsynced else 0)
@@ -113,6 +126,11 @@ class Driver:
         role = self.cluster.hosts[node].server.status.role
         return True if role in LEADING else False if role in NOT_LEADING else None
 
+    def learn_news(self, node: str, informed: Sequence[str]) -> None:
+        """A former leader reaches one of these servers, which may tell it that it has been deposed."""
+        if informed and self.leads(node) is not False and self.time_out(node):
+            self.talk((node, self.rng.choice(informed)), 2)
+
     def take_over(self, node: str, group: Sequence[str], tries: int) -> bool:
         """Let the server's timers run out while the group hears it, until it leads or takes a request."""
         for attempt in range(tries):
@@ -121,7 +139,7 @@ class Driver:
             if attempt and self.chance(0.2):  # Some algorithms wait until several servers have lost their patience.
                 for other in group[1:]:
                     self.time_out(other)
-            if not self.time_out(node):
+            if not self._provoke(node):
                 return self.leads(node) is None
             if self.leads(node) is not None:
                 self.talk(group, until_leads=node)
@@ -142,12 +160,22 @@ class Driver:
         found = [each.name for each in hosts if not any(text in record for record in _texts(each.disk))]
         return found if len(found) < len(hosts) else []
 
-    def audit(self, preferred: Collection[str], candidates: int) -> None:
-        """Let a majority go on without the others, and read everything through it."""
+    def audit_if_suspicious(self) -> None:
+        """Audit if a majority seems not to have what clients have seen. Each value is audited once."""
+        newest = self.cluster.clients.newest
+        if newest != self._audited and len(ignorant := self.ignorant()) >= self.majority:
+            self.audit(ignorant, len(ignorant))
+            self._audited = self.cluster.clients.newest
+
+    def audit(self, preferred: Collection[str], candidates: int, first: str = "") -> None:
+        """Let a majority go on without the others, and read everything through it.
+
+        So many of its servers try to take over, beginning with `first`.
+        """
         if self.workload in (*CONVERGENT, "election"):
             return
-        self.loss = 0
-        first = self.rng.choice(sorted(preferred) or self.names)
+        self.loss = self.copies = 0
+        first = first or self.rng.choice(sorted(preferred) or self.names)
         group = (
             self.around(first, self.majority, preferred) if self.allows.loses else self.around(first, len(self.names))
         )

@@ -32,12 +32,14 @@ class Packets:
         self._late: list[Packet] = []
 
     def play(self) -> None:
-        driver = self._driver
+        driver, is_watchful = self._driver, self._driver.chance(0.5)
         for _ in range(self._rng.choice((40, 80, 160))):
             if driver.chance(self._cuts):
                 self._cut_off = self._rng.sample(driver.names, self._rng.randint(0, len(driver.names) // 2))
             if not self._strike():
                 self._go_on()
+            if is_watchful:
+                driver.audit_if_suspicious()
         if driver.chance(0.3):
             driver.talk(driver.names)
         ignorant = driver.ignorant()

@@ -1,14 +1,79 @@
 """Chooses a run round by round. In each, one server takes over with a majority, and then few hear what it does.
 
-This finds the bugs that need several leaders, coordinators or proposers in turn. Random packets seldom line up so.
+This finds the bugs that need several leaders, coordinators or proposers in turn. Random packets seldom line up so. Nor
+do rounds that are drawn independently, so each run keeps to one theme.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import deque
+from collections.abc import Collection, Iterable, Sequence
+from typing import NamedTuple
 
+from playground.systems.maelstrom.search.clients import WRITE
 from playground.systems.maelstrom.search.cluster import Packet
 from playground.systems.maelstrom.search.driver import Driver
+
+ALONE, MINORITY, MAJORITY, ALL = range(4)
+
+
+class Round(NamedTuple):
+    """The choices for how many hear the actor, and for how many requests it gets."""
+
+    audience: tuple[int, ...]
+    requests: tuple[int, ...]
+
+
+class Theme(NamedTuple):
+    """The last round of the `script` is repeated as needed. A run draws one number from each of the other fields."""
+
+    script: tuple[Round, ...]
+    rounds: tuple[int, ...]
+    restarts: tuple[float, ...] = (0,)
+    """The share of those who took part in a round that restart after it."""
+    unaware: tuple[float, ...] = (0,)
+    """How often a deposed leader goes on as if it still led."""
+    copies: tuple[float, ...] = (0,)
+    """The share of the packets that arrive twice at once."""
+    echoes: tuple[float, ...] = (0,)
+    """How often the audience gets old messages."""
+    loss: tuple[float, ...] = (0,)
+    """How often links break in the middle of a round, and the share of the packets that they lose otherwise."""
+
+
+# Logs of different lengths are the hard case, and the later of two is seldom the shorter by chance.
+MANY, FEW = (1, 2, 2, 3, 3), (0, 1, 1, 1, 2)
+UNSEEN = (ALONE, MINORITY)
+
+NO_MAJORITIES = Theme(
+    (Round((MINORITY,), MANY), Round((ALONE, *[MINORITY] * 7), FEW)), (3, 3, 3, 4), copies=(0, 0, 0, 1)
+)
+"""No request may succeed, so any success is a wrong count."""
+CONFLICT = Theme((Round(UNSEEN, MANY), Round(UNSEEN, (1, 1, 2)), Round((MAJORITY,), (0, 0, 1))), (3,))
+"""Two servers leave work unfinished. One of them comes back and finishes it, and then the other comes back."""
+CHANGES = Theme(
+    (Round((*UNSEEN, ALONE, MAJORITY), (0, *MANY)), Round((*UNSEEN, *[MAJORITY] * 3), FEW)),
+    (2, 2, 3, 4, 6),
+    restarts=(0, 0, 0, 0.2),
+    unaware=(0, 0, 0.5),
+    copies=(0, 0, 0, 0.3),
+    loss=(0, 0.2, 0.5),
+)
+"""Work that few have seen meets work that is done."""
+AMNESIA = Theme(
+    (Round((ALONE, ALONE, ALONE, MAJORITY), (0, 0, 1, 2)), Round((ALONE, *[MAJORITY] * 7), (0, 1, 1, 1, 1, 2))),
+    (2, 3, 3, 3, 4),
+    restarts=(0.5, 1, 1),
+    unaware=(0.3, 1, 1),
+)
+"""Servers restart between what they promise and what they are asked next."""
+ECHOES = Theme(
+    (Round((MINORITY, MAJORITY, MAJORITY), MANY), Round((MINORITY, MAJORITY, MAJORITY, ALL), FEW)),
+    (1, 2, 3),
+    echoes=(0.5, 1),
+    loss=(0, 0.3),
+)
+"""Old messages come back."""
 
 
 class Rounds:
@@ -17,81 +82,114 @@ class Rounds:
     def __init__(self, driver: Driver) -> None:
         self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
         allows, rate = driver.allows, driver.rate
-        self._rivals = self._rng.sample(driver.names, 2) if driver.chance(0.75) else []
+        themes = [CHANGES] * 3 + [CONFLICT] + [NO_MAJORITIES] * (3 if driver.majority > 2 else 0)
+        themes += [AMNESIA] * 3 * allows.restarts + [ECHOES] * allows.delays
+        self._theme = theme = self._rng.choice(themes)
+        self._rivals = self._rng.sample(driver.names, 2) if driver.chance(0.85) else []
         """Two servers that take turns, since most bugs need one that comes back."""
-        self._restarts = rate(allows.restarts, 0, 0, 0, 0.3, 0.8)
-        self._stalls = rate(allows.loses_power and bool(self._restarts), 0, 0, 0.4)
-        self._echoes = rate(allows.delays, 0, 0, 0.5, 1)
-        self._unaware = rate(True, 0, 0.3, 0.8) if self._restarts or driver.chance(0.4) else 0
-        """How often a deposed leader goes on as if it still led."""
-        self._loss = rate(True, 0, 0, 0, 0.25)
+        self._restarts, self._unaware = rate(allows.restarts, *theme.restarts), rate(True, *theme.unaware)
+        self._echoes, self._loss = rate(allows.delays, *theme.echoes), rate(True, *theme.loss)
+        driver.copies = rate(allows.copies, *theme.copies)
+        self._stalls = rate(allows.loses_power and bool(self._restarts), 0, 0, 0, 0.5)
+        self._has_stragglers = allows.delays and driver.chance(0.5)
+        """Whether a new actor gets the answers to its earlier rounds."""
+        self._spared = self._rivals if driver.chance(0.6) else []
+        """Those that do not restart."""
+        self._restarted: list[str] = []
+        self._actors: list[str] = []
         self._voters: list[str] = []
         self._audience: list[str] = []
 
     def play(self) -> None:
-        driver, rng = self._driver, self._rng
-        for number in range(rng.choice((3, 4, 4, 6))):
-            actor = self._rivals[number % 2] if self._rivals and driver.chance(0.95) else rng.choice(driver.names)
-            if not self._take_over(actor):
-                continue
-            self._echo(actor)
-            for _ in range(rng.choice((1, 1, 1, 2))):
-                self._act(actor)
-                if len(ignorant := driver.ignorant()) >= driver.majority:
-                    driver.audit(ignorant, len(ignorant))
-                    return
-        driver.audit(driver.ignorant() or self._outsiders(), 2 if driver.chance(0.5) else 1)
+        driver, rng, script = self._driver, self._rng, self._theme.script
+        for number in range(count := rng.choice(self._theme.rounds)):
+            actor, choices = self._actor(number), script[min(number, len(script) - 1)]
+            if self._goes_on_unaware(actor):
+                self._act(actor, Round((ALL, ALL, ALL, MINORITY, MAJORITY), FEW))
+            elif self._take_over(actor):
+                self._act(actor, choices)
+                if driver.chance(0.1):
+                    self._act(actor, script[-1])
+        if self._cluster.clients.successes or self._theme is not NO_MAJORITIES:
+            first = self._actor(count) if self._theme is CONFLICT or driver.chance(0.3) else ""
+            driver.audit(driver.ignorant() or self._outside(self._audience), rng.choice((1, 2)), first)
 
-    def _outsiders(self) -> list[str]:
-        """Those that have missed the last actor's work."""
-        return [each for each in self._driver.names if each not in self._audience]
+    def _actor(self, number: int) -> str:
+        is_rival = self._rivals and self._driver.chance(0.95)
+        return self._rivals[number % 2] if is_rival else self._rng.choice(self._driver.names)
+
+    def _outside(self, *groups: Collection[str]) -> list[str]:
+        return [each for each in self._driver.names if not any(each in group for group in groups)]
+
+    def _goes_on_unaware(self, actor: str) -> bool:
+        has_acted = self._driver.leads(actor) is not False and actor in self._actors
+        return has_acted and self._driver.chance(self._unaware)
 
     def _take_over(self, actor: str) -> bool:
+        """Mostly with those that have missed the last round, or may have forgotten it."""
         driver = self._driver
         driver.loss = 0
-        if driver.leads(actor):
-            informed = [each for each in self._voters if each != actor]
-            if informed and not driver.chance(self._unaware):
-                driver.time_out(actor)
-                driver.talk((actor, self._rng.choice(informed)))
-            if driver.leads(actor):
-                return True
+        if actor in self._actors:
+            driver.learn_news(actor, [each for each in self._voters if each != actor])
         for _ in range(2):
-            voters = driver.around(actor, driver.majority, self._outsiders() if driver.chance(0.75) else ())
+            preferred = self._restarted if self._restarted and not self._spared and driver.chance(0.7) else self._outside(self._audience)
+            size = driver.majority - driver.chance(driver.copies / 2)  # A copy must not count as another vote.
+            voters = driver.around(actor, size, preferred if driver.chance(0.85) else ())
             self._stall(voters)
+            began = self._cluster.now
             has_taken_over = driver.take_over(actor, voters, 2)
             self._restart(each for each in voters if self._cluster.hosts[each].is_stalled)
-            if has_taken_over:
+            if self._has_stragglers:
+                self._stragglers(actor, began)
+            if has_taken_over or driver.leads(actor):
                 self._voters = voters
+                self._actors.append(actor)
                 return True
-            self._echo(actor)
-        return bool(driver.leads(actor)) or driver.chance(0.2)
+        return driver.chance(0.2)
 
-    def _act(self, actor: str) -> None:
-        """The actor gets requests, and repeats itself, while a random group hears it."""
+    def _act(self, actor: str, choices: Round) -> None:
+        """The actor gets requests, and repeats itself, while a group hears it."""
         driver, rng = self._driver, self._rng
-        few = driver.majority - 1
-        size = rng.choice(
-            (1, few, driver.majority, driver.majority) if self._restarts else (1, *[few] * 4, few + 1, few + 1)
-        )
-        audience = driver.around(actor, size, self._rivals if driver.chance(0.2) else ())
+        audience = self._choose_audience(actor, rng.choice(choices.audience))
         self._stall(audience)
-        for _ in range(rng.choice((0, 1, 1, 1, 2, 2))):
-            driver.ask(actor)
+        earlier = list(self._cluster.fresh)
+        for _ in range(rng.choice(choices.requests)):
+            driver.ask(actor, WRITE if driver.workload == "lin-kv" and driver.chance(0.5) else "")
         if driver.leads(actor) is None:  # A request may have a first phase of its own, which needs a majority.
             driver.talk(self._voters, rng.choice((0, 0, 2, 2, 4)))
-        driver.loss = self._loss
-        driver.talk(audience)
-        for _ in range(rng.choice((0, 1, 1, 2)) if size > 1 else 0):
-            driver.time_out(actor)
+        if earlier and driver.chance(self._loss):  # The links break, and only what was under way before arrives.
+            self._cluster.fresh = deque(earlier)
+            driver.talk(audience, 2)
+        else:
+            driver.loss = self._loss * driver.chance(0.5)
             driver.talk(audience)
-        for each in audience[1:]:
-            if driver.chance(0.3):
+            for _ in range(rng.choice((0, 1, 1, 1, 2)) if audience[1:] else 0):
+                driver.time_out(actor)
+                driver.talk(audience)
+        self._audience = audience
+        self._end_round()
+
+    def _choose_audience(self, actor: str, size: int) -> list[str]:
+        """It prefers the rival, or those that have not voted, or those that have just restarted."""
+        rivals, bystanders = self._rivals, self._outside(self._rivals, self._voters)
+        preferences: list[Sequence[Collection[str]]] = [(bystanders, self._outside(rivals)), (self._outside(rivals),)]
+        if self._theme is AMNESIA:
+            preferences = [preferences[0]] * 4 + [(self._restarted,), ()]
+        elif self._audience and self._theme is not CONFLICT:
+            preferences += [(rivals,), (rivals,), ()]
+        count = (1, self._driver.majority - 1, self._driver.majority, len(self._driver.names))[size]
+        return self._driver.around(actor, count, *self._rng.choice(preferences))
+
+    def _end_round(self) -> None:
+        driver = self._driver
+        for each in self._audience:
+            if driver.chance(self._echoes):
                 self._echo(each)
-        self._audience, spared = audience, self._rivals if driver.chance(0.6) else ()
-        concerned = (each for each in dict.fromkeys((*audience, *self._voters)) if each not in spared)
-        self._restart(each for each in concerned if driver.chance(self._restarts))
-        self._restart(each for each in audience if self._cluster.hosts[each].is_stalled)
+        concerned = (each for each in dict.fromkeys((*self._audience, *self._voters)) if each not in self._spared)
+        self._restarted = [each for each in concerned if driver.chance(self._restarts)]
+        self._restart(self._restarted)
+        self._restart(each for each in self._audience if self._cluster.hosts[each].is_stalled)
+        driver.audit_if_suspicious()
 
     def _stall(self, group: list[str]) -> None:
         if self._driver.chance(self._stalls):
@@ -101,16 +199,21 @@ class Rounds:
         for each in nodes:
             self._driver.restart(each)
 
-    def _echo(self, node: str) -> None:
-        """Perhaps deliver old messages to the server, late or a second time: one of each type from each sender."""
-        if not self._driver.chance(self._echoes):
-            return
-        cluster, rng = self._cluster, self._rng
+    def _old_packets(self, source: str, target: str, before: int) -> list[Packet]:
+        packets = self._cluster.links.get((source, target), ())
+        return [each for each in packets if each.sent_at < before and self._cluster.can_deliver(each)]
+
+    def _stragglers(self, actor: str, before: int) -> None:
+        """The last message of each type from each server arrives, late or a second time."""
         for source in self._driver.names:
-            by_type: dict[str, list[Packet]] = {}
-            for each in cluster.links.get((source, node), ()):
-                if cluster.can_deliver(each) and each not in cluster.fresh:
-                    by_type.setdefault(each.message.type_name, []).append(each)
-            for packets in by_type.values():
-                if self._driver.chance(0.7):
-                    cluster.deliver(packets[-1] if self._driver.chance(0.5) else rng.choice(packets))
+            last = {each.message.type_name: each for each in self._old_packets(source, actor, before)}
+            for each in last.values():
+                if self._driver.chance(0.8):
+                    self._cluster.deliver(each)
+
+    def _echo(self, node: str) -> None:
+        """A few random messages arrive, late or a second time."""
+        packets = [each for source in self._driver.names for each in self._old_packets(source, node, self._cluster.now)]
+        for each in self._rng.sample(packets, min(len(packets), self._rng.randint(1, 4))):
+            self._cluster.deliver(each)
+            self._driver.audit_if_suspicious()
