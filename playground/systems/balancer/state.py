@@ -10,7 +10,7 @@ from algorithms.balancer.view import BalancerView, WorkerView
 from algorithms.machine import counted
 from playground.status.state import ServiceState
 from playground.status.values import Health, Status
-from playground.status.words import they
+from playground.status.words import listed, they
 from playground.systems.balancer.report import views
 
 if TYPE_CHECKING:
@@ -46,7 +46,7 @@ class BalancerState(ServiceState):
         if not working:
             return Status(Health.DOWN, "no worker", f"{name} reaches none of its workers.")
         if unnoticed := [each for each in missing if each not in out]:
-            sentence = f"{self.servers.absence(unnoticed)}, but {name} still sends jobs there."
+            sentence = f"{name} cannot reach {listed(unnoticed)}, but still sends jobs there."
             episode = "health check" if self.settings.health_checks else ""
             return Status(Health.DEGRADED, self.servers.short_absence(missing), sentence, episode)
         if len(balancer.pending) >= OVERLOAD * len(working):

@@ -147,7 +147,10 @@ class WriteTracer(Tracer):
             trail.tell_once("replies", f"{node} hears of the commit, applies the write, and only then answers.", node)
 
     def _is_event(self, payload: Record | None) -> bool:
-        return isinstance(payload, WatchEvent) and payload.zxid.number == self.index and self._write.is_committed
+        """A client that reconnects gets the events that it has missed, under the zxid of whatever came last."""
+        if not isinstance(payload, WatchEvent) or payload.zxid.number != self.index or not self._write.is_committed:
+            return False
+        return not self.key or self.key.startswith(payload.path)
 
     def _notified(self, client: str, event: Received) -> None:
         payload = carried(event.message)

@@ -12,7 +12,7 @@ from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
-from playground.status.words import listed, they
+from playground.status.words import they
 from playground.systems.replicated.following import Tries, effect_of, holds, label_of
 
 
@@ -109,7 +109,8 @@ class PrimaryTracer(Tracer):
         if value is False:
             return "no match", ""
         if lacking := self._lacking():
-            return "ok", f"If {listed(lacking, 3).replace(' and ', ' or ')} takes over now, the write is lost."
+            heir = lacking[0] if len(lacking) == 1 else "a backup that lacks it"
+            return "ok", f"The write is lost if {heir} takes over now."
         return "ok", "Every server has the write."
 
     def _lacking(self) -> list[str]:

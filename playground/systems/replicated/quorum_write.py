@@ -97,7 +97,7 @@ class QuorumWrite:
             self.leader, self.place, self._confirmed = node, self._places[node][0], ()
             fate = "so the write survives" if self.is_committed else "and can still commit it"
             text += f" It has {self._logs.name(self.place)}, {fate}."
-        elif self._places:
+        elif self._places and not self._logs.places(node):  # Paxos may learn of it from the deciding promise.
             text += " Its log does not have the write."
         self._trail.tell(text, node)
 

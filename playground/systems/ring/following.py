@@ -85,7 +85,8 @@ class RingTracer(Tracer):
         self._place(node, state, operation.owners)
         letter, asked = "W" if self.is_write else "R", listed(list(operation.asked), 5)
         action = f"sends the write to {asked}" if self.is_write else f"asks {asked}"
-        text = f"{node} {action}, and waits for {letter}={operation.wanted} of them to answer."
+        whom = "the key's old replicas, and as many of its new ones," if operation.next_owners else "them"
+        text = f"{node} {action}, and waits for {letter}={operation.wanted} of {whom} to answer."
         self.trail.tell_once(("operation", node, operation.number), text, node)
 
     def _return_to_earlier(self, turn: Turn) -> None:
@@ -131,7 +132,7 @@ class RingTracer(Tracer):
         if "Unavailable" in response.reason:
             text = f"{node} sees too few replicas alive for a quorum, and refuses the {self.noun}."
         elif "Timeout" in response.reason:
-            text = f"{node} stops waiting: only {len(self._heard)} of the {self._wanted} that it needs have answered."
+            text = f"{node} stops waiting: too few of the replicas that it needs have answered."
         else:
             text = f"{node} refuses the {self.noun}: {response.reason}."
         self.trail.tell_once(("refused", node), text, node, tone="waiting")
@@ -141,6 +142,12 @@ class RingTracer(Tracer):
 
     def _succeeds(self, node: str, response: RingResponse) -> None:
         raise NotImplementedError
+
+    def _count(self) -> str:
+        """Not every answer counts: a key that is moving needs a quorum of its old replicas and one of its new ones."""
+        if len(self._heard) + self._is_waiting() > self._wanted:
+            return ""
+        return f" That is {len(self._heard)} of {'W' if self.is_write else 'R'}={self._wanted}."
 
     def _without(self) -> str:
         silent = [each for each in self.replicas if each not in self._heard]
@@ -189,7 +196,7 @@ class WriteTracer(RingTracer):
         self._heard[reply[0]] = None
         if self._is_waiting():
             what = "the hint" if reply[0] in self._hints and reply[0] not in self._holders else self.label
-            text = f"{reply[0]} confirms that {what} is on its disk. That is {len(self._heard)} of W={self._wanted}."
+            text = f"{reply[0]} confirms that {what} is on its disk.{self._count()}"
             self.trail.tell(text, reply[0], turn.node)
 
     def _look_at_storage(self, turn: Turn) -> None:
@@ -286,7 +293,8 @@ class WriteTracer(RingTracer):
         if node in self.replicas:
             return Remark(node, "replica")
         if self._is_waiting():
-            return Remark(node, f"{len(self._heard)} of {self._wanted} confirmed", "waiting")
+            needed = f" of {self._wanted}" if len(self._heard) < self._wanted else ""
+            return Remark(node, f"{len(self._heard)}{needed} confirmed", "waiting")
         return Remark(node, "has answered" if self._is_answered else "has given up")
 
     def unfinished(self) -> str:
@@ -315,7 +323,7 @@ class ReadTracer(RingTracer):
         if reply is not None and isinstance(reply[1], Fetched) and reply[0] not in self._heard:
             self._heard[reply[0]] = None
             if self._is_waiting() or any(self._is_response(each) for _, each in sends(turn, RingResponse)):
-                text = f"{reply[0]} has {values_of(reply[1].versions)}. That is {len(self._heard)} of R={self._wanted}."
+                text = f"{reply[0]} has {values_of(reply[1].versions)}.{self._count()}"
                 self.trail.tell(text, reply[0], turn.node)
         elif reply is not None and isinstance(reply[1], Stored):
             self._repairing.pop(reply[0], None)

@@ -115,6 +115,7 @@ class Truth:
         for text in tiles.values():
             self.check_absences(text)
         self.check_raft(tiles["raft"])
+        self.check_votes(board.text("raft", (100, 30)))
         self.check_logs(board.text("raft"))
         self.check_ring(tiles["ring"])
         self.check_broker(tiles["broker"])
@@ -149,6 +150,7 @@ class Truth:
     def check_raft(self, text):
         states, working, voters = self.states("raft"), self.working_leaders(), self.session.spec.nodes
         border = text.splitlines()[0]
+        self.check_votes(text)
         for name, term in re.findall(r"(n\d+) leads term (\d+)", text):
             self.claim("leader", name in working and states[name].current_term == int(term), f"{name} leads {term}")
         if "no leader" in border or "no majority" in border or "election" in border:
@@ -158,6 +160,15 @@ class Truth:
         for count, whole in re.findall(r"Only (\d+) of (\d+) voters", text):
             most = max(len(self.reach(name, voters)) for name in voters)
             self.claim("count", (int(count), int(whole)) == (most, len(voters)), f"only {count} of {whole}")
+
+    def check_votes(self, text):
+        """A candidate's count includes each vote that is drawn beside a voter, and no label is cut short."""
+        self.claim("label", not re.search(r"\d(/| of )\d [a-z-]*…", text), "a count is cut short")
+        for name, drawn in Counter(re.findall(r"votes for (n\d+)", text)).items():
+            counted = self.states("raft")[name].votes
+            self.claim(
+                "votes", drawn <= sum(yes for each, yes in counted.items() if each != name), f"{drawn} for {name}"
+            )
 
     def check_logs(self, text):
         """A small tile writes the word after a server's log. A large one has it only in its legend."""
@@ -172,6 +183,9 @@ class Truth:
 
     def check_ring(self, text):
         states = self.states("ring")
+        moved = set(re.findall(r"(\d+) of (\d+) copies (?:ha\w+ arrived|moved|arrived)", text))
+        moved |= {(count, count) for count in re.findall(r"All (\d+) copies", text)}
+        self.claim("count", len(moved) < 2, f"copies: {moved}")
         if "✓" in text.splitlines()[0]:
             members = max((state.ring for state in states.values()), key=lambda ring: ring.epoch).names
             self.claim("health", all(len(self.reach(name, members)) == len(members) for name in members), "ring")
@@ -191,6 +205,10 @@ class Truth:
         if not self.states("broker") or not self.partitions():
             return
         partitions = self.partitions()
+        for each in partitions:
+            row = re.search(rf"\bp{each.partition.partition} +♛{each.leader}[^\n]*", text)
+            if row and len(self.reach(each.leader, each.in_sync_replicas)) < len(each.in_sync_replicas):
+                self.claim("stuck", re.search("wait|needs|stuck|paused", row[0]), row[0])
         for count, whole in re.findall(r"(\d+) of (\d+) leaderless", border):
             dead = sum(not each.leader or not self.runs(each.leader) or self.has_restarted(each) for each in partitions)
             is_whole = all(self.linked(one, other) for one in self.servers for other in self.servers)

@@ -1,6 +1,7 @@
 """Under random keys and faults, each leader, count, lag, side and health on the screen is that of the world."""
 
 import random
+import re
 from contextlib import closing
 
 import pytest
@@ -12,8 +13,11 @@ from playground.io.errors import BadInput
 from playground.status.elections import ElectionState
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.service import BrokerState
+from tui.drawing.paper import clip
 from tui.input.actions import add_machine
 from tui.input.key_commands import CannotNow
+from tui.systems.raft import tile as raft_tile
+from tui.tiles import graph
 
 MS = 1_000
 
@@ -28,6 +32,7 @@ def random_commands(chance, session):
         [f"isolate {one}"], [f"cut {one} -> {other}"], [f"cut {one} {other} -- {' '.join(shuffled[3:])}"],
         [f"partition {' '.join(shuffled[:cut])} | {' '.join(shuffled[cut:])}"],
         [f"partition {' '.join(names[:5])} | {' '.join(names[5:])}"],
+        [f"partition {one} {other} | {' '.join(shuffled[2:4])} | {' '.join(shuffled[4:])}"],
         [f"kill {' '.join(servers)}"], ["kill c1 c2"], ["kill c1"], ["add consumer"], ["load 3"], ["restart all"],
         ["heal"], ["calm"], ["calm"], ["calm"], None,
     ]  # fmt: skip
@@ -116,3 +121,59 @@ def test_a_crown_on_a_broker_that_has_restarted_is_noticed(monkeypatch):
 def test_a_wrong_lag_is_noticed(monkeypatch):
     monkeypatch.setattr(GroupState, "lag", 0)
     assert "lag: " in wrong_after("kill c1 c2", then=3_000 * MS)
+
+
+THREE_SIDES = "partition n1 n2 | n3 n4 | n5"
+
+
+def test_on_three_sides_partitions_say_what_they_wait_for_and_labels_fit():
+    with closing(Watched()) as board:
+        truth = Truth(board.run.session)
+        board.do(THREE_SIDES, then=2_000 * MS)
+        truth.check(board)
+        broker, raft = board.text("broker"), board.text("raft")
+    assert (truth.wrong, truth.claims["stuck"] > 0) == ([], True)
+    assert len(re.findall(r"p\d.*(waits for|needs) n\d", broker)) == 6
+    assert "lag 0" not in broker
+    assert "…" not in raft
+    assert re.search(r"2/5 (agree|pre-votes)", raft)
+
+
+def test_a_crown_on_a_leader_that_cannot_commit_is_noticed(monkeypatch):
+    monkeypatch.setattr(BrokerState, "awaited", lambda state, record: [])
+    assert "stuck: " in wrong_after(THREE_SIDES, then=20 * MS)
+
+
+def test_a_count_that_is_cut_short_is_noticed(monkeypatch):
+    monkeypatch.setattr(graph, "fitting", clip)
+    with closing(Watched()) as board:
+        truth = Truth(board.run.session)
+        board.do(THREE_SIDES, then=1_000 * MS)
+        truth.check_votes(board.text("raft"))
+    assert "label: " in " ".join(truth.wrong)
+
+
+@pytest.mark.parametrize("is_planted", [False, True])
+def test_no_vote_is_drawn_before_it_is_counted(monkeypatch, is_planted):
+    if is_planted:
+        monkeypatch.setattr(raft_tile, "voting", lambda member, words, tally: member._replace(remark=words))
+    with closing(Watched()) as board:
+        truth = Truth(board.run.session)
+        board.do("kill leader(raft)")
+        while not truth.working_leaders():
+            board.do(then=MS)
+            if any(each.role == "candidate" for each in truth.states("raft").values()):
+                truth.check_votes(board.text("raft", (100, 30)))
+    assert bool(truth.wrong) == is_planted
+
+
+def test_a_trigger_is_blamed_for_its_fault_and_the_cause_of_the_election_stays_in_sight():
+    with closing(Watched()) as board:
+        old = board.run.session.leader("raft")
+        victim = next(name for name in ("n2", "n1") if name != old)
+        board.do(f"when {victim} receives RequestVote kill it", f"pause {old}", then=1_000 * MS)
+        story = board.text("story", (120, 6))
+    assert re.search(
+        rf"you +Paused {old}\..*trigger +{victim} received RequestVote, so the trigger killed", story, re.S
+    )
+    assert "Killed" not in story

@@ -1,0 +1,174 @@
+"""Strikes one service with faults, follows writes through them, and checks every sentence as it is said."""
+
+import random
+import re
+from collections import Counter
+from contextlib import suppress
+from functools import cache
+
+from msgspec.structs import replace
+
+from helpers.screen.claims import TABLES, verdicts
+from helpers.screen.facts import Facts
+from helpers.screen.step_claims import STEPS, Write
+from nodes.observation import Watch
+from playground.io.errors import BadInput
+from playground.runs.following.follower import Follower
+from playground.runs.story.monitor import Monitor
+from playground.session.default_cluster import showcase, working
+from playground.session.session import Session
+from playground.session.spec import Spec, service_of
+
+MS = 1_000
+WRITES = {
+    "broker": ("produce orders {} v --acks 1", "produce orders {} v --acks all", "produce orders {} v --acks 0"),
+    "keeper": ("create /{}",),
+    "synod": ("propose {}",),
+    "balancer": ("get {}",),
+}
+FAULT_WORDS = ("Killed", "Restarted", "Paused", "Resumed", "Cut ", "Split", "Healed", "Ended", "Restored", "Set a")
+
+
+@cache
+def spec_of(kind, settings):
+    """The service as the first screen has it, with its workload, or else with its own demonstration's."""
+    whole = showcase()
+    if service := next((each for each in whole.services if each.kind == kind), None):
+        first = replace(whole.workload, service=whole.services[0].name)
+        work = next(each for each in (first, *whole.workloads) if each.service == kind)
+        spec = replace(whole, services=(service,), workload=replace(work, service=""), workloads=())
+    else:
+        spec = working(Spec(clients=("c1", "c2"), services=(service_of(kind),)), rate=8)
+    service = spec.services[0]
+    return replace(spec, services=(replace(service, settings=replace(service.settings, **dict(settings))),))
+
+
+class Hunt:
+    """`wrong` has the false sentences, and `claims` counts how often each pattern was checked."""
+
+    def __init__(self, kind, seed=1, **settings):
+        self.kind, self.chance = kind, random.Random(f"{kind} {seed}")
+        self.session = Session(spec_of(kind, tuple(settings.items())), seed)
+        self.world, self.facts = self.session.world, Facts(self.session, kind)
+        self.monitor = Monitor(self.world, self.session.spec)
+        self.claims, self.wrong = Counter(), []
+        self.follower = self.write = None
+        self._steps = self._writes = 0
+        self.session.run_until(900 * MS)
+        self._told = self.monitor.told
+        self.world.add_observer(Watch(self._check_story, kind, after_faults=self._check_story))
+
+    def _check(self, text, tables, facts):
+        for pattern, is_true in verdicts(text, tables, facts):
+            self._claim(pattern or "a sentence that no pattern knows", is_true, text)
+
+    def _claim(self, pattern, is_true, text):
+        self.claims[pattern] += 1
+        if not is_true:
+            self.wrong.append(f"{self.world.now / 1e6:.3f} s: {text} [{pattern}]")
+
+    def _check_story(self, _=None):
+        if new := self.monitor.told - self._told:
+            self._told += new
+            for line in list(self.monitor.story)[-new:]:
+                if line.service:
+                    self._check(line.text, TABLES[self.kind], self.facts)
+                else:
+                    self._claim("names all sides", " more" not in line.text, line.text)
+
+    def check_status(self):
+        status = self.monitor.status(self.kind)
+        for text in (status.headline, status.sentence):
+            self._check(text, TABLES[self.kind], self.facts)
+        latest = self.follower.followed().latest if self.follower is not None and self.follower.is_resting else None
+        if latest is not None and self.world.now - latest.at > 1_200 * MS:
+            self._check_step(latest)
+
+    def _check_step(self, step):
+        if not step.text.startswith(FAULT_WORDS):
+            self.write.subject = "".join(re.findall(r"\bn\d+", step.text)[:1])
+            self._check(step.text, (STEPS,), self.write)
+
+    def _check_steps(self):
+        follower, write = self.follower, self.write
+        follower.look()
+        new, self._steps = follower.steps[self._steps :], len(follower.steps)
+        for step in new:
+            self._check_step(step)
+            if step.tone == "good" and "commits offset" not in step.text:
+                self._claim("a tick is deserved", write.deserves_a_tick, step.text)
+        if new and write.has_succeeded and follower.followed().holders and write.is_lost:
+            is_corrected = "is lost: " in new[-1].text and all(each.tone != "good" for each in follower.steps)
+            self._claim("a lost write is corrected", is_corrected, new[-1].text)
+
+    def run(self, duration, until=None):
+        """Let time pass, or until a new step has these words. A followed request is checked after each instant."""
+        end = self.world.now + duration
+        while self.world.now < end:
+            look = min(end, self.world.now + self.chance.choice((2, 10, 50, 150)) * MS)
+            while self.follower is not None and not self.follower.is_over and self.world.now < look:
+                known = self._steps
+                self.session.run_until(min(look, self.world.next_at() or look))
+                self._check_steps()
+                if until is not None and any(until in each.text for each in self.follower.steps[known:]):
+                    return
+            self.session.run_until(look)
+            self.check_status()
+
+    def do(self, *commands, then=0):
+        self.session.run_until(self.world.now)
+        self._check_all()
+        for command in commands:
+            self.session.do(command)
+            self._check_all()
+        self.run(then)
+
+    def _check_all(self):
+        if self.follower is not None:
+            self._check_steps()
+        self.check_status()
+
+    def follow(self, command=None):
+        """Send a write whose key takes the place of `{}`."""
+        if self.follower is not None:
+            self.follower.close()
+        self._writes, self._steps = self._writes + 1, 0
+        token, command = f"zq{self._writes}z", command or self.chance.choice(WRITES.get(self.kind, ("put {} 1",)))
+        request_id = self.session.do(command.format(token)).request_id
+        self.follower, self.write = Follower(self.session, request_id), Write(self.facts, token, request_id)
+
+    def random_fault(self):
+        chance, servers = self.chance, self.facts.servers
+        a, b, c, d, *rest = chance.sample(servers, len(servers))
+        if self.follower is not None and chance.random() < 0.6:  # Aim at a server that has had a part in the request.
+            involved = [name for step in self.follower.steps[-2:] for name in step.nodes if name in servers]
+            a = chance.choice(involved or [a])
+            b, c, d, *rest = chance.sample([name for name in servers if name != a], len(servers) - 1)
+        rest, clients = " ".join(rest), chance.sample(self.session.spec.clients, len(self.session.spec.clients))
+        one, other = " ".join(clients[:1]), " ".join(clients[1:])
+        faults = [
+            *[f"kill {a}"] * 3, f"kill {a} {b}", f"kill {a} {b} {c}", f"restart {a}", f"pause {a}", f"isolate {a}",
+            f"partition {a} {b} | {c} {d} | {rest}", f"partition {a} {one} | {b} {c} {other} | {d} {rest}",
+            f"partition {a} {b} {one} | {c} {d} {rest} {other}", f"partition {a} | {b} {c} {d} {rest}",
+            f"cut {a} -> {b}", f"cut {a} -> {b} {c} {d} {rest}", f"cut {b} {c} {d} {rest} -> {a}", f"cut {a} -- {b}",
+            f"cut {a} {b} -- {c} {d}", f"kill {clients[0]}", "heal", "restart all",
+        ]  # fmt: skip
+        if self.kind == "ring":
+            faults += ["add node n6", "add node n6", f"remove node {a}"]
+        return chance.choice(faults)
+
+    def at_random(self, rounds):
+        """Each round has a fault or two, often in the middle of a followed write, and often a recovery."""
+        chance = self.chance
+        for _ in range(rounds):
+            for _ in range(chance.choice((1, 1, 2))):
+                if chance.random() < 0.7:
+                    self.follow()
+                    for _ in range(chance.randrange(8)):
+                        self.run(30 * MS, until="")
+                with suppress(BadInput):  # The fault may not be possible now.
+                    self.do(self.random_fault())
+                self.run(chance.choice((20, 300, 1_500, 3_000)) * MS)
+            if chance.random() < 0.7:
+                self.do("calm", then=chance.choice((50, 600, 2_000)) * MS)
+        return self

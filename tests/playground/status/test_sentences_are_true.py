@@ -1,0 +1,200 @@
+"""Under random faults, each sentence of a status, the story and a followed write agrees with the machines and links."""
+
+import pytest
+from helpers.screen.hunting import MS, Hunt
+
+from playground.runs.story import actions
+from playground.status.servers import Servers
+from playground.status.words import listed
+from playground.systems.broker import following as broker
+from playground.systems.broker.state.service import BrokerState
+from playground.systems.primary_backup.following import PrimaryTracer
+from playground.systems.redis_server import following as redis
+from playground.systems.ring import story
+from playground.systems.ring.state import RingState
+
+SERVICES = {
+    **{
+        kind: (kind, {})
+        for kind in ("ring", "raft", "paxos", "keeper", "broker", "primary_backup", "balancer", "synod")
+    },
+    "hash mod n": ("ring", {"placement": "modulo"}),
+    "asynchronous": ("primary_backup", {"replication": "asynchronous"}),
+    "redis": ("redis_server", {"failover": True}),
+}
+SEEDS = [
+    (1, 2),
+    pytest.param(2, 6, marks=pytest.mark.slow),
+    pytest.param(3, 6, marks=pytest.mark.slow),
+    *(pytest.param(seed, 6, marks=pytest.mark.long) for seed in range(4, 30)),
+]
+
+
+@pytest.mark.parametrize(("seed", "rounds"), SEEDS)
+@pytest.mark.parametrize("name", SERVICES)
+def test_every_sentence_is_true_under_random_faults(name, seed, rounds):
+    kind, settings = SERVICES[name]
+    hunt = Hunt(kind, seed, **settings).at_random(rounds)
+    assert not hunt.wrong, (hunt.wrong[:5], [each.text for each in hunt.session.interventions])
+    assert hunt.claims.total() > 30
+
+
+# ---------------------------------------------------------------- cases, by their actions
+
+THREE_SIDES = "partition n1 n2 | n3 n4 | n5"
+
+
+def story_of(hunt):
+    return " ".join(line.text for line in hunt.monitor.story)
+
+
+def steps_of(hunt):
+    return " ".join(step.text for step in hunt.follower.steps)
+
+
+def split(kind):
+    hunt = Hunt(kind)
+    hunt.do(THREE_SIDES, then=2_500 * MS)
+    return hunt
+
+
+def joined(**settings):
+    hunt = Hunt("ring", **settings)
+    hunt.do("add node n6")
+    for _ in range(150):
+        hunt.run(2 * MS)
+    return hunt
+
+
+def leader_killed_with_answers_under_way():
+    hunt = Hunt("broker")
+    hunt.follow("produce orders {} v --acks 1")
+    hunt.run(100 * MS, until="appends the record")
+    while sum(each.label.startswith("zq") for each in hunt.follower.carriers()) < 2:
+        hunt.run(50)
+    hunt.do(f"kill {hunt.follower.followed().holders[0]}", then=50 * MS)
+    return hunt
+
+
+def lost_in_a_fail_over(name="asynchronous"):
+    kind, settings = SERVICES[name]
+    hunt = Hunt(kind, **settings)
+    hunt.do("cut n1 -- n2 n3 n4 n5")
+    hunt.follow()
+    hunt.run(100 * MS, until="gets its answer")
+    assert hunt.follower.steps[-1].tone != "good" or hunt.wrong
+    hunt.do("kill n1", then=3_000 * MS)
+    return hunt
+
+
+def clients_on_three_sides():
+    hunt = Hunt("raft")
+    hunt.do("partition n1 | n2 | n3 n4 n5 app1 app2 c1 c2 c3")
+    return hunt
+
+
+def test_no_side_speaks_for_the_ring():
+    hunt = split("ring")
+    status = hunt.monitor.status("ring")
+    assert (hunt.wrong, status.headline) == ([], "network is split")
+    assert status.sentence.startswith("Each side keeps its own hints: ")
+    assert "each side takes the others for dead" in story_of(hunt)
+    assert "declared dead" not in story_of(hunt)
+
+
+def test_brokers_without_a_majority_say_why_nothing_commits():
+    hunt = split("broker")
+    status = hunt.monitor.status("broker")
+    assert (hunt.wrong, status.headline) == ([], "6 of 6 cannot commit")
+    assert status.sentence == "No controller has a majority, so no missing replica is dropped."
+
+
+def test_hash_mod_n_is_no_ring():
+    hunt = joined(placement="modulo")
+    assert not hunt.wrong
+    assert "n6 joins: hash mod 5 becomes hash mod 6, so " in story_of(hunt)
+    assert "ring" not in story_of(hunt)
+
+
+@pytest.mark.parametrize(
+    ("acks", "order"),
+    [("1", ["acknowledgement", "watermark"]), ("all", ["watermark", "acknowledgement"]), ("0", ["watermark"])],
+)
+def test_the_coming_steps_are_in_the_order_of_their_acks(acks, order):
+    hunt = Hunt("broker")
+    hunt.follow(f"produce orders {{}} v --acks {acks}")
+    hunt.do()
+    ahead = hunt.follower.followed().ahead
+    assert [word for text in ahead for word in ("acknowledgement", "watermark") if word in text] == order
+
+
+def test_a_dead_leader_waits_for_nothing_and_its_messages_had_left_before():
+    hunt = leader_killed_with_answers_under_way()
+    after = [each.text for each in hunt.follower.steps if each.text.startswith("Follower")]
+    assert (hunt.wrong, len(after)) == ([], 2)
+    assert all(each.endswith("before it went down.") and "waits" not in each and "tells" not in each for each in after)
+
+
+@pytest.mark.parametrize("name", ["asynchronous", "redis"])
+def test_the_story_of_a_write_that_a_fail_over_loses_ends_with_the_loss(name):
+    hunt = lost_in_a_fail_over(name)
+    followed = hunt.follower.followed()
+    assert (hunt.wrong, followed.is_over, followed.answer) == ([], True, "lost")
+    assert followed.steps[-1].text.startswith("c1 was told ok, and the write is lost: ")
+    assert "good" not in [each.tone for each in followed.steps]
+
+
+def test_a_resting_write_says_what_holds_now():
+    hunt = Hunt("raft")
+    one, other = hunt.session.state("raft").in_role("follower")[:2]
+    hunt.do(f"kill {one} {other}")
+    hunt.follow()
+    hunt.run(1_500 * MS)
+    assert hunt.follower.followed().latest.text.startswith(f"{one} and {other} have not applied")
+    hunt.do(f"restart {one}", then=3_000 * MS)
+    assert (hunt.wrong, hunt.follower.followed().latest.text.split(" the")[0]) == ([], f"{other} has not applied")
+
+
+def test_each_of_three_sides_is_named():
+    assert "3 sides: n1; n2; n3, n4, n5 and their clients." in story_of(clients_on_three_sides())
+
+
+def _all_have_arrived(state):
+    return (state.timeline.memory.movement.moved,) * 2
+
+
+def _one_side(servers, among):
+    return [[name for name in among if name not in servers.missing(among)]]
+
+
+PLANTED = {
+    "all copies have arrived too early": (
+        RingState, "copies", property(_all_have_arrived), joined, "All <#>",
+    ),
+    "hash mod n joins a ring": (
+        story, "_change", lambda *_: "n6 joins the ring", lambda: joined(placement="modulo"), "copies of keys",
+    ),
+    "one side declares the others dead": (Servers, "sides", _one_side, lambda: split("ring"), "declared dead"),
+    "one side keeps the hints": (Servers, "sides", _one_side, lambda: split("ring"), "The others keep"),
+    "only some partitions are stuck": (
+        BrokerState, "blocked", lambda state: state.partitions[2:5], lambda: split("broker"), "cannot commit",
+    ),
+    "a dead leader waits": (
+        broker.Copies, "_is_led_to", lambda *_: True, leader_killed_with_answers_under_way, "still waits for",
+    ),
+    "an early tick": (PrimaryTracer, "assurance", lambda _: "good", lost_in_a_fail_over, "a tick is deserved"),
+    "a lost write stays ok": (PrimaryTracer, "loss", lambda _: "", lost_in_a_fail_over, "a lost write is corrected"),
+    "a write that Redis has lost stays ok": (
+        redis.WriteTracer, "loss", lambda _: "", lambda: lost_in_a_fail_over("redis"), "a lost write is corrected",
+    ),
+    "a side is 5 more": (actions, "_side", lambda names, _: listed(names), clients_on_three_sides, "names all sides"),
+}  # fmt: skip
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", PLANTED)
+def test_a_planted_falsehood_is_noticed(name, monkeypatch):
+    owner, attribute, planted, case, words = PLANTED[name]
+    assert not case().wrong
+    monkeypatch.setattr(owner, attribute, planted)
+    assert any(words in each for each in case().wrong)
