@@ -90,6 +90,8 @@ def grade(lesson: Lesson, path: str) -> Grade:
     """Grade the file at `path`. Raises BadInput."""
     text, where = read_text(path, LARGEST), visible(path)
     lesson = msgspec.structs.replace(lesson, is_trusted=False)
+    with suppress(msgspec.DecodeError, RecursionError):  # It is no record, or `verify` says what is wrong with it.
+        lesson = lesson.as_of(read_attempt(text, where).edition)
     with guarded(lesson.setup_of(0)) as opener, closing(LessonPlayer(lesson, opener=opener)) as player:
         examiner = _Examiner(player, where)
         if path.endswith(".py"):

@@ -6,6 +6,8 @@ and the cluster answers them while the lesson is played. Times are microseconds;
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from algorithms.machine import Record
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.script import Line
@@ -160,6 +162,13 @@ class Cover(Record, frozen=True):
     requires: tuple[str, ...] = ()
 
 
+class Formerly(Record, frozen=True):
+    """Earlier editions whose clusters had other settings, and those clusters in the order of the pages."""
+
+    editions: tuple[str, ...] = ()
+    specs: tuple[Spec, ...] = ()
+
+
 class Lesson(Record, frozen=True):
     """A whole lesson. Its first page has a setup."""
 
@@ -176,6 +185,7 @@ class Lesson(Record, frozen=True):
     """Earlier editions that differ only in their words, so that their marks and records stay valid."""
     notice: str = ""
     """What the reader must know about the translation, in the language that the reader has asked for."""
+    formerly: Formerly = Formerly()
 
     @property
     def name(self) -> str:
@@ -183,7 +193,15 @@ class Lesson(Record, frozen=True):
 
     def accepts(self, edition: str) -> bool:
         """Whether an attempt at that edition counts for this one."""
-        return edition in (self.edition, *self.replaces)
+        return edition in (self.edition, *self.replaces, *self.formerly.editions)
+
+    def as_of(self, edition: str) -> Lesson:
+        """The lesson for an attempt at that edition. Its moves replay only on the clusters on which they were made."""
+        if edition not in self.formerly.editions:
+            return self
+        specs = iter(self.formerly.specs)
+        pages = (replace(each, setup=each.setup and replace(each.setup, spec=next(specs))) for each in self.pages)
+        return replace(self, pages=tuple(pages))
 
     @property
     def spec(self) -> Spec:

@@ -20,9 +20,10 @@ from playground.session.own_code import is_hosted
 from playground.session.planted_bugs.catalogue import planted_bug
 from playground.session.plugin.catalogue import OWN_CODE
 from playground.session.spec_tables import read_spec, with_workloads
+from playground.session.variation import varied
 from playground.teaching.lessons import tasks
 from playground.teaching.lessons.blocks import Block, Prose, blocks, front_matter
-from playground.teaching.lessons.lesson import Cover, Demonstration, Goal, Lesson, Page, Setup
+from playground.teaching.lessons.lesson import Cover, Demonstration, Formerly, Goal, Lesson, Page, Setup
 from playground.teaching.lessons.tasks import Place
 
 SEEDS = 5
@@ -36,11 +37,27 @@ def read_lesson(text: str, name: str, where: str) -> Lesson:
     """Parse a lesson; `where` is the name of its file in error messages. Raises BadInput."""
     front = front_matter(text, where)
     cover, seeds = read_cover(front, name), _seeds(front)
-    replaces = front.texts("replaces", ())
+    replaces, former = front.texts("replaces", ()), front.table("formerly")
     pages = _Assembly(blocks(text, where), _setup(front, seeds[0]), where).assemble()
     if not pages:
         raise BadInput(f"{where}: there is no text after the front matter")
-    return Lesson(cover, pages, seeds, sha256(text.encode()).hexdigest()[:16], replaces=replaces)
+    formerly = _formerly(former, pages) if front.has("formerly") else Formerly()
+    return Lesson(cover, pages, seeds, sha256(text.encode()).hexdigest()[:16], replaces=replaces, formerly=formerly)
+
+
+def _formerly(table: Table, pages: tuple[Page, ...]) -> Formerly:
+    """A setting of a service applies to the clusters that have this service."""
+    editions, settings = table.texts("editions"), table.texts("set")
+    table.finish()
+    specs = [page.setup.spec for page in pages if page.setup is not None]
+    services = {each.name for spec in specs for each in spec.services}
+    for number, spec in enumerate(specs):
+        absent = services - {each.name for each in spec.services}
+        try:
+            specs[number] = varied(spec, [each for each in settings if each.partition(".")[0] not in absent], '"set"')
+        except BadInput as error:
+            raise table.wrong("set", str(error)) from None
+    return Formerly(editions, tuple(specs))
 
 
 def read_cover(front: Table, name: str) -> Cover:

@@ -132,7 +132,7 @@ class Sitting:
     def _resume(self, earlier: Attempt | None) -> None:
         """A finished lesson opens at its first page and keeps its marks."""
         if earlier is not None and self.lesson.accepts(earlier.edition):
-            self.attempt = earlier
+            self.attempt, self.lesson = earlier, self.lesson.as_of(earlier.edition)
             if earlier.done and earlier.page + 1 == len(self.lesson.pages):
                 earlier.page = 0
 

@@ -153,6 +153,22 @@ def test_progress_and_records_survive_an_edition_that_replaces_theirs(shell: She
     assert "1 of 4 points; the record replays" in shell("grade one.md record.json")
 
 
+def test_an_attempt_at_a_former_edition_goes_on_and_is_graded_on_its_own_cluster(shell: Shell) -> None:
+    body = "```predict\nOn n3?\n- yes {owner(x) == n3}\n- no {otherwise}\n```\n```run\nwait 10ms\n```\nSo.\n"
+    cluster = '[cluster]\nservices = ["ring"]\nnodes = 3\n'
+    Path("one.md").write_text(source(body * 2, cluster))
+    shell("learn one.md --plain", "1\n")
+    Path("record.json").write_text(record := shell("learn one.md --record"))
+    changed = f'{cluster}ring.hash = "md5"\nring.virtual_nodes = 2\n'
+    former = f'[formerly]\neditions = ["{json.loads(record)["edition"]}"]\nset = ["ring.%s", "ring.virtual_nodes=64"]\n'
+    Path("one.md").write_text(source(body * 2, changed + former % "hash=blake2b"))
+    assert "1 of 2 points; the record replays" in shell("grade one.md record.json")
+    assert "2 of 2 points" in shell("learn one.md --plain", "1\n\n")
+    assert "0 of 2 points" in shell("learn one.md --plain --restart", "1\n1\n\n"), "x is on n1 now."
+    Path("one.md").write_text(source(body, changed + former % "colour=red"))
+    assert "colour" in shell("learn one.md --plain", code=2)
+
+
 def test_check_advises_to_introduce_a_command_and_counts_earlier_lessons(shell: Shell) -> None:
     assert "advice" not in shell("learn two --course . --check --seeds 1")
     Path("one.md").write_text(source(ELECT))
