@@ -10,6 +10,7 @@ import re
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import groupby
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -22,18 +23,22 @@ from playground.checks.invariants import INVARIANTS
 from playground.checks.stale_reads import stale_reads
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.io.escaping import visible
+from playground.runs import gist
+from playground.runs.gist import Figures, Gist, Shown
 from playground.runs.result import STEPS
 from playground.runs.run import Run, allowed_to_fail
 from playground.runs.scenario import Scenario
 from playground.runs.script import Script
 from playground.runs.statistics import latencies, longest_outage, percentile
-from playground.session.language import Ask, parse
+from playground.session.language import Ask, parse, write_term
+from playground.session.language.conditions import Call
 from playground.session.language.requests import request_of
+from playground.session.language.steps import Show
 from playground.session.plugin.followed import Tone
 from playground.session.plugin.system import Holdings
 from playground.session.recording import Intervention, Recording
 from playground.session.session import Session
-from playground.session.timelines import state_of
+from playground.session.timelines import state_of, title_of
 from playground.status.outages import patience_on
 from playground.status.words import lasting, listed
 
@@ -42,6 +47,13 @@ LOST = ("lost-write", "acknowledged-writes")
 STALE = ("fresh-reads", "strict-reads")
 """The checks each of whose findings is a stale read."""
 TWICE = ("duplicate",)
+
+UNITS = dict.fromkeys(("put", "cas", "append", "write", "create", "set", "txn"), "write") | dict.fromkeys(
+    ("send", "produce"), "record"
+)
+"""By the name of an operation in a history: what it stores."""
+UNSERVED = "unserved"
+UNEXPECTED = "not as the scenario expects"
 
 FIRST_REMARKS = 4
 
@@ -61,13 +73,25 @@ class Row(NamedTuple):
 
 
 class Conclusion(NamedTuple):
-    """`harm` has a few words for each service that lost or falsified data, or broke a check; "" is the run itself."""
+    """`harm` has a few words for each service that lost or falsified data, or broke a check; "" is the run itself.
+
+    The result begins with `sentence`, and `table` and `notes` add to it without repeating it. `headline` is for a line
+    that is shown without them.
+    """
 
     headline: Cell
     services: tuple[str, ...]
     rows: tuple[Row, ...]
     harm: dict[str, str]
     notes: tuple[Cell, ...]
+    sentence: Cell = Cell("")
+    told: tuple[str, ...] = ()
+    """The labels of the rows that the sentence states."""
+
+    @property
+    def table(self) -> list[Row]:
+        """The rows that add something to the sentence."""
+        return [each for each in self.rows if each.label not in self.told]
 
 
 class Ending(NamedTuple):
@@ -78,18 +102,36 @@ class Ending(NamedTuple):
     unmet: tuple[str, ...]
     """The steps that did not come true."""
     remarks: tuple[Cell, ...]
-    """Files that were read back, and what `show` steps have asked."""
+    """Files that were read back, and warnings."""
     seen: Mapping[str, Harm]
     """By service: the harm that the screen has shown. It includes what no check forbids."""
+    shown: tuple[Shown, ...] = ()
 
     @classmethod
     def of(cls, scenario: Scenario, script: Script, seen: Mapping[str, Harm] | None = None) -> Ending:
         """The script must have ended, and its session must be at that instant."""
         session = script.session
         unmet = tuple(each.text for each in script.checked_claims() if not each.held)
-        shown = (Cell(f"{line[0].upper()}{line[1:]}.") for each in script.shown if not each.rows for line in each.lines)
         warnings = (Cell(each, "waiting") for each in session.remarks(warnings=True))
-        return cls(scenario, session.recording(), unmet, (*_files(session), *warnings, *shown), seen or {})
+        return cls(
+            scenario,
+            session.recording(),
+            unmet,
+            (*_files(session), *warnings),
+            seen or {},
+            (*_shown(scenario, script),),
+        )
+
+
+def _shown(scenario: Scenario, script: Script) -> Iterator[Shown]:
+    """The answers to `show` steps, without tables. A step is known by its label."""
+    steps = (line.step for line in scenario.lines)
+    asked = {each.label or write_term(each.what): each.what for each in steps if isinstance(each, Show)}
+    for block in (each for each in script.shown if not each.rows):
+        what = asked.get(block.label)
+        question, arguments = (what.function, what.arguments) if isinstance(what, Call) else ("", ())
+        about = write_term(arguments[0]) if arguments else ""
+        yield from (Shown(question, about, line.removeprefix(f"{block.label}: "), line) for line in block.lines)
 
 
 def _files(session: Session) -> Iterator[Cell]:
@@ -113,23 +155,6 @@ def _files(session: Session) -> Iterator[Cell]:
         yield Cell(f"{text}{f' ({count} reads)' if count > 1 else ''}.", tone)
 
 
-class _Figures(NamedTuple):
-    """The figures of one service. Times are microseconds; `moved` is a share, None if no member joined or left."""
-
-    answered: int
-    failed: int
-    unknown: int
-    lost: int
-    stale: int
-    twice: int
-    longest_wait: int
-    usual: int
-    moved: float | None
-    broken: tuple[CheckResult, ...]
-    error: str
-    """The most frequent reason for which a request was not served."""
-
-
 def conclude(ending: Ending) -> Conclusion:
     """Play the run again with all checks, let it settle, and sum it up. This takes as long as `playground run`."""
     scenario, recording = ending.scenario, ending.recording
@@ -138,9 +163,12 @@ def conclude(ending: Ending) -> Conclusion:
     boots = _watch_boots(run.session)
     moved = _replay(run, recording)
     histories = run.histories
+    leaders = {name: [each.node for each in timeline.leaderships] for name, timeline in run.session.timelines.items()}
     run.finish()
     checks = [each for each in run.result().checks if each.name != STEPS]
-    figures = {name: _figures(run, name, histories[name], checks, moved.get(name), boots) for name in histories}
+    figures = {
+        name: _figures(run, name, histories[name], checks, moved.get(name), leaders[name], boots) for name in histories
+    }
     for name, seen in ending.seen.items():
         each = figures[name]
         figures[name] = each._replace(lost=max(each.lost, seen.lost), stale=max(each.stale, seen.stale))
@@ -149,22 +177,61 @@ def conclude(ending: Ending) -> Conclusion:
         harm[""] = f"{listed(general)} fails"
     unmet = () if STEPS in (*expect.fails, *expect.may_fail) else ending.unmet
     notes = (*_check_notes(checks, expect.because), *(Cell(f"Did not come true: {each}", "bad") for each in unmet[:3]))
-    titles = {name: _title(run.session, name) for name in figures if len(figures) > 1}
+    titles = {name: each.title for name, each in figures.items() if len(figures) > 1}
     headline = _headline(harm, checks, unmet, ending.remarks, titles)
-    if refused := {name: each.error for name, each in figures.items() if each.error and not each.answered}:
-        notes += tuple(Cell(f"{name} served no request: {error}.", "waiting") for name, error in refused.items())
-        headline = Cell(f"{listed([*refused])} served no request", "waiting") if headline.tone == "good" else headline
+    headline, said = _summed_up(headline, list(figures.values()), checks, ending)
     rows = tuple(_rows(list(figures.values()), patience_on(scenario.spec.network.latency)))
-    if allowed := [name for name, each in figures.items() if each.stale and not each.broken]:
-        notes += (Cell(f"No check forbids the stale reads: {listed(allowed)} does not promise fresh ones."),)
+    notes += tuple(_service_notes(list(figures.values()), said))
+    shown = (each for each in ending.shown if gist.SHOWN_AS_FIGURES.get(each.question, each.question) not in said.told)
+    remarks = (*ending.remarks, *(Cell(f"{each.line[0].upper()}{each.line[1:]}.") for each in shown))
     # A long list of remarks must not push the checks off the screen.
-    told = (*ending.remarks, *notes) if len(ending.remarks) <= FIRST_REMARKS else (*notes, *ending.remarks)
-    return Conclusion(headline, tuple(figures), rows, harm, told)
+    notes = (*remarks, *notes) if len(remarks) <= FIRST_REMARKS else (*notes, *remarks)
+    sentence = Cell(_sentence(said.text, (*run.session.world.names, *figures)), headline.tone)
+    return Conclusion(headline, tuple(figures), rows, harm, notes, sentence, said.told)
+
+
+def _summed_up(
+    headline: Cell, figures: Sequence[Figures], checks: Sequence[CheckResult], ending: Ending
+) -> tuple[Cell, Gist]:
+    """The headline, which a service that serves nobody changes, and the sentence. What is amiss comes first."""
+    if harm := gist.of_harm(figures):
+        return headline, harm
+    if failed := [each for each in checks if each.holds is False]:
+        return headline, gist.of_broken("the cluster", failed)
+    if headline.tone != "good":
+        return headline, Gist(
+            "the run did not go as the scenario expects" if headline.text == UNEXPECTED else headline.text
+        )
+    if refused := [each for each in figures if each.error and not each.answered]:
+        text = "; ".join(f"{each.title} served no request: {each.error}" for each in refused)
+        return Cell(f"{listed([each.title for each in refused])} served no request", "waiting"), Gist(text, (UNSERVED,))
+    return headline, gist.of_success(figures, sum(each.tone == "good" for each in ending.remarks), ending.shown)
+
+
+def _service_notes(figures: Sequence[Figures], said: Gist) -> Iterator[Cell]:
+    for each in figures:
+        if each.error and not each.answered and UNSERVED not in said.told:
+            yield Cell(f"No request was served by {each.title}: {each.error}.", "waiting")
+    if allowed := [each.title for each in figures if each.stale and not each.broken]:
+        yield Cell(f"No check forbids the stale reads: {listed(allowed)} does not promise fresh ones.")
+
+
+def _sentence(clause: str, names: Sequence[str]) -> str:
+    """The name of a machine or a service keeps its spelling at the beginning."""
+    is_a_name = clause.partition(" ")[0].replace("=", "_") in names
+    return f"{clause[0] if is_a_name else clause[0].upper()}{clause[1:].rstrip('.')}."
 
 
 def _title(session: Session, service: str) -> str:
-    system = session.system(service)
-    return (state_of(system).title if service == system.name else "") or service
+    """A service that is named after a setting of its clients and its value is called so: `acks=all` for `acks_all`."""
+    client = next(each.client for each in session.spec.services if each.name == service)
+    setting, _, value = service.rpartition("_")
+    if setting and (actual := getattr(client, setting, None)) is not None:
+        spellings = (actual, getattr(actual, "value", ""), getattr(actual, "name", ""))
+        if value in (str(each).lower() for each in spellings):
+            return f"{setting}={value}"
+    title = title_of(session.spec, service)
+    return "the cluster" if title == service and len(session.spec.services) == 1 else title
 
 
 def _watch_boots(session: Session) -> Mapping[str, Sequence[int]]:
@@ -208,8 +275,9 @@ def _figures(
     history: Sequence[Operation],
     checks: Sequence[CheckResult],
     moved: float | None,
+    leaders: Sequence[str],
     boots: Mapping[str, Sequence[int]],
-) -> _Figures:
+) -> Figures:
     system = run.session.system(service)
     kind = state_of(system)
     asked = [each for each in history if each.f != "poll" and not str(each.process).startswith("preset/")]
@@ -222,7 +290,8 @@ def _figures(
         by_client.setdefault((client, bisect_right(boots.get(client, ()), each.invoked_at or 0)), []).append(each)
     took = latencies(tuple(each for each in asked if each.f not in kind.blocking))
     broken = tuple(each for each in checks if each.service == service and each.holds is False)
-    return _Figures(
+    return Figures(
+        title=_title(run.session, service),
         answered=len(ended) - len(unserved),
         failed=unserved.count("fail"),
         unknown=unserved.count("info"),
@@ -236,6 +305,10 @@ def _figures(
         moved=moved,
         broken=broken,
         error=visible(max(errors, key=errors.__getitem__, default="")),
+        unit=next((UNITS[each.f] for each, _ in ended if each.f in UNITS), ""),
+        leaders=tuple(name for name, _ in groupby(filter(None, leaders)))
+        if not run.session.timelines[service].shards
+        else (),
     )
 
 
@@ -244,7 +317,7 @@ def _total(broken: Sequence[CheckResult], names: Sequence[str]) -> int:
     return max(counts, default=0)
 
 
-def _harm(figures: _Figures) -> str:
+def _harm(figures: Figures) -> str:
     if words := Harm(figures.lost, figures.stale).words:
         return words
     if figures.twice:
@@ -274,13 +347,13 @@ def _headline(
     if any(each.tone == "bad" for each in remarks):
         return Cell("a file did not come back", "bad")
     if unmet or any(each.verdict == "fail" for each in checks):
-        return Cell("not as the scenario expects", "waiting")
+        return Cell(UNEXPECTED, "waiting")
     if any(each.holds is None for each in checks):
         return Cell("some checks are undecided", "waiting")
     return Cell("nothing lost", "good")
 
 
-def _rows(figures: Sequence[_Figures], patience: int) -> Iterator[Row]:
+def _rows(figures: Sequence[Figures], patience: int) -> Iterator[Row]:
     def counts(label: str, numbers: Sequence[int], tone: Tone) -> Row:
         return Row(label, tuple(Cell(f"{each:,}", tone if each else "plain") for each in numbers))
 
@@ -288,7 +361,7 @@ def _rows(figures: Sequence[_Figures], patience: int) -> Iterator[Row]:
         cells = (Cell(lasting(each) if each else "-", "waiting" if each >= patience else "plain") for each in durations)
         return Row(label, tuple(cells))
 
-    yield counts("requests answered", [each.answered for each in figures], "plain")
+    yield counts(gist.ANSWERED, [each.answered for each in figures], "plain")
     if any(each.failed for each in figures):
         yield counts("requests that failed", [each.failed for each in figures], "waiting")
     if any(each.unknown for each in figures):
@@ -296,19 +369,19 @@ def _rows(figures: Sequence[_Figures], patience: int) -> Iterator[Row]:
     if any(each.lost or not each.broken for each in figures):
         # A service that breaks other checks may have lost writes that no check counts.
         cells = (Cell(f"{each.lost:,}", "bad") if each.lost else _none(each) for each in figures)
-        yield Row("acknowledged, then lost", tuple(cells))
+        yield Row(gist.LOST, tuple(cells))
     if any(each.stale for each in figures):
-        yield counts("stale reads", [each.stale for each in figures], "bad")
+        yield counts(gist.STALE, [each.stale for each in figures], "bad")
     if any(each.twice for each in figures):
-        yield counts("stored twice", [each.twice for each in figures], "bad")
+        yield counts(gist.TWICE, [each.twice for each in figures], "bad")
     if any(each.moved is not None for each in figures):
-        yield Row("data moved", tuple(Cell("-" if each.moved is None else f"{each.moved:.0%}") for each in figures))
+        yield Row(gist.MOVED, tuple(Cell("-" if each.moved is None else f"{each.moved:.0%}") for each in figures))
     if any(each.usual or each.longest_wait for each in figures):
-        yield times("longest wait", [each.longest_wait for each in figures])
+        yield times(gist.LONGEST, [each.longest_wait for each in figures])
         yield times("usual wait", [each.usual for each in figures])
 
 
-def _none(figures: _Figures) -> Cell:
+def _none(figures: Figures) -> Cell:
     return Cell("-") if figures.broken else Cell("0", "good")
 
 

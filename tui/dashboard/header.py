@@ -7,6 +7,7 @@ from rich.cells import cell_len
 from playground.status.values import RECOVERING, Health, Status
 from playground.status.words import listed
 from tui.dashboard.followed import SIGNS
+from tui.dashboard.layout import RESULT
 from tui.dashboard.picture import Picture, badge, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
@@ -36,6 +37,7 @@ def draw_header(canvas: Canvas, picture: Picture) -> None:
     if conclusion is not None and (run.is_at_the_end or conclusion.harm):
         (words, tone), checks = conclusion.headline, ""
         sign, color = SIGNS[tone], tone_color(canvas, tone)
+        words = "see the result below" if picture.view.telling == RESULT else words  # The result says it once.
     elif run.is_at_the_end:
         sign, color, words, checks = "…", colors.sky, "checking", ""
     elif harm := _harm(picture):

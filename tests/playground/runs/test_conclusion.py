@@ -3,6 +3,7 @@
 from functools import cache
 
 import pytest
+from msgspec.structs import replace
 
 from playground.checks.histories.history import Operation
 from playground.checks.stale_reads import stale_reads
@@ -31,9 +32,37 @@ def test_two_designs_stand_side_by_side_and_an_expected_loss_is_still_a_loss():
     conclusion = of("two-designs-acks-all-and-acks-1")
     assert conclusion.services == ("acks_all", "acks_1")
     assert row(conclusion, "acknowledged, then lost") == ["0", "11"]
-    assert conclusion.headline == ("11 acknowledged writes lost in acks_1, as expected", "bad")
+    assert conclusion.headline == ("11 acknowledged writes lost in acks=1, as expected", "bad")
     assert conclusion.harm == {"acks_1": "11 acknowledged writes lost"}
     assert any(each.text.startswith("Checks that fail as expected: lost-write") for each in conclusion.notes)
+
+
+def test_the_result_begins_with_one_sentence_and_does_not_repeat_it():
+    conclusion = of("two-designs-acks-all-and-acks-1")
+    assert conclusion.sentence == ("acks=1 lost 11 acknowledged records; acks=all lost none.", "bad")
+    others = [cell.text for each in conclusion.table for cell in each.cells] + [each.text for each in conclusion.notes]
+    assert [each for each in others if "11" in each.rstrip(".").split()] == []
+
+
+@pytest.mark.parametrize(
+    ("name", "start"),
+    [
+        ("two-designs-ring-and-modulo", "The ring moved 15% of its data, while modulo moved 51%"),
+        ("file-on-three-nodes", "Every file came back byte for byte"),
+        ("raft-deposed-leader-read", "Raft answered 1 read with an outdated value."),
+        ("paxos-happy-path", "The value red was chosen."),
+    ],
+)
+def test_the_sentence_tells_what_the_scenario_is_about(name, start):
+    assert of(name).sentence.text.startswith(start)
+
+
+def test_the_sentence_names_the_leaders_of_this_very_run():
+    scenario = replace(load("raft-leader-crash"), seed=4)
+    script = Script(Session(scenario.spec, scenario.seed), scenario.lines, scenario.where)
+    script.play()
+    old, new = script.names["old"][0].name, script.session.leader("raft")
+    assert conclude(Ending.of(scenario, script)).sentence.text.startswith(f"{new} took over from {old}, ")
 
 
 def test_the_wait_of_one_client_counts_although_another_is_served():
@@ -86,8 +115,8 @@ def test_a_long_list_of_remarks_stays_together_below_the_checks():
 def test_a_service_that_serves_nothing_is_not_green_and_its_error_is_told():
     text = 'title = "t"\nsteps = "wait 2s"\n[cluster]\nservices = ["broker"]\nnodes = 3\n[workload.broker]\nrate = 5'
     conclusion = concluded(read_scenario(text, "t", "t"))
-    assert conclusion.headline == ("broker served no request", "waiting")
-    assert any("there is no topic orders" in each.text for each in conclusion.notes)
+    assert conclusion.headline == ("the broker served no request", "waiting")
+    assert "there is no topic orders" in conclusion.sentence.text
 
 
 def test_a_client_does_not_wait_while_it_is_down():

@@ -69,9 +69,10 @@ def test_a_built_in_scenario_plays_from_its_description_to_its_result_with_nothi
         conclusion = run.finale.conclusion = conclude(run.finale.ending)
         view.pace = run.pace_words()
         seen = parts(board)
-        assert conclusion.headline.text in seen[layout.HEADER]
+        assert words(seen[layout.STORY]).startswith("".join(conclusion.sentence.text.split()))
+        assert conclusion.headline.text not in seen[layout.HEADER]
         assert conclusion.headline.tone == ("bad" if scenario.expect.fails or conclusion.harm else "good")
-        for row in conclusion.rows:
+        for row in conclusion.table:
             lines = [each.strip("│ ") for each in seen[layout.STORY].splitlines()]
             cells = "".join(each.removeprefix(row.label) for each in lines if each.startswith(f"{row.label} "))
             assert cells.replace(" ", "") == "".join(cell.text for cell in row.cells).replace(" ", "")
@@ -93,11 +94,11 @@ async def test_lost_writes_stay_red_when_the_cluster_runs_on_and_not_before_they
         assert "space: start" in shown(app)
         play(app.main.run)
         await press(pilot, "2")
-        assert "✕ 1 acknowledged write lost, as expected" in shown(app).splitlines()[0]
-        assert "acknowledged, then lost" in shown(app)
+        assert "✕ see the result" in shown(app).splitlines()[0]
+        assert "Primary-backup lost 1 acknowledged write." in shown(app)
         answer(app, "go +100ms")
         await press(pilot, "1")
-        assert "acknowledged, then lost" not in shown(app)
+        assert "Primary-backup lost" not in shown(app)
         assert "✕ 1 acknowledged write lost" in shown(app).splitlines()[0]
         answer(app, "go 200ms")
         await press(pilot, "1")

@@ -1,0 +1,194 @@
+"""The sentence with which a scenario's result begins: the one thing that a person would report, from the run's figures.
+
+Harm comes first. Without any, it is what the scenario is evidently about: files, data that moved, what it has asked
+with `show`, a change of leader, or else how the clients fared.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from algorithms.machine import counted
+from playground.checks.invariants import INVARIANTS
+from playground.checks.verdict import CheckResult
+from playground.status.words import lasting, listed
+
+LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "stored twice", "data moved"
+ANSWERED, LONGEST = "requests answered", "longest wait"
+"""The labels of the figures in the table below the sentence."""
+
+MOST_COMPARED = 3
+LONGEST_FINDING = 130
+"""A longer finding is for the report; the sentence then names the guarantee."""
+
+SHOWN = {
+    "chosen": "the value {} was chosen",
+    "stopped": "the consumers spent {} ms without partitions",
+    "notified": "the clients got {} watch events in all",
+    "queued": "{} jobs were left waiting",
+    "rate": "the clients got {} answers a second",
+}
+"""Words for the questions that a scenario may ask with `show`."""
+SHOWN_AS_FIGURES = {"lost": LOST, "doubled": TWICE}
+
+
+class Figures(NamedTuple):
+    """The figures of one service. Times are microseconds; `moved` is a share, None if no member joined or left."""
+
+    title: str
+    answered: int
+    failed: int
+    unknown: int
+    lost: int
+    stale: int
+    twice: int
+    longest_wait: int
+    usual: int
+    moved: float | None
+    broken: tuple[CheckResult, ...]
+    error: str
+    """The most frequent reason for which a request was not served."""
+    unit: str
+    """What its clients store, `write` or `record`; empty if they store nothing."""
+    leaders: tuple[str, ...]
+    """Who led, in order."""
+
+
+class Shown(NamedTuple):
+    """The answer to a `show` step. `about` is the question's first argument, such as a service or a group."""
+
+    question: str
+    about: str
+    value: str
+    line: str
+
+
+class Gist(NamedTuple):
+    """`told` has the labels of the figures and the questions that the text states, so that nothing repeats them."""
+
+    text: str
+    told: tuple[str, ...] = ()
+
+
+def of_harm(figures: Sequence[Figures]) -> Gist | None:
+    """What was lost, served stale or stored twice, or else which guarantee broke; None if there is no harm."""
+    measures: tuple[tuple[str, Callable[[Figures], int], str, str], ...] = (
+        (LOST, lambda each: each.lost, "lost {} acknowledged {}", "{} lost none"),
+        (STALE, lambda each: each.stale, "answered {} {} with an outdated value", "no such read was seen in {}"),
+        (TWICE, lambda each: each.twice, "stored {} {} twice", "{} stored none twice"),
+    )
+    for label, count, words, none in measures:
+        if harmed := [each for each in figures if count(each)]:
+            units = ("read" if label == STALE else each.unit or "write" for each in harmed)
+            amounts = (counted(count(each), unit).split(" ", 1) for each, unit in zip(harmed, units, strict=True))
+            clauses = [f"{each.title} {words.format(*amount)}" for each, amount in zip(harmed, amounts, strict=True)]
+            # A service that breaks other checks may have done harm that no check counts.
+            if spared := [each.title for each in figures if not count(each) and not each.broken]:
+                clauses.append(none.format(listed(spared, len(spared))))
+            return Gist("; ".join(clauses), (label,))
+    broken = next((each for each in figures if each.broken), None)
+    return broken and of_broken(broken.title, broken.broken)
+
+
+def of_broken(who: str, checks: Sequence[CheckResult]) -> Gist:
+    """The first finding of the check that says most. The invariants fail along with most others, and say least."""
+    check = min(checks, key=lambda each: (each.name.endswith(INVARIANTS), not each.is_expected_failure))
+    finding, promise = check.findings[0].sentence if check.findings else check.detail, check.promise.partition(" (")[0]
+    if len(finding) <= LONGEST_FINDING and "\n" not in finding:
+        return Gist(f"{who} broke a guarantee: {finding}")
+    return Gist(f"{who} broke the guarantee that {promise}" if promise else f"{who} failed the check {check.name}")
+
+
+def of_success(figures: Sequence[Figures], files: int, shown: Sequence[Shown]) -> Gist:
+    """For a run without harm, in which `files` reads of a file gave its content back."""
+    text, told = _files(files) or _moved(figures) or _shown(shown) or _leaders(figures) or _clients(figures)
+    if unit := next((each.unit for each in figures if each.unit), ""):
+        return Gist(f"{text}; no acknowledged {unit} was lost", (*told, LOST))
+    return Gist(text, (*told, LOST))
+
+
+def _files(reads: int) -> Gist | None:
+    return (
+        Gist("every file came back byte for byte" if reads > 1 else "the file came back byte for byte")
+        if reads
+        else None
+    )
+
+
+def _moved(figures: Sequence[Figures]) -> Gist | None:
+    if not (moved := [each for each in figures if each.moved]):
+        return None
+    first, *others = moved
+    clauses = (f"{each.title} moved {each.moved:.0%}" for each in others)
+    text = ", ".join((f"{first.title} moved {first.moved:.0%} of its data", *(f"while {each}" for each in clauses)))
+    return Gist(text, (MOVED,) if len(moved) == len(figures) else ())
+
+
+def _shown(shown: Sequence[Shown]) -> Gist | None:
+    """The last question that has words: its newest answer, or one for each service or group that it was asked of."""
+    question = next((each.question for each in reversed(shown) if each.question in SHOWN), "")
+    asked = [each for each in shown if each.question == question]
+    values = {each.about: each.value.replace('"', "") for each in asked}
+    if not values or "nothing" in values.values():
+        return None
+    told = (question,) if len(asked) == len(values) else ()
+    if question == "rate" and len(values) == 1:
+        return Gist(SHOWN[question].format(", then ".join(each.value for each in asked)))
+    (about, value), *others = values.items()
+    clauses = [SHOWN[question].format(value) + (f" in {about}" if others else "")]
+    return Gist(listed([*clauses, *(f"{value} in {about}" for about, value in others)], len(values)), told)
+
+
+def _leaders(figures: Sequence[Figures]) -> Gist | None:
+    only, leaders = figures[0], figures[0].leaders
+    if len(figures) > 1 or not leaders:
+        return None
+    if len(leaders) == 1:
+        return None if _requests(only) else Gist(f"{leaders[0]} was the only leader")
+    text = f"the lead passed from {' to '.join(leaders)}"
+    if len(leaders) != MOST_COMPARED:
+        text = (
+            f"the leader changed {len(leaders) - 1} times"
+            if leaders[2:]
+            else f"{leaders[1]} took over from {leaders[0]}"
+        )
+    if not only.longest_wait:
+        return Gist(text)
+    return Gist(f"{text}, and the longest wait of a client was {lasting(only.longest_wait)}", (LONGEST,))
+
+
+def _clients(figures: Sequence[Figures]) -> Gist:
+    if not (asked := [each for each in figures if _requests(each)]):
+        return Gist("the cluster kept all its guarantees")
+    if len(asked) == 1:
+        only, total = asked[0], _requests(asked[0])
+        requests = {1: "its only request", 2: "both requests"}.get(total, f"all {total:,} requests")
+        if only.answered < total:
+            requests = f"{only.answered:,} of {counted(total, 'request')}"
+        return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
+    if any(each.answered < _requests(each) for each in asked) and not any(each.leaders[1:] for each in asked):
+        return _compared(
+            asked, lambda each: each.answered / _requests(each), _percent, "the share of requests answered"
+        )
+    gist = _compared(asked, lambda each: each.longest_wait, lambda time: lasting(int(time)), "the longest wait")
+    return gist._replace(told=(LONGEST,) if len(figures) == len(asked) <= MOST_COMPARED else ())
+
+
+def _compared(
+    figures: Sequence[Figures], measure: Callable[[Figures], float], words: Callable[[float], str], what: str
+) -> Gist:
+    ordered = sorted(figures, key=measure)
+    clauses = [f"{words(measure(each))} in {each.title}" for each in ordered]
+    if len(clauses) > MOST_COMPARED:
+        return Gist(f"{what} ranged from {clauses[0]} to {clauses[-1]}")
+    return Gist(f"{what} was {listed(clauses)}")
+
+
+def _percent(share: float) -> str:
+    """Rounded down, so that 100% means all."""
+    return f"{int(share * 100)}%"
+
+
+def _requests(figures: Figures) -> int:
+    return figures.answered + figures.failed + figures.unknown
