@@ -1,4 +1,4 @@
-"""The calls into Windows that Python's library lacks. Import this module only there.
+"""The calls into Windows that Python's library lacks. They work only there.
 
 The structures are those of <winnt.h> and <psapi.h>, with their fields in the same order.
 """
@@ -9,15 +9,18 @@ import ctypes
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from ctypes import byref, c_int64, c_size_t, c_uint64, sizeof
+from ctypes.wintypes import DWORD, HANDLE
+from typing import Any
 
-assert sys.platform == "win32", "Type checkers skip the rest on other systems."
+_kernel: Any = None
+_runtime: Any = None
+if sys.platform == "win32":
+    import msvcrt
 
-import msvcrt  # noqa: E402
-from ctypes import byref, c_int64, c_size_t, c_uint64, sizeof  # noqa: E402
-from ctypes.wintypes import DWORD, HANDLE  # noqa: E402
+    _kernel, _runtime = ctypes.WinDLL("kernel32"), msvcrt
+    _kernel.CreateJobObjectW.restype = HANDLE
 
-_kernel = ctypes.WinDLL("kernel32")
-_kernel.CreateJobObjectW.restype = HANDLE
 _THIS_PROCESS = HANDLE(-1)
 
 _EXTENDED_LIMITS = 9
@@ -58,7 +61,7 @@ def peak_working_set() -> int:
 
 def is_console(descriptor: int) -> bool:
     """Unlike `isatty`, this is false for NUL."""
-    return bool(_kernel.GetConsoleMode(HANDLE(msvcrt.get_osfhandle(descriptor)), byref(DWORD())))
+    return bool(_kernel.GetConsoleMode(HANDLE(_runtime.get_osfhandle(descriptor)), byref(DWORD())))
 
 
 def limit_this_process(seconds: int, memory: int) -> None:
