@@ -10,7 +10,7 @@ from helpers.screen.piloting import opened, press, shown, texts
 from playground.runs.titles import built_in
 from playground.teaching.lessons import names
 from tui.screens.lesson import LessonScreen
-from tui.screens.shelves import search, shelves
+from tui.screens.shelves import search, shelves, short_list
 
 
 async def replaced(app, pilot, *keys):
@@ -43,6 +43,29 @@ def test_the_name_of_a_real_system_finds_its_model(words, shelf, scenario):
     found = {heading.title: [item.name for item in items] for heading, items in search(words).items()}
     assert scenario in found[shelf]
     assert " " in words or next(iter(found)) == shelf
+
+
+def test_the_short_list_has_about_twenty_entries_whose_lines_fit_and_whose_lessons_keep_the_order_of_the_course():
+    items = [item for shelf in short_list().values() for item in shelf]
+    lessons = [item.number for item in items if item.number and item.name != "paxos-for-one-value"]
+    assert (18 <= len(items) <= 22, lessons) == (True, sorted(lessons))
+    assert [item.name for item in items if not 0 < len(item.line) <= 50] == []
+
+
+async def test_the_mouse_alone_reaches_the_long_list_and_opens_an_entry():
+    async with opened((80, 24)) as (app, pilot):
+        await press(pilot, "L")
+        assert "20 of " in shown(app)
+        await pilot.click(offset=(shown(app).splitlines()[-1].index("All"), 23))
+        row = next(y for y, line in enumerate(shown(app).splitlines()) if "Nodes and components" in line)
+        await pilot.click(offset=(20, row))
+        assert app.screen.selected.name == "nodes-and-components"
+        await pilot.click(offset=(30, row))
+        async with asyncio.timeout(120):
+            while not (isinstance(app.main, LessonScreen) and app.main.is_mounted):
+                await asyncio.sleep(0.01)
+        await press(pilot, "f2")
+        assert "Nodes and components" in shown(app)
 
 
 def test_a_word_is_not_found_inside_another():

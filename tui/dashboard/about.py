@@ -15,7 +15,6 @@ from playground.session.session import Session
 from playground.status.values import Health, Line
 from playground.status.words import lasting
 from tui.dashboard.followed import SIGNS
-from tui.dashboard.layout import RESULT
 from tui.dashboard.picture import Picture, draw_box, draw_hint, tone_color
 from tui.drawing.canvas import Canvas
 from tui.drawing.names import color_names
@@ -77,9 +76,7 @@ def draw_about(canvas: Canvas, picture: Picture) -> None:
     if canvas.height < 3:
         canvas.part(1, 0, canvas.width - 2, 1).fitted(0, 0, _next_step(picture), canvas.colors.gold, bold=True)
         return
-    # At the end, the header needs its room for the result.
-    title = picture.view.title if picture.view.telling == RESULT else ""
-    draw_box(canvas, title if 0 < len(title) <= canvas.width - 4 else "steps")
+    draw_box(canvas, "steps")
     inner, colors = canvas.part(2, 1, canvas.width - 4, canvas.height - 2), canvas.colors
     for outcomes in (MOST_OUTCOMES, 1, 0):
         entries = _entries(picture, outcomes)

@@ -15,6 +15,7 @@ from playground.session.session import Session
 from playground.status.values import Health, Line, Status
 from tui.capture.happenings import Happenings
 from tui.capture.tree import Path, Row
+from tui.dashboard.layout import RESULT
 from tui.drawing.canvas import Canvas, Machine
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
@@ -155,6 +156,8 @@ class Picture:
         status = self.run.monitor.status(service)
         if status.health is not Health.OK or not (harm := self.harm(service)):
             return status
+        if self.view.telling == RESULT:  # The result says how much, and says it once.
+            return replace(status, health=Health.DOWN, headline="harm done")
         sentence = f"It runs well now, but the harm is done: {harm}."
         return replace(status, health=Health.DOWN, headline=harm, sentence=sentence)
 

@@ -1,4 +1,4 @@
-"""The library: a searchable list of the built-in lessons and scenarios, beside a description of the selected one."""
+"""The library: a short list of lessons and scenarios, or all that a search finds, and a description of one."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from textwrap import wrap
 from textual import events
 from textual.geometry import Size
 
-from algorithms.machine import counted
 from playground.io.browser import hint
 from tui.control.controls import Controls
 from tui.dashboard.picture import draw_box, draw_hint
@@ -16,15 +15,13 @@ from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import mix
 from tui.screens.sheet import Sheet
-from tui.screens.shelves import Item, search, shelves
+from tui.screens.shelves import Item, search, shelves, short_list
 from tui.systems.registry import Heading
 
 BESIDE = 110
 """From this many columns on, the description stands beside the list and not below it."""
-NAMED = 100
-"""A list of this many columns also has the name of each item."""
 LONGEST_SEARCH = 60
-TAG = len("lesson 45  ")
+TAG = len("scenario  ")
 WHEEL = 3
 
 Row = Heading | Item | None
@@ -39,11 +36,12 @@ class Library(Sheet):
         self._then = then
         self._list = Size(0, 1)
         """The columns of the list's panel and the rows of its items, as last drawn."""
+        self._shows_all = False
         self._search("")
 
     def _search(self, words: str) -> None:
         self.words = words[:LONGEST_SEARCH]
-        found = search(self.words)
+        found = search(self.words) if self.words or self._shows_all else short_list()
         self._rows: list[Row] = [row for heading, items in found.items() for row in (None, heading, *items)][1:]
         self._places = [place for place, row in enumerate(self._rows) if isinstance(row, Item)]
         self._at = self._top = 0
@@ -57,7 +55,8 @@ class Library(Sheet):
     # ------------------------------------------------------------ keys and the mouse
 
     def keys(self) -> dict[str, str]:
-        return {"enter": "Open", "↑ ↓": "Select", "← →": "System", "pgup pgdn": "Page", "esc": "Close"}
+        which = "Short list" if self.words or self._shows_all else "All"
+        return {"enter": "Open", "tab": which, "esc": "Close", "↑ ↓": "Select", "← →": "Section", "pgup pgdn": "Page"}
 
     def press(self, key: str) -> None:
         page, far = self._list.height - 1, len(self._rows)
@@ -66,6 +65,9 @@ class Library(Sheet):
             self._move(steps[key])
         elif key in ("left", "right"):
             self._to_shelf(1 if key == "right" else -1)
+        elif key in ("tab", "shift+tab"):
+            self._shows_all = not (self.words or self._shows_all)
+            self._search("")
         elif key == "escape":
             self.dismiss()
         elif key == "enter":
@@ -92,12 +94,12 @@ class Library(Sheet):
         self.canvas.repaint()
 
     def on_click(self, event: events.Click) -> None:
-        """A click selects an item, and a second one opens it."""
+        """A click selects an item, and one on the selected item opens it. A finger has no double click."""
         y = event.screen_y - self.top - 3
         if 0 <= y < self._list.height and event.screen_x < self._list.width and self._top + y in self._places:
             before, self._at = self._at, self._places.index(self._top + y)
             self.canvas.repaint()
-            if event.chain > 1 and before == self._at:
+            if before == self._at:
                 self._open()
 
     def on_mouse_scroll_down(self) -> None:
@@ -122,9 +124,8 @@ class Library(Sheet):
 
     def _listing(self, canvas: Canvas) -> None:
         colors, items = canvas.colors, [row for row in self._rows if isinstance(row, Item)]
-        lessons = sum(item.number > 0 for item in items)
         draw_box(canvas, "library", is_selected=True)
-        draw_hint(canvas, 0, f"{counted(lessons, 'lesson')}, {counted(len(items) - lessons, 'scenario')}")
+        draw_hint(canvas, 0, f"{len(items)} of {sum(map(len, shelves().values()))} lessons and scenarios")
         inner = canvas.part(0, 0, canvas.width - 2, canvas.height)
         x = inner.text(inner.text(2, 1, "Search: "), 1, self.words, colors.bright, bold=True)
         x = inner.text(x, 1, "_", colors.gold, bold=True)
@@ -141,17 +142,14 @@ class Library(Sheet):
                 _draw_item(canvas.part(1, y, canvas.width - 2, 1), row, row is self.selected)
             elif row is not None:
                 inner.fitted(inner.text(2, y, row.title, colors.gold, bold=True) + 2, y, row.known_as)
-        draw_hint(canvas, canvas.height - 1, f"{self._at + 1} of {len(items)}")
+        draw_hint(canvas, canvas.height - 1, "a second click opens")
 
     def _description(self, canvas: Canvas) -> None:
         item, colors, width, room = self.selected, canvas.colors, canvas.width - 4, canvas.height - 2
         if item is None:
             draw_box(canvas, "nothing found")
             return
-        shelf = next(heading for heading, items in shelves().items() if item in items)
-        end = draw_box(canvas, f"lesson {item.number}, {item.minutes} minutes" if item.number else "scenario")
-        if end + len(shelf.title) + 4 < canvas.width:
-            draw_hint(canvas, 0, shelf.title)
+        draw_box(canvas, f"lesson {item.number}, {item.minutes} minutes" if item.number else "scenario")
         lines = [(line, colors.text) for line in wrap(item.about, width)]
         if room > 12:
             command, gap = hint(f"playground {'learn' if item.number else 'play'} {item.name}", ""), [("", "")]
@@ -164,13 +162,10 @@ class Library(Sheet):
 
 
 def _draw_item(row: Canvas, item: Item, is_selected: bool) -> None:
-    colors, end = row.colors, row.width - 1
+    colors = row.colors
     if is_selected:
         row.ground = mix(row.ground, colors.sky, 0.25)
         row.text(0, 0, " >".ljust(row.width), colors.gold, bold=True)
-    row.text(3, 0, f"lesson {item.number}" if item.number else "scenario", colors.mint if item.number else "")
-    x = row.text(
-        3 + TAG, 0, clip(item.title, end - 3 - TAG), colors.bright if is_selected else colors.text, is_selected
-    )
-    if row.width + 2 >= NAMED and x + 2 + len(item.name) <= end:
-        row.text(end - len(item.name), 0, item.name)
+    row.text(3, 0, "lesson" if item.number else "scenario", colors.mint if item.number else "")
+    text = clip(item.line or item.title, row.width - 4 - TAG)
+    row.text(3 + TAG, 0, text, colors.bright if is_selected else colors.text, is_selected)

@@ -13,6 +13,7 @@ from playground.io.browser import IN_BROWSER
 from playground.runs.scenario import load
 from playground.runs.titles import SUFFIX, built_in, source_of
 from playground.session.plugin.catalogue import BUILT_IN
+from playground.teaching.first_steps import FIRST_STEPS
 from playground.teaching.lessons.blocks import front_matter
 from playground.teaching.lessons.library import Course
 from tui.systems.registry import HEADINGS, Heading
@@ -36,6 +37,8 @@ class Item(NamedTuple):
     minutes: int = 0
     folder: str | None = None
     """The folder of a teacher's own lesson or scenario."""
+    line: str = ""
+    """What the short list shows in place of the title."""
 
     @property
     def scenario(self) -> str:
@@ -62,6 +65,17 @@ def shelves() -> Shelves:
         item = Item(name, table["title"], " ".join(table.get("story", "").split()), _systems(table))
         found[_shelf(item)].append(item)
     return {heading: tuple(items) for heading, items in found.items() if items}
+
+
+@cache
+def short_list() -> Shelves:
+    """What the library opens on: a teacher's own items, and the first steps."""
+    items = {(item.number > 0, item.name): item for each in shelves().values() for item in each if not item.folder}
+    steps = {
+        Heading(*heading): tuple(items[each.is_lesson, each.name]._replace(line=each.line) for each in some)
+        for heading, some in FIRST_STEPS.items()
+    }
+    return {OWN: shelves()[OWN], **steps} if OWN in shelves() else steps
 
 
 def own_items(folder: Path) -> list[Item]:

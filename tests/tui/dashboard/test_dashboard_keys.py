@@ -53,7 +53,7 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
         assert app.main.run.is_past
         await press(pilot, "L")
         assert app.main.controls.touring.tour is None
-        assert " lessons, " in shown(app).splitlines()[1]
+        assert " lessons and scenarios " in shown(app).splitlines()[1]
 
 
 async def test_digits_and_clicks_put_machines_on_sides_and_the_old_letters_still_work():

@@ -27,6 +27,7 @@ WANTED = (
     "tui/systems/*/display.py",
     "playground/debug/stored/*.py",
     "playground/runs/conclusion.py",
+    "playground/runs/console/*.py",
     "playground/systems/*/system.py",
     "playground/systems/*/language/*.py",
     "playground/systems/*/checks/*.py",
