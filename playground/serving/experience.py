@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Sequence
 
 from playground.session.language.wire import RequestFault
+from playground.status.outages import SILENCE
 
 MOST_CLIENTS = 200
 """The most clients of one gateway. Further ones are counted together."""
@@ -29,6 +30,12 @@ class Experience:
 
     def __init__(self) -> None:
         self.requests = self.failures = self.retries = self.broken_connections = self.longest_stall = 0
+        self.longest_wait = 0
+        """The longest stall, without the times in which the client had taken an error for an answer."""
+        self.refused_at: dict[Hashable, int] = {}
+        """By stalled subject: when its last request got an error, if none has followed."""
+        self.resumed_at: dict[Hashable, int] = {}
+        """By stalled subject: when the client last asked for something new after such a time."""
         self.failed: dict[Hashable, None] = {}
         """The subjects, each with the content of its request, that have failed and have not come again."""
         self.stalled_since: dict[Hashable, int] = {}
@@ -37,6 +44,10 @@ class Experience:
         """By subject, if its last request had an error: the request's kind, the error, and how often in a row."""
         self.unreal_timeout = ""
         """What the real system would do about a timeout that the client has got here; empty if it would grant it."""
+
+    def note_wait(self, time: int) -> None:
+        """It has waited this long for something other than a reply."""
+        self.longest_stall, self.longest_wait = max(self.longest_stall, time), max(self.longest_wait, time)
 
     def stuck(self) -> list[tuple[str, str, int]]:
         """The kinds of request on which the client is stuck, each with its error and how often that came."""
@@ -68,7 +79,11 @@ class Admitted:
         self.error = ""
         """The name of the error in its reply, if the adapter tells it."""
         client.requests += 1
-        if client.failed and (again := [each for each in subjects if (each, content) in client.failed]):
+        again = [each for each in subjects if (each, content) in client.failed] if client.failed else []
+        for each in subjects if client.refused_at else ():
+            if began - client.refused_at.pop(each, began) > SILENCE and not again:
+                client.resumed_at[each] = began
+        if again:
             client.retries += 1
             for each in again:
                 client.failed.pop((each, content), None)
@@ -79,13 +94,17 @@ class Admitted:
         for each in self.subjects if stalled else ():
             since = min(since, stalled.pop(each, since))
         self._stall(since, now)
+        for each in self.subjects if self.client.resumed_at else ():
+            self.client.resumed_at.pop(each, None)
 
-    def fail(self, now: int) -> None:
+    def fail(self, now: int, has_reply: bool) -> None:
         """It ends with an error, or without a reply."""
         client = self.client
         client.failures += 1
         if len(client.failed) < MOST_SUBJECTS:
             client.failed.update({(each, self.content): None for each in self.subjects})
+        if has_reply and len(client.refused_at) + len(client.resumed_at) < MOST_SUBJECTS:
+            client.refused_at.update(dict.fromkeys(self.subjects, now))
         self.hold_up(self.began)
         self._stall(min(client.stalled_since.get(each, self.began) for each in self.subjects), now)
 
@@ -107,8 +126,11 @@ class Admitted:
         return self.usual_wait is not None and now > self.began + self.usual_wait + OVERDUE
 
     def _stall(self, since: int, now: int) -> None:
-        if self.usual_wait is not None and now - since - self.usual_wait > self.client.longest_stall:
-            self.client.longest_stall = now - since - self.usual_wait
+        client = self.client
+        if self.usual_wait is not None and now - since - self.usual_wait > client.longest_wait:
+            client.longest_stall = max(client.longest_stall, now - since - self.usual_wait)
+            resumed = min(client.resumed_at.get(each, since) for each in self.subjects)
+            client.longest_wait = max(client.longest_wait, now - max(since, resumed) - self.usual_wait)
 
 
 class Progress:
@@ -148,7 +170,7 @@ class Progress:
         if self._was_blocked and has_ended:
             request.client.failures += 1  # It gave up at an unknown time, and may long be served elsewhere.
         elif request.has_failed:
-            request.fail(now)
+            request.fail(now, has_reply=not has_ended)
         else:
             request.succeed(now)
             self._was_blocked = self._blocked_since is not None

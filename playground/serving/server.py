@@ -169,9 +169,9 @@ class Server:
         checks = tuple(marked(each, timed, lags) for each in result.checks)
         warnings = (f"{each}: timeouts and expired sessions then are the host's fault" for each in lags)
         drawn, clients = (*result.drawn, *(self._drawn or ())), tuple(self._clients())
-        # A history lacks what a real client has not got through to a server, so its stalls are outages too.
-        stalls = (each.longest_stall for each in clients)
-        outages = (each for each in stalls if each >= patience_on(run.scenario.spec.network.latency))
+        # A history lacks what a real client has not got through to a server, so its waits are outages too.
+        waits = (each.longest_wait for _, gateway in self.ports.gateways for each in gateway.experiences.values())
+        outages = (each for each in waits if each >= patience_on(run.scenario.spec.network.latency))
         stats = replace(result.stats, longest_outage=max((result.stats.longest_outage, *outages)))
         result = replace(result, checks=checks, stats=stats, drawn=drawn, clients=clients)
         return replace(result, warnings=(*result.warnings, *warnings))

@@ -15,6 +15,7 @@ from playground.cli.main import _run
 from playground.runs.run import run
 from playground.runs.scenario import read_scenario
 from playground.runs.summary import brief_lines
+from playground.serving.experience import Admitted, Experience
 from playground.serving.ports import Binding, Limits, Ports
 from playground.serving.server import Server
 from playground.session import recording
@@ -87,6 +88,16 @@ def test_a_real_client_that_is_turned_away_suffers_an_outage(has_a_session: bool
     assert Caller(session, "n1", *resumed).call(create("/a")) == "/a"
     outage = Server(ports, running.play_to).verdict_so_far(running).stats.longest_outage
     assert outage / SECOND == pytest.approx(2.2 if has_a_session else 1.8, abs=0.2)
+
+
+@pytest.mark.parametrize(("content", "has_reply", "wait"), [("a", True, 9), ("b", False, 9), ("b", True, 0)])
+def test_a_real_client_that_takes_an_error_for_an_answer_does_not_wait(
+    content: str, has_reply: bool, wait: int
+) -> None:
+    client = Experience()
+    Admitted(client, "Produce", ("t",), "a", 0).fail(0, has_reply)
+    Admitted(client, "Produce", ("t",), content, 9 * SECOND).succeed(9 * SECOND)
+    assert (client.longest_stall, client.longest_wait) == (9 * SECOND, wait * SECOND)
 
 
 @pytest.mark.parametrize("command", ["run s.toml --events-to e.jsonl", "serve s.toml --for 5s --port 0"])

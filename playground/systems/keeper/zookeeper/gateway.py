@@ -204,8 +204,7 @@ class KeeperGateway(Gateway[KeeperConnection]):
         """Without a session id, the response says that the session has expired."""
         waited, session_id = self.now - self._waits_since(connection), response.session_id or connection.session_id
         if waited >= PATIENCE and session_id:
-            experience = self.experiences[f"session {session_id:#x}"]
-            experience.longest_stall = max(experience.longest_stall, waited)
+            self.experiences[f"session {session_id:#x}"].note_wait(waited)
         connection.timeout, connection.takes_requests = response.timeout, True
         if response.session_id:
             connection.session_id, connection.client = response.session_id, f"session {response.session_id:#x}"
