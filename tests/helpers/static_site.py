@@ -109,14 +109,18 @@ class Page:
         """Click a button of the page, by its id."""
         self.browser.value(f"document.getElementById({button!r}).click()")
 
-    def click_on(self, word: str) -> None:
-        """Click the last place where the screen shows this word, with the mouse."""
+    def click_on(self, word: str, with_finger: bool = False) -> None:
+        """Click the last place where the screen shows this word."""
         self.until(re.escape(word))
         rows = self.text.split("\n")
         y = max(y for y, row in enumerate(rows) if word in row)
         box = self.browser.value("document.querySelector('.xterm-screen').getBoundingClientRect().toJSON()")
         width, height = box["width"] / self.size[0], box["height"] / len(rows)
         point = {"x": box["x"] + (rows[y].rindex(word) + 0.5) * width, "y": box["y"] + (y + 0.5) * height}
+        if with_finger:
+            self.browser.call("Input.dispatchTouchEvent", type="touchStart", touchPoints=[point])
+            self.browser.call("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
+            return
         for kind in ("mousePressed", "mouseReleased"):
             self.browser.call("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **point)
 

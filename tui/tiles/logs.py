@@ -168,7 +168,8 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
             if cell.mark:
                 mark, color = f"{logs.terms.term[0]}{entry.term}", _color(row, entry.term, entry.author)
                 meaning = f"the {logs.terms.term} of the log entries after it, in the colour of its leader"
-                row.sign(cell.x - cell.mark, 0, mark, color, meaning)
+                is_new = cell is cells[0] or entry.term != _term(log, cell.index - 1)
+                row.sign(cell.x - cell.mark, 0, mark, color if is_new else mix(row.ground, color, 0.5), meaning)
         elif cell.index <= log.compacted:
             row.sign(cell.x, 0, row.look.glyphs.compacted * cell.width, row.colors.faint, "a log entry in a snapshot")
         elif cell.index < log.last:
@@ -192,7 +193,7 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
     elif entry.is_final and log.is_on_disk(cell.index):
         ends, style, meaning = "  ", _tinted(row, color), f"{terms.final}, but its node has not heard that yet"
     elif log.is_on_disk(cell.index) or not cell.has_value:
-        style = ink(color, row.ground, bold=True, underline=not cell.has_value)
+        style = ink(color, row.ground, True) if cell.has_value else ink(colors.text, colors.line, underline=True)
         ends, meaning = "[]", f"{terms.open}: it may be lost"
     else:
         ends, style, meaning = "()", ink(colors.text if is_followed else colors.dim, row.ground), "not on disk yet"

@@ -103,6 +103,16 @@ def test_a_dropped_run_replaces_the_shown_one_which_is_downloaded(page, tmp_path
     assert read_stored(str(page.downloaded("seed-1-*.json"))).recording == before
 
 
+def test_a_finger_is_enough_on_an_upright_phone(page):
+    page.browser.call("Emulation.setTouchEmulationEnabled", enabled=True)
+    page.open(width=390, height=720)
+    assert page.browser.texts("#small:not([hidden])") == []
+    for word, shown in (("Pause", "Resume"), ("Kill", "Killed n3"), ("+2 more", "╭ Paxos"), ("Library", "Search")):
+        page.click_on(word, with_finger=True)
+        page.until(shown)
+    assert page.browser.texts("#keyboard:not([hidden])") == ["Keyboard"]
+
+
 def test_the_text_can_be_enlarged_until_the_window_is_too_small(page):
     page.open("scenario=my own")
     page.until(r"My <b>own</b> \[red\]scenario")

@@ -12,15 +12,16 @@ SMALL = {"width": 840, "height": 540}
 """A window of 120 by 36 cells, which is cheap to paint without a graphics card."""
 
 TOUR = (
-    ("x", "Tour 2/.*Watch"),
+    ("x", "Watch n3 catch up"),
     ("p", "Press Enter"),
-    ("Enter", "Tour 3/(?!.*Press Enter)"),
+    ("Enter", "(?s)Tour 3/(?!.*Press Enter)"),
     ("H", "Tour 4/"),
     ("n", "Tour 5/"),
     ("m", "Tour 6/"),
     ("f", "Tour 7/"),
     ("Escape", "Tour 8/"),
     ("<", "Tour 9/"),
+    ("Enter", "Tour 10/"),
     ("L", "This course"),
 )
 """Each key, and what it leads to. Time stands, and the key of the next step skips the watching."""
@@ -30,9 +31,9 @@ def take_the_tour(page):
     page.open(**SMALL)
     page.press(" ")
     page.until("paused")
-    page.until("Tour 1/.*Press x")
+    page.until("Press x")
     page.click_on("Kill")
-    page.until("Tour 1/.*Watch")
+    page.until("Watch the timers")
     for key, shown in TOUR:
         page.press(key)
         page.until(shown)

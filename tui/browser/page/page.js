@@ -3,7 +3,7 @@
 import { Terminal } from "./xterm/xterm.js";
 import { FitAddon } from "./xterm/addon-fit.js";
 
-const SMALLEST = { cols: 80, rows: 24 };
+const SMALLEST = { cols: 40, rows: 20 }; // Below 78 columns, the screen shows one tile at a time.
 const CELL = { least: 5, readable: 7, most: 30 }; // The width of a character in CSS pixels.
 const EM = { width: 1233 / 2048, height: 2384 / 2048 }; // The bundled font's cell, relative to its size.
 const LARGEST_FILE = 100e6;
@@ -159,7 +159,18 @@ terminal.open($("#screen"));
 await useGraphicsCard().catch(console.warn);
 terminal.onData((text) => (isBusy && text === "\x1b" ? renewInterrupt() : send("typed", { text })));
 
+// A finger needs no keyboard except in the console, and a phone's would cover half of the screen at every tap.
+function hideKeyboard() {
+  terminal.textarea.inputMode = "none";
+  $("#keyboard").hidden = false;
+}
+addEventListener("touchstart", hideKeyboard, { once: true, capture: true });
+
 const buttons = {
+  keyboard() {
+    terminal.textarea.inputMode = terminal.textarea.inputMode === "none" ? "text" : "none";
+    terminal.blur();
+  },
   record: () => send("record"),
   share: () => send("share"),
   save: () => send("save"),
