@@ -61,12 +61,14 @@ class Beats(NamedTuple):
         rival = f"; hash mod n would move {self.movement.by_modulo:,}" if with_rival else ""
         return f"That is {self.movement.moved:,} of {self.movement.copies:,} copies{rival}." if self._moving else ""
 
-    def rest(self, is_done: bool) -> str:
+    def rest(self, is_done: bool, is_brief: bool = False) -> str:
         """Why the other keys do not move. With zones, a walk may meet a node and pass it by."""
         (node, verb), count = self.subject, self._keys - len(self._moving)
         who, whose = ("The other key", "its") if count == 1 else (f"The other {count:,} keys", "their")
         stay = "stayed" if is_done else "stays" if count == 1 else "stay"
         is_plain = verb and not self.settings.zones and self.settings.placement == "ring"
+        if is_brief and is_plain and count and self._moving:
+            return f"Others {'stayed' if is_done else 'stay'}: their walk misses {node}."
         walk = "never met" if is_done and verb == "leaves" else "ends before it meets"
         why = f"{whose} walk {walk} {node}" if is_plain else f"{whose} nodes are the same as before"
         return f"{who} {stay}: {why}." if count and self._moving else ""

@@ -41,6 +41,7 @@ def draw_change(canvas: Canvas, spread: Spread, move: Move) -> int:
         return 0
     texts = (beats.tokens(), beats.arcs(not spread.is_striped), beats.travel(is_done, len(spread.keys)))
     cost, rest = ([("", text, colors.text)] for text in (beats.cost(spread.has_rival), beats.rest(is_done)))
+    brief = [("", beats.rest(is_done, is_brief=True), colors.text)]
     now = every = [("", texts[-1], colors.bright)]
     if not is_done and spread.settings.placement == "ring":
         looks = [("✓", colors.dim)] * (move.beat - 1) + [(canvas.look.glyphs.pointer, colors.bright)]
@@ -48,7 +49,7 @@ def draw_change(canvas: Canvas, spread: Spread, move: Move) -> int:
         every = [(sign, text, color) for text, (sign, color) in zip(texts, looks, strict=True)]
         now = [("", f"{move.beat}/3: {texts[move.beat - 1]}", colors.bright)]
         cost, rest = cost * (move.beat == TRAVELLING), rest * (move.beat > LANDING)
-    for lines in (every + cost + rest, every + rest, now + rest, now):
+    for lines in (every + cost + rest, every + rest, now + rest, now + brief * bool(rest), now):
         if (rows := sum(len(wrap(text, canvas.width - 2 * len(sign))) for sign, text, _ in lines)) <= canvas.height:
             break
     flow = Flow(canvas)

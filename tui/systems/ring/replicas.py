@@ -44,10 +44,12 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
     """The key and its replicas in the last row."""
     colors, y = canvas.colors, canvas.height - 1
     x = canvas.text(0, y, f"{canvas.look.glyphs.chosen} {visible(face.key)[-12:]} ", colors.bright, bold=True)
-    if sum(len(each.node) + 3 for each in face.replicas) + x + 9 <= canvas.width:
-        x = canvas.text(x, y, "lives on " if face.values else "goes to ")
+    room = canvas.width - x - sum(len(each.node) + 2 + (each.token is None) for each in face.replicas) + 1
+    x = canvas.text(
+        x, y, next(each for each in ("lives on ", "on ", "") if len(each) <= max(0, room * bool(face.values)))
+    )
     for replica in face.replicas:
-        if x + len(replica.node) + 2 > canvas.width:
+        if x + len(replica.node) + 1 + (replica.token is None) > canvas.width:
             break
         x = canvas.text(x, y, "+" if replica.token is None and replica.node in face.coming else "", colors.gold)
         x = _sign(canvas, canvas.name(x, y, replica.node), y, replica) + 1
@@ -77,7 +79,7 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
     )
     for y, replica in enumerate(face.replicas, 1):
         if replica.token is not None:
-            canvas.put(0, y, str(y), ink(colors.ink, colors.bright, bold=True))
+            canvas.put(0, y, str(y), ink(colors.ink, canvas.color_of(replica.node), bold=True))
         elif replica.node in face.coming and replica.copy is not Copy.HINT:
             canvas.text(0, y, "+", colors.gold, bold=True)
         canvas.name(2, y, replica.node)

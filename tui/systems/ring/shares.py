@@ -7,14 +7,15 @@ from playground.systems.ring.movement import shares_of
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Kind
 from tui.frame.scene import Scene
+from tui.systems.ring.change import LANDING, Move
 from tui.systems.ring.spread import Spread
 from tui.tiles.member import Member
 
 COLUMN = 17
 """The least columns for one node with its bar."""
 
-WITH_SHARE = 24
-"""From so many columns on, a row has the node's share as well."""
+WITH_SHARE, ROOMY = 19, 24
+"""From so many columns on, a row has the node's share as well; and the one that it had before."""
 
 MOST_ROWS = 6
 
@@ -24,15 +25,15 @@ def rows_of_shares(scene: Scene, width: int) -> int:
     return min(MOST_ROWS, -(-len(scene.moment.servers) // (2 if width > 2 * COLUMN else 1)))
 
 
-def draw_shares(canvas: Canvas, scene: Scene, spread: Spread) -> None:
-    """With a row to spare, the columns have headings."""
+def draw_shares(canvas: Canvas, scene: Scene, spread: Spread, move: Move) -> None:
+    """With a row to spare, the columns have headings. The shares change when the arcs do."""
     names = scene.moment.servers
     columns = 2 if canvas.width > 2 * COLUMN and canvas.height < len(names) else 1
     width, rows = min(40, (canvas.width + 2) // columns - 2), min(canvas.height, -(-len(names) // columns))
-    owned, left = _owned(spread, names, width), max(map(len, names)) + 1
+    owned, left = _owned(spread, move, names, width), max(map(len, names)) + 1
     is_headed = columns == 1 and canvas.height > rows and width >= WITH_SHARE
     if is_headed:
-        canvas.text(left, 0, f"{'owns':>{len(owned[names[0]])}}  holds")
+        canvas.text(left + len(owned[names[0]]) - 4, 0, "owns  holds" if width >= ROOMY else "owns holds")
     for place, name in enumerate(names[: rows * columns]):
         row = canvas.part(place // rows * (width + 2), place % rows + is_headed, width, 1)
         if place == rows * columns - 1 < len(names) - 1:
@@ -41,19 +42,19 @@ def draw_shares(canvas: Canvas, scene: Scene, spread: Spread) -> None:
         row.name(0, 0, name)
         x = left
         if width >= WITH_SHARE or width < COLUMN:
-            x = row.text(x, 0, owned[name], row.colors.text) + (2 if width >= WITH_SHARE else width > 8)
+            x = row.text(x, 0, owned[name], row.colors.text) + (2 if width >= ROOMY else width > 8)
             row.explain("%", row.colors.text, "the share of all hash values for which a node is the first replica")
         _held(row.part(x, 0, width, 1), spread, name)
 
 
-def _owned(spread: Spread, names: tuple[str, ...], width: int) -> dict[str, str]:
+def _owned(spread: Spread, move: Move, names: tuple[str, ...], width: int) -> dict[str, str]:
     """Each node's share, after the one that it had before the latest change. All are equally wide."""
-    old, new = shares_of(spread.old), shares_of(spread.new)
+    old, new = shares_of(spread.old), shares_of(spread.old if move.beat == LANDING else spread.new)
     words = {}
     for name in names:
         before, after = (f"{each.get(name, 0):.0%}" for each in (old, new))
-        words[name] = f"{before[:-1]}→{after}" if before != after and width >= WITH_SHARE else after
-    return {name: text.rjust(max(4 * (width >= WITH_SHARE), *map(len, words.values()))) for name, text in words.items()}
+        words[name] = f"{before[:-1]}→{after}" if before != after and width >= ROOMY else after
+    return {name: text.rjust(max(4 * (width >= ROOMY), *map(len, words.values()))) for name, text in words.items()}
 
 
 def _held(row: Canvas, spread: Spread, name: str) -> None:

@@ -22,8 +22,8 @@ from tui.tiles.replicas import DETAILED
 
 CHUNK = re.compile(r"file/[^/]+/(\d{6})")
 
-GRAPH, PANEL, NARROW_PANEL = 40, 36, 26
-"""The least columns for the graph with its clients, for the figures, and for the figures of a high tile."""
+GRAPH, PANEL = 40, 36
+"""The least columns for the graph with its clients, and for the figures if the ring can spare them."""
 
 TALLEST = 27
 """Rows of the figures."""
@@ -35,7 +35,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     edition = scene.lately(canvas, object), scene.sentence
     spread = scene.cached("spread", edition, lambda: take_spread(scene.moment, scene.spec))
     file = scene.cached("file", spread, lambda: file_of(scene))
-    is_detailed = canvas.width >= DETAILED and canvas.height >= 9
+    is_detailed = canvas.height >= 9 and canvas.width >= (DETAILED if canvas.height >= 14 else 46)
     tile = _Tile(scene, spread, needs_key=file is None and (is_detailed or not spread.is_moving))
     canvas.marks.items += spread.keys
     if file is not None and canvas.height >= rows_of_file(scene):
@@ -62,11 +62,11 @@ class _Tile:
         if spread.settings.placement == "modulo" or height - table >= min(11, (width - side) // 2):
             table = table if height - table >= 5 else 0
             self._picture(canvas.part(0, 0, width, height - table))
-            draw_shares(canvas.part(0, height - table, width, table), scene, spread)
+            draw_shares(canvas.part(0, height - table, width, table), scene, spread, self._move)
         else:
             self._picture(canvas.part(0, 0, width - side - 1, height))
             top = (height - len(scene.moment.servers)) // 2
-            draw_shares(canvas.part(width - side, top, side, height - max(0, top)), scene, spread)
+            draw_shares(canvas.part(width - side, top, side, height - max(0, top)), scene, spread, self._move)
         note = canvas.part(0, height, width, 1)
         is_wanted = bool(scene.chosen or scene.followed) and not spread.is_moving
         if not is_wanted and any(spread.hints.values()):
@@ -81,7 +81,7 @@ class _Tile:
         scene, width, height = self._scene, canvas.width, canvas.height
         margin = margin_of(self._spread, width // 2, height)
         ring = 2 * (int(Oval.within(width, height, margin).across) + margin + 2)
-        left = min(ring, width - (PANEL if height < 16 else max(NARROW_PANEL, min(PANEL, width * 3 // 7))) - 1)
+        left = min(ring, width - min(PANEL, max(20, width * 3 // 7 - (width < DETAILED))) - 1)
         if width - GRAPH - PANEL - 4 >= min(left, 34):  # A somewhat smaller ring leaves room for the graph.
             left = min(left, width - GRAPH - PANEL - 4)
         self._picture(canvas.part(0, 0, left, height))
@@ -133,7 +133,7 @@ class _Tile:
         """The shares above the sentences, of which they leave the shortest version room."""
         needed = 5 if self._spread.moves else rows_of_key(self._key)
         rows = max(2, min(len(self._scene.moment.servers) + 1, canvas.height - needed))
-        draw_shares(canvas.part(0, 0, canvas.width, rows), self._scene, self._spread)
+        draw_shares(canvas.part(0, 0, canvas.width, rows), self._scene, self._spread, self._move)
         rows += canvas.height - rows > needed + 1
         self._sentences(canvas.part(0, rows, canvas.width, canvas.height))
 

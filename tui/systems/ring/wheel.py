@@ -44,7 +44,7 @@ LONGEST = 6
 
 def margin_of(spread: Spread, width: int, height: int) -> int:
     """The columns outside the ring that its keys get: for their names, for dots, or none."""
-    if spread.is_named and len(spread.keys) > 1 and height >= 10:
+    if spread.is_named and len(spread.keys) > 1 and height >= 9:
         margin = 2 + max(min(LONGEST, cell_len(name)) for name in spread.keys)
         return margin if width - 2 * margin >= 18 else 0
     return 3 if min(height, width // 2) >= 17 and not spread.is_named else 0
@@ -93,7 +93,7 @@ class Wheel:
         self._tokens(labels)
         if self._margin and self._spread.is_named:
             self._keys(labels)
-        elif self._key is not None and oval.down >= 11:
+        elif self._key is not None and oval.down >= 14:
             name, points = self._key.key, [oval.point(self._key.place, INSIDE + inset) for inset in (2, 3, 4, 5)]
             labels.put(clip(visible(name), LONGEST), ink(canvas.colors.bright, canvas.ground), points, ("item", name))
         return labels
@@ -126,7 +126,8 @@ class Wheel:
             if not canvas.is_up(node):
                 sign, style = "✕", ink(canvas.colors.vermilion, mix(canvas.ground, canvas.colors.grey, 0.22), True)
             text = f"{sign or ' '}{node} " if min(widths.values()) * oval.length >= 5 else f"{sign}{node}"
-            points = (oval.point(place + step / 2 / oval.length, inset) for step, inset in DETOURS)
+            side = -1 if self._margin else 1  # The outside belongs to the keys, if they are drawn.
+            points = (oval.point(place + step / 2 / oval.length, side * inset) for step, inset in DETOURS)
             if labels.put(text, style, points, ("node", node)):
                 canvas.explain(text, style, "a token: one of a node's places on the ring (+ is new, - is to go)")
 
@@ -138,7 +139,7 @@ class Wheel:
         canvas.explain(mark, colors.bright, "the hash of the key that is shown in full")
         ways = [0.0]
         for sign, node, place in sorted(key.stops, key=lambda stop: (stop[2] - key.place) % 1.0):
-            way, style = max(ways[-1], (place - key.place) % 1.0), ink(colors.ink, colors.bright, bold=True)
+            way, style = max(ways[-1], (place - key.place) % 1.0), ink(colors.ink, canvas.color_of(node), True)
             if not sign.isdecimal():
                 style = ink(colors.vermilion if sign == "✕" else colors.gold, canvas.ground, bold=True)
             sign = f"({sign})" if sign and self._has_marks else sign or canvas.look.glyphs.kinds[Kind.HINT]
@@ -210,7 +211,7 @@ class Wheel:
             top, widest = (canvas.height - len(lines) + 1) // 2, max(map(cell_len, lines))
             rows = [(canvas.start_of(canvas.width // 2, cell_len(each)), y, each) for y, each in enumerate(lines, top)]
             has_room = widest <= 2 * (self._oval.across - INSIDE) - 3 and len(lines) <= max(2, self._oval.down - 7)
-            if has_room and all(labels.is_free(x, y, cell_len(text)) for x, y, text in rows):
+            if has_room and all(labels.is_free(x - 1, y, cell_len(text) + 2) for x, y, text in rows):
                 for x, y, text in rows:
                     canvas.text(x, y, text, colors.bright if y == top else "", bold=y == top)
                 return
@@ -222,8 +223,7 @@ class Wheel:
         if spread.is_moving:
             what = " ".join(spread.beats.subject if spread.beats else ()).strip() or "rebalance"
             count = f"{move.arrived:,} of {move.total:,}"
-            short = count.replace(" of ", "/")
-            return (what, count, "copies arrived"), (what, f"{count} copies"), (what, count), (count,), (short,)
+            return (what, count, "copies arrived"), (what, f"{count} copies"), (what, count), (what,)
         count = f"{len(spread.keys):,}{'+' if spread.is_sample else ''}"
         noun, copies = "key" if count == "1" else "keys", min(spread.settings.n, len(self._new.nodes))
         keys, tokens = f"{count} {noun}", counted(len(self._new.bounds), "token")

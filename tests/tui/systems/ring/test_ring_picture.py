@@ -17,7 +17,7 @@ from tui.drawing.style import Look
 from tui.systems.ring.band import USUAL, Arc, Oval, painted
 
 MS = 1_000
-LOW, HIGH = (76, 11), (76, 21)
+LOW, HIGH = (50, 10), (76, 20)
 """The picture of a scenario at 80x24 and at 120x36."""
 
 
@@ -204,6 +204,8 @@ def test_a_change_has_three_beats_and_names_the_keys_that_really_move(name, sign
         for size in (LOW, LESSON, HIGH):
             assert {key for key, each in signs(size).items() if each == "●"} == moved == marked == {"cat", "ham", "pig"}
             assert len(signs(size)) == 8
+        assert "Others stayed: their walk misses n4." in words(board, LOW)
+        for size in (LESSON, HIGH):
             why = "ends before it meets" if sign == "+" else "never met"
             assert f"The other 5 keys stayed: their walk {why} n4." in words(board, size)
 
