@@ -346,7 +346,6 @@ MOVED = {
     "tui.capture.operations:OUTAGE": "playground.status.outages:PATIENCE",
     "tui.frame.events": "tui.capture.log",
     "tui.capture.link_words": "tui.frame.link_words",
-    "tui.systems.raft.frame": "tui.systems.raft.details",
     "tui.systems.ring.builder": "tui.systems.ring.spread",
     "tui.systems.keeper.builder": "tui.systems.keeper.display",
     "tui.frame.operations": "tui.capture.operations",

@@ -6,6 +6,7 @@ from contextlib import closing
 
 from helpers.screen.piloting import opened, press, shown, texts
 
+from algorithms.machine import Record
 from playground.session.default_cluster import working
 from playground.session.session import replay
 from playground.session.spec import Spec
@@ -20,6 +21,19 @@ def test_a_closed_entry_shows_only_the_parts_that_have_changed() -> None:
     assert [(row.path[-1], row.words) for row in rows_of([state], {})][1:] == [("match", "4 5"), ("1", "5  (was 4)")]
     assert [row.is_changed for row in rows_of([state], {("state",): True})] == [True, False, True, True]
     assert len(list(rows_of([state], {("state",): False}))) == 1
+
+
+def test_the_records_of_a_list_go_by_their_first_field_and_show_no_empty_one() -> None:
+    class Peer(Record, frozen=True):
+        name: str
+        match_index: int
+        is_late: bool = False
+
+    def rows(*peers):
+        return [(row.path[-1], row.words) for row in rows_of([Entry("peers", peers, starts_open=True)], {})][1:]
+
+    assert rows(Peer("n1", 0), Peer("n2", 7, True)) == [("n1", "match index 0"), ("n2", "match index 7, is late")]
+    assert [name for name, _ in rows(Peer("n1", 0), Peer("n1", 1))] == ["0", "1"]
 
 
 def test_in_every_system_the_view_before_is_found_afterwards_and_every_offer_is_a_command() -> None:
@@ -44,8 +58,9 @@ def test_a_vote_waits_in_the_tree_until_the_disk_has_it() -> None:
         tree = machine_tree(run.session.world, run.log, "n1", "raft", view_before(run, "n1", "raft"))
     words = {row.path: row.words for row in rows_of(tree, {("disk",): True})}
     assert words["state", "current term"] == "1  (was 0)"
-    assert "HardState(current term 1" in words["disk", "not synced", "0"]
-    assert "RequestVote" in words["disk", "effects that wait for the sync", "0"]
+    first = {path[1]: text for path, text in reversed(words.items()) if path[0] == "disk" and len(path) == 3}
+    assert "HardState: current term 1" in first["not synced"]
+    assert "RequestVote" in first["effects that wait for the sync"]
     assert words["disk", "synced"] == "none"
 
 
@@ -60,7 +75,7 @@ async def test_keys_act_on_timers_and_messages_and_the_run_replays() -> None:
     async with opened(at=1_000) as (app, pilot):
         await press(pilot, "I")
         point_at(app, "timers", "election")
-        await press(pilot, "l", "n", "end")
+        await press(pilot, "l", "n")
         assert "pre_candidate  (was follower)" in [row.words for row in app.main.view.viewpoint.inspector.rows]
         for keys in ("l", "d", "n", "2", "hn"):
             point_at(app, "messages", "")

@@ -105,7 +105,10 @@ async def test_enter_on_a_selected_node_tells_its_role_its_peers_and_its_trouble
         assert (f"{leader} in Raft" in shown(app), f"enter Zoom {leader}" in shown(app)) == (False, True)
         await press(pilot, "enter")
         panel = " ".join(app.main.view.parts[layout.NODE].plain.split())
-        assert all(words in panel for words in ("role leader", "term 1", f"{other} cut", "match 1, next 2"))
+        assert all(words in panel for words in ("role leader", "current term 1", f"{other} cut"))
+        await press(pilot, "pagedown", "pagedown")
+        await click_on(pilot, "peers")
+        assert re.search(rf"{other} +next index 2, match index 1", shown(app))
         await click_on(pilot, "esc: close")
         assert f"{leader} in Raft" not in shown(app)
 
@@ -136,6 +139,7 @@ async def test_a_drag_chooses_a_link_and_a_click_a_message():
         await let_pass(app, pilot, 1)
         await press(pilot, "[")
         (number,) = (each.number for _, each in app.main.run.session.world.in_flight() if each.source == "c1")
+        await click_on(pilot, "+ messages")
         await click_on(pilot, f"#{number} ")
         await click_on(pilot, f"drop #{number}")
         assert number not in [each.number for _, each in app.main.run.session.world.in_flight()]

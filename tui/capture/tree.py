@@ -1,17 +1,17 @@
-"""Everything about one machine as a tree: a summary, then its timers, messages, last turn, disk, clocks and state.
+"""Everything about one machine as a tree: its timers, messages, state, last turn, disk, clocks and connections.
 
-The system's display gives the summary. The rest is made of the values themselves, so it knows no system. Only open
-entries are unfolded.
+The tree is made of the values themselves, so it knows no system. Only open entries are unfolded.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 
 from msgspec import UNSET, Struct, field
 from msgspec.structs import asdict
 
+from algorithms.kv import Pairs
 from algorithms.machine import Asked, Received, Record, TimerFired
 from nodes.agenda import Arrival
 from nodes.node import Fence, Node
@@ -21,21 +21,18 @@ from playground.io.amounts import duration
 from playground.io.escaping import visible
 from playground.session.events.faults import latency_words, signed
 from playground.session.language.quoting import write_key
-from playground.session.plugin.registry import system_of
-from playground.status.timeline import Timeline
 from tui.capture.log import ScreenLog
 from tui.drawing.paper import clip
 from tui.frame.link_words import trouble
-from tui.systems.display import NOTHING, Facts, Inspection, PeerFace
+from tui.systems.display import Display, Inspection
 
 MAX_CHILDREN = 300
 """Of a longer list, only the end is shown."""
 
-FEW_TIMERS = 4
-"""More of them stay folded, so that the messages are in sight."""
-
 LONGEST = 160
 """Characters of a value."""
+
+LONGEST_NAME = 24
 
 Path = tuple[str, ...]
 
@@ -86,15 +83,27 @@ def rows_of(entries: Iterable[Entry], opened: Mapping[Path, bool], above: Path =
 
 
 def _parts(value: object) -> Mapping[object, object]:
+    """A record that has a text of its own, such as a ballot, has no parts."""
     match value:
-        case Struct():
+        case Pairs(pairs):
+            return {each.key: each.value for each in pairs}
+        case Struct() if type(value).__str__ is object.__str__:
             return {name.replace("_", " "): part for name, part in asdict(value).items()}
         case Mapping():
             return value
         case tuple() | list():
-            return dict(zip(getattr(value, "_fields", range(len(value))), value, strict=True))
+            return dict(zip(getattr(value, "_fields", None) or _names(value), value, strict=True))
         case _:
             return {}
+
+
+def _names(items: Sequence[object]) -> Sequence[object]:
+    """Records of one type go by their first field, such as a peer's name, if that tells them apart."""
+    if len(set(map(type, items))) == 1 and isinstance(items[0], Record):
+        names = [_first(each) for each in items if isinstance(each, Record)]
+        if len(set(names)) == len(names) and max(map(len, names)) <= LONGEST_NAME:
+            return names
+    return range(len(items))
 
 
 def _children(entry: Entry, parts: Mapping[object, object]) -> Iterator[Entry]:
@@ -103,7 +112,20 @@ def _children(entry: Entry, parts: Mapping[object, object]) -> Iterator[Entry]:
         yield Entry("...", words=f"{len(parts) - MAX_CHILDREN:,} earlier ones are left out")
     for name, part in list(parts.items())[-MAX_CHILDREN:]:
         was = before.get(name) if entry.is_changed else UNSET
-        yield part if isinstance(part, Entry) else Entry(str(name), part, before=was)
+        is_named = isinstance(entry.value, tuple) and isinstance(part, Record) and name == _first(part)
+        yield part if isinstance(part, Entry) else Entry(str(name), part, _fields(part, 1) if is_named else None, was)
+
+
+def _first(record: Record) -> str:
+    return _words(getattr(record, record.__struct_fields__[0])) if record.__struct_fields__ else ""
+
+
+def _fields(record: object, skipped: int = 0, depth: int = 1) -> str:
+    """The fields that have a value. A single one needs no name."""
+    parts = list(_parts(record).items())[skipped:]
+    shown = ((name, part) for name, part in parts if part not in (None, "", ()) and part is not False)
+    words = (name if part is True else f"{name} {_words(part, depth)}" for name, part in shown)
+    return _words(parts[0][1]) if skipped and len(parts) == 1 else clip(", ".join(map(str, words)), LONGEST)
 
 
 def _words(value: object, depth: int = 2) -> str:
@@ -115,9 +137,10 @@ def _words(value: object, depth: int = 2) -> str:
             return "yes" if value else "no"
         case Enum():
             return str(value.value)
+        case Pairs(pairs):
+            return clip("  ".join(f"{each.key}={each.value}" for each in pairs[:MAX_CHILDREN]), LONGEST) or "empty"
         case Struct() if type(value).__str__ is object.__str__:
-            fields = (f"{name} {_words(part, depth - 1)}" for name, part in _parts(value).items())
-            return clip(f"{type(value).__name__}({', '.join(fields)})", LONGEST) if depth else type(value).__name__
+            return f"{type(value).__name__}: {_fields(value, 0, depth - 1)}".rstrip(": ") if depth > 0 else "..."
         case [*items] if len(items) < 10 and all(isinstance(each, str | int) for each in items):
             return clip(" ".join(map(str, items)), LONGEST)
         case tuple() | list() | Mapping():
@@ -137,36 +160,30 @@ def machine_tree(world: World, log: ScreenLog, name: str, service: str, before: 
     for due, packet in (*world.in_flight(), *((None, packet) for packet in world.held)):
         is_own = packet.service == service and name in (packet.source, packet.target)
         (own if is_own else others).append(message_entry(log, packet, None if due is None else due - world.now, is_own))
-    if view is None:
-        state = Entry("state", words=f"none: {node.down_reason or 'the service does not run here'}")
-    else:
-        state = Entry("state", view, "all fields", UNSET if before is None else before)
-    timers = list(_timers(node, service, world.now))
+    inspect = log.displays[service].inspect
+    state = Entry("state", view, "", UNSET if before is None else before, starts_open=True)
     return [
-        *_condition(world, node, service),
-        *_summary(NOTHING if view is None else log.displays[service].inspect(view)),
-        Entry("timers", timers, starts_open=len(timers) <= FEW_TIMERS),
-        Entry("messages", own, starts_open=True),
+        *_condition(world, node),
+        *(_summary(inspect(view)) if view is not None and inspect is not Display("").inspect else ()),
+        Entry("timers", list(_timers(node, service, world.now))),
+        Entry("messages", own),
+        state if view is not None else Entry("state", words="none: the service does not run here"),
         Entry("others' messages", others),
         _last_turn(log, name, service, world.now),
         Entry("inbox", list(node.inbox)),
         _disk(node, service),
         _clocks(node, world.now),
         _connections(world, name),
-        state,
     ]
 
 
-def _condition(world: World, node: Node, service: str) -> Iterator[Entry]:
+def _condition(world: World, node: Node) -> Iterator[Entry]:
     """Whether the node runs, and what is wrong with it."""
-    role = system_of(Timeline.of(world, service).spec.kind).inspection.current_role(world, service, node.name)
     if not node.up:
         yield Entry("down", words=node.down_reason)
     else:
         words = "paused" if node.paused else f"up for {duration(world.now - node.booted_at)}"
         yield Entry("process", words=f"{words}, incarnation {node.life}")
-    if role:
-        yield Entry("role", words=role.replace("_", " "))
     if troubles := ", ".join(_troubles(world, node)):
         yield Entry("trouble", words=troubles)
 
@@ -188,23 +205,9 @@ def _troubles(world: World, node: Node) -> Iterator[str]:
 
 
 def _summary(found: Inspection) -> Iterator[Entry]:
-    statuses = dict.fromkeys(each.status for each in found.neighbours)
-    rows: Facts = (
-        *found.facts,
-        *((each.name, _peer(each)) for each in found.peers),
-        *((word, " ".join(each.name for each in found.neighbours if each.status == word)) for word in statuses),
-        *found.rows,
-    )
-    yield from (Entry(name, words=words) for name, words in rows)
-    if found.store:
-        yield Entry("store", dict(found.store), "  ".join(f"{key}={value}" for key, value in found.store))
-
-
-def _peer(peer: PeerFace) -> str:
-    if peer.next_index:
-        snapshot = "" if peer.snapshot_offset is None else f", snapshot at {peer.snapshot_offset}"
-        return f"match {peer.match_index}, next {peer.next_index}, {peer.in_flight} in flight{snapshot}"
-    return {None: "has not voted", True: "grants its vote", False: "refuses its vote"}[peer.vote]
+    yield from (Entry(name, words=words) for name, words in (*found.facts, *found.rows))
+    parts = {"store": dict(found.store), "peers": found.peers, "neighbours": found.neighbours}
+    yield from (Entry(name, part, starts_open=True) for name, part in parts.items() if part)
 
 
 def _last_turn(log: ScreenLog, node: str, service: str, now: int) -> Entry:

@@ -58,7 +58,7 @@ class NeighbourFace(Struct, frozen=True):
 
 @dataclass(frozen=True, slots=True)
 class Inspection:
-    """The content of a machine's view, for the first rows of the inspector."""
+    """The content of a machine's view, for the inspector's first rows."""
 
     facts: Facts = ()
     rows: Facts = ()
@@ -94,7 +94,7 @@ class Display:
     """What help says about the enlarged picture."""
     messages: Mapping[type[Record], Label] = field(default_factory=dict)
     inspect: Callable[[Record], Inspection] = _inspect
-    """The facts in a machine's view."""
+    """Facts for the inspector to show before the fields of the machine's view. The default adds none."""
     actions: Mapping[str, KeyAction] = field(default_factory=dict)
     """The system's meaning for the keys `elect`, `voter`, `grow` and `shrink`."""
     outcome: Callable[[str, Record], tuple[str, bool] | None] = _no_words

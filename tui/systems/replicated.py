@@ -1,9 +1,8 @@
-"""What Raft and Paxos share on the screen: the client of the replicated store, and the keys for leaders and voters."""
+"""What Raft and Paxos share on the screen: the messages of their clients, and the keys for leaders and voters."""
 
 from __future__ import annotations
 
 from algorithms.machine import Record
-from algorithms.replicated.client_view import LogClientView, Outstanding, words
 from algorithms.replicated.messages import (
     ChangeConfiguration,
     ClientRequest,
@@ -16,13 +15,7 @@ from playground.status.timeline import Timeline
 from playground.systems.replicated.lookup import in_role
 from tui.drawing.glyphs import Kind
 from tui.input.key_commands import CannotNow
-from tui.systems.display import Inspection, Label
-
-MAX_REQUESTS = 8
-"""The most open requests of a client to list."""
-
-MAX_PAIRS = 40
-"""The most keys of a server's store to list."""
+from tui.systems.display import Label
 
 MESSAGES: dict[type[Record], Label] = {
     ClientRequest: Label(Kind.CLIENT, lambda asked: f"request {asked.request.sequence}"),
@@ -31,18 +24,6 @@ MESSAGES: dict[type[Record], Label] = {
     TransferLeadership: Label(Kind.CLIENT),
     KeepAlive: Label(Kind.BEAT, lambda message: "alive", True),
 }
-
-
-def inspect_client(view: LogClientView) -> Inspection:
-    """How a client's requests ended, and which are open."""
-    requests = tuple(_request(each) for each in view.outstanding[:MAX_REQUESTS])
-    counts = (("done", str(view.done)), ("refused", str(view.failed)), ("unknown", str(view.unknown)))
-    return Inspection((*counts, ("leader", view.believed_leader or "unknown"), *requests))
-
-
-def _request(asked: Outstanding) -> tuple[str, str]:
-    again = f", try {asked.tries}" if asked.tries > 1 else ""
-    return "asks", f"{words(asked.command)} to {asked.server}{again}"
 
 
 def heir(world: World, service: str, node: str, clients: tuple[str, ...]) -> str:

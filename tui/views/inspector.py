@@ -52,6 +52,7 @@ class Inspector:
             self._zoom(self.held[0], "")
             return
         self.held, run.paused = (self._view.zoom, run.paused), True
+        self._place.opened |= {("timers",): True, ("messages",): True}
         self._controls.playback.go_or_stand()
         self._zoom(TILE, NODE)
 

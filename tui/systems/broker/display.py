@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from algorithms.machine import Record
-from tui.systems.broker.details import inspect
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.words import MESSAGES, outcome_words
 from tui.systems.display import Display
@@ -20,7 +19,6 @@ DISPLAY = Display(
     help="Each partition with its leader, its replicas and its lag, wired to the consumer that reads it. Up and down, "
     "or a click, choose a partition: each replica's log is then shown with the high watermark and the group's place.",
     picture=draw_tile,
-    inspect=inspect,
     messages=MESSAGES,
     outcome=outcome,
 )

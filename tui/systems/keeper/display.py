@@ -7,7 +7,6 @@ from algorithms.keeper.view import view_of
 from algorithms.machine import Record
 from nodes.world import World
 from tui.systems.display import Display
-from tui.systems.keeper.details import inspect
 from tui.systems.keeper.tile import draw_tile
 from tui.systems.keeper.words import MESSAGES
 
@@ -26,6 +25,5 @@ DISPLAY = Display(
     "are the latest transactions, each with its zxid. Up and down, or a click, choose a znode to be shown in full.",
     picture=draw_tile,
     view=light_view,
-    inspect=inspect,
     messages=MESSAGES,
 )

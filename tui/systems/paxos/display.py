@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from nodes.world import World
 from tui.systems.display import Display
-from tui.systems.paxos.details import inspect
 from tui.systems.paxos.messages import MESSAGES
 from tui.systems.paxos.tile import draw_tile
 from tui.systems.replicated import change_voters, heir
@@ -20,7 +19,6 @@ DISPLAY = Display(
     help="The acceptors with the ballots that they have promised, and the slots that each has accepted. Each cell is a "
     "slot, with its number or its value. b2 marks where ballot 2 begins, and a dot is a hole.",
     picture=draw_tile,
-    inspect=inspect,
     messages=MESSAGES,
     actions={"elect": transfer, "voter": change_voters},
 )

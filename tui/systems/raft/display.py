@@ -2,26 +2,11 @@
 
 from __future__ import annotations
 
-from algorithms.machine import Record
-from algorithms.raft.view import RaftView
-from algorithms.replicated.client_view import LogClientView
 from nodes.world import World
-from tui.systems.display import NOTHING, Display, Inspection
-from tui.systems.raft.details import inspect_server
+from tui.systems.display import Display
 from tui.systems.raft.messages import MESSAGES
 from tui.systems.raft.tile import draw_tile
-from tui.systems.replicated import change_voters, heir, inspect_client
-
-
-def inspect(view: Record) -> Inspection:
-    """The facts about a server or a client."""
-    match view:
-        case RaftView():
-            return inspect_server(view)
-        case LogClientView():
-            return inspect_client(view)
-        case _:
-            return NOTHING
+from tui.systems.replicated import change_voters, heir
 
 
 def transfer(world: World, service: str, node: str, clients: tuple[str, ...]) -> str:
@@ -34,7 +19,6 @@ DISPLAY = Display(
     help="The servers with their terms, election timers and votes, and their logs. Each cell is an entry, with its "
     "index or its value. t2 marks where term 2 begins, and a bar the server's commit index.",
     picture=draw_tile,
-    inspect=inspect,
     messages=MESSAGES,
     actions={"elect": transfer, "voter": change_voters},
 )

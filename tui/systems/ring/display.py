@@ -9,7 +9,6 @@ from nodes.world import World
 from playground.session.language.names import next_name
 from tui.input.key_commands import CannotNow
 from tui.systems.display import Display
-from tui.systems.ring.details import inspect
 from tui.systems.ring.messages import MESSAGES
 from tui.systems.ring.tile import draw_tile
 from tui.systems.ring.words import result_words
@@ -44,7 +43,6 @@ DISPLAY = Display(
     "up and down, a click, or a get or put in the console: the walk to its replicas is drawn, with their values and "
     "hints. n adds a node, N removes the selected one.",
     picture=draw_tile,
-    inspect=inspect,
     messages=MESSAGES,
     outcome=outcome,
     actions={"grow": add_node, "shrink": remove_node},

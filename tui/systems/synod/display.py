@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from tui.systems.display import Display
-from tui.systems.synod.details import inspect
 from tui.systems.synod.messages import MESSAGES
 from tui.systems.synod.tile import draw_tile
 
@@ -12,6 +11,5 @@ DISPLAY = Display(
     help="Paxos for a single value. A proposer shows its promises (1b), then its accepts (2b). The table has what each "
     "acceptor has promised and accepted. In a duel, the ballots keep growing.",
     picture=draw_tile,
-    inspect=inspect,
     messages=MESSAGES,
 )
