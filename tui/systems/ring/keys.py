@@ -111,7 +111,7 @@ def _copy(versions: Versions, all_: Versions, node: Node | None) -> Copy:
 
 
 def tokens_of(ring: HashRing, position: int, homes: tuple[str, ...]) -> tuple[int, ...]:
-    """Where the walk from here first reaches each of these nodes."""
+    """Where the walk from here first reaches each of these nodes. With hash mod n, a node may have no bucket."""
     first = ring.range_of(position)
     count = len(ring.bounds)
     found: dict[str, int] = {}
@@ -120,4 +120,4 @@ def tokens_of(ring: HashRing, position: int, homes: tuple[str, ...]) -> tuple[in
         found.setdefault(ring.owner_of_range(number), ring.bounds[number])
         if all(home in found for home in homes):
             break
-    return tuple(found[home] for home in homes)
+    return tuple(found.get(home, position) for home in homes)

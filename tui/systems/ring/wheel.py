@@ -39,7 +39,7 @@ DETOURS = sorted(product(range(-4, 5), (0, -2, 2, 4)), key=lambda way: abs(way[0
 """Where a token's name may go, the nearest first: half columns along the ring, and columns inside it."""
 
 LONGEST = 6
-"""Characters of a key's name beside the ring."""
+"""Characters of a name on the ring, or beside it."""
 
 
 def margin_of(spread: Spread, width: int, height: int) -> int:
@@ -125,7 +125,8 @@ class Wheel:
             style = ink(canvas.colors.ink, canvas.color_of(node), bold=True)
             if not canvas.is_up(node):
                 sign, style = "✕", ink(canvas.colors.vermilion, mix(canvas.ground, canvas.colors.grey, 0.22), True)
-            text = f"{sign or ' '}{node} " if min(widths.values()) * oval.length >= 5 else f"{sign}{node}"
+            name, is_roomy = clip(node, LONGEST), min(widths.values()) * oval.length >= 5
+            text = f"{sign or ' '}{name} " if is_roomy else sign + name
             side = -1 if self._margin else 1  # The outside belongs to the keys, if they are drawn.
             points = (oval.point(place + step / 2 / oval.length, side * inset) for step, inset in DETOURS)
             if labels.put(text, style, points, ("node", node)):

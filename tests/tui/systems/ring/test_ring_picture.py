@@ -223,3 +223,12 @@ def test_hash_mod_n_is_a_row_of_buckets_with_their_real_owners():
         assert "18 of 24 buckets changed owner." in text
         for size in SIZES:
             assert not re.search("ring|token|walk|arc|⣿", text_of(board, "modulo", size))
+
+
+def test_a_key_is_shown_whose_replicas_own_no_bucket(tmp_path):
+    path = tmp_path / "one.toml"
+    cluster = '[cluster]\nservices = ["ring"]\nring = { placement = "modulo", buckets = 1 }\n'
+    path.write_text(f'title = "One bucket"\nsteps = "put x 1 --w 3"\n{cluster}', encoding="utf-8")
+    with played(str(path)) as board:
+        board.do(then=100 * MS)
+        assert "◉ x lives on n1✓ n2✓ n3✓" in text_of(board, "ring", TILE)
