@@ -24,6 +24,12 @@ if hasattr(signal, "SIGHUP") and signal.getsignal(signal.SIGHUP) is signal.SIG_I
     signal.signal(signal.SIGHUP, lambda *_: None)
 """Tests that start in the background, or under nohup, ignore these signals, and so would every program they start."""
 
+NEED_LINUX = ["playground/cli/test_hostile_input.py", "playground/cli/test_unwanted_ends.py"]
+"""They watch processes through /proc."""
+NEED_UNIX = ["test_install.py", "test_readme.py", "tui/test_monkey.py", "tui/test_terminal.py"]
+"""They use pseudo-terminals or a POSIX shell."""
+collect_ignore = {"linux": [], "win32": NEED_LINUX + NEED_UNIX}.get(sys.platform, NEED_LINUX)
+
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--accept", action="store_true", help="rewrite the expected part of every transcript")

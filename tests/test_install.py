@@ -126,8 +126,15 @@ def test_each_way_to_install_it_gives_a_command_that_works(command: str, source:
     assert "✓ raft-leader-crash" in run(f"{places}/environment/bin/playground run raft-leader-crash", elsewhere)
 
 
-@pytest.mark.parametrize("command", ["make play", "uvx --from . playground"])
+@pytest.mark.parametrize("command", ["make play", "uvx --from . playground", "uv run playground"])
 def test_a_command_that_installs_and_opens_it_works(command: str, source: Path) -> None:
     """Without a terminal it plays a scenario in place of the screen."""
     assert command in README
     assert "✓ raft-leader-crash" in run(command, source)
+
+
+@pytest.mark.parametrize("python", ["3.11", "3.12", "3.13", "3.14"])
+@pytest.mark.parametrize("system", ["x86_64-pc-windows-msvc", "aarch64-apple-darwin"])
+def test_the_dependencies_have_wheels_for_laptops(system: str, python: str) -> None:
+    target = f"--python-platform {system} --python-version {python} --only-binary :all:"
+    assert "msgspec==" in run(f"uv pip compile pyproject.toml --constraint constraints.txt {target}", ROOT)

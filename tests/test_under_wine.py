@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import re
 import shutil
+import subprocess
 import sys
 from contextlib import closing
 from pathlib import Path
@@ -15,7 +16,6 @@ from pathlib import Path
 import pytest
 from helpers import wine
 from helpers.own_nodes import subclass
-from helpers.warm import run_python
 
 pytestmark = [
     pytest.mark.long,
@@ -43,7 +43,8 @@ def in_a_folder(tmp_path, monkeypatch):
 
 
 def here(*arguments):
-    return run_python("-m", "playground", *arguments)
+    command = [sys.executable, "-m", "playground", *arguments]
+    return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8")
 
 
 def output(ran, code=0):
@@ -116,7 +117,7 @@ def test_a_failure_is_shrunk_and_a_model_is_explored(windows):
     shrunk = windows("shrink", "primary-backup-split-brain", "--check", "linearizable", "--limit", "3s")
     output(shrunk)
     Path("small.toml").write_bytes(shrunk.stdout)
-    assert digest(output(windows("run", "small.toml"))) == digest(here("run", "small.toml").stdout)
+    assert digest(output(windows("run", "small.toml"), 1)) == digest(here("run", "small.toml").stdout)
     wanted = here("explore", "synod-small-quorums", "--save", "here.json")
     output(windows("explore", "synod-small-quorums", "--save", "there.json"), wanted.returncode)
     assert digest(here("replay", "there.json").stdout) == digest(here("replay", "here.json").stdout)

@@ -80,7 +80,18 @@ def start():
         made = wine("python", "-c", LAUNCHER)
         assert made.returncode == 0, made.stderr
         stamp.write_bytes(repr(wanted).encode() + pins.read_bytes())
+    _help_trio()
     (PACKAGES / "working-copy.pth").write_text(windows_path(ROOT), encoding="utf-8")
+
+
+def _help_trio():
+    """Under Wine 8, even `trio.run(trio.sleep, 0)` fails with WinError 10045, because Wine lacks one socket control.
+
+    Trio uses it only to find out whether a firewall has wrapped the sockets, and here none has.
+    """
+    source = PACKAGES / "trio" / "_core" / "_io_windows.py"
+    if (lacking := b"which=WSAIoctls.SIO_BSP_HANDLE_SELECT") in (content := source.read_bytes()):
+        source.write_bytes(content.replace(lacking, b"which=WSAIoctls.SIO_BASE_HANDLE"))
 
 
 def stop():

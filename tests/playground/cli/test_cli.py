@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from helpers.platforms import needs_unix
 
 from playground.cli.event_options import EventOptions
 from playground.cli.main import _main
@@ -217,6 +218,7 @@ def test_without_a_terminal_the_bare_command_runs_the_leader_crash(tmp_path: Pat
     assert ran.stdout.startswith("✓ raft-leader-crash: ")
 
 
+@needs_unix
 def test_a_reader_that_goes_away_is_no_crash() -> None:
     """As in `playground list | head -1`."""
     script = f"{sys.executable} -m playground list | head -1"

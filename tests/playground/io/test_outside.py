@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from helpers.platforms import needs_linux, needs_unix
 
 from playground.cli.main import _main
 from playground.io.errors import BadInput
@@ -81,6 +82,7 @@ def test_a_file_is_read_up_to_its_bound(folder: Path) -> None:
         read_text("long", 10_000)
 
 
+@needs_unix
 @pytest.mark.parametrize("command", [["run"], ["check"], ["replay"]])
 @pytest.mark.parametrize("path", ["/dev/zero", ".", "\0"])
 def test_what_is_no_file_is_not_read(
@@ -90,6 +92,7 @@ def test_what_is_no_file_is_not_read(
     assert len(capsys.readouterr().err.splitlines()) == 1
 
 
+@needs_unix
 def test_a_pipe_is_read(folder: Path) -> None:
     reading, writing = os.pipe()
     os.write(writing, STORY.encode())
@@ -97,6 +100,7 @@ def test_a_pipe_is_read(folder: Path) -> None:
     assert _main(["run", f"/dev/fd/{reading}"]) == 0
 
 
+@needs_unix
 def test_a_pipe_without_a_writer_does_not_wait_for_ever(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("playground.io.input_file.PATIENCE", 0.01)
     os.mkfifo("pipe")
@@ -104,6 +108,7 @@ def test_a_pipe_without_a_writer_does_not_wait_for_ever(folder: Path, monkeypatc
         read_text("pipe")
 
 
+@needs_unix
 def test_a_pipe_may_keep_its_reader_waiting(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("playground.io.input_file.PATIENCE", 0.01)
     with subprocess.Popen("sleep 0.1; echo late", shell=True, stdout=subprocess.PIPE) as writer:
@@ -169,6 +174,7 @@ def test_a_locale_without_check_marks_gets_signs_that_it_has() -> None:
     assert written.getvalue() == rb"v \xe9|"
 
 
+@needs_linux
 def test_a_reader_that_has_enough_does_not_change_the_exit_code(folder: Path) -> None:
     command = [sys.executable, "-m", "playground", "run", "story.toml"]
     reading, writing = os.pipe()
@@ -187,12 +193,14 @@ def test_a_terminal_that_claims_no_width_gets_a_report(
     assert "raft-leader-crash: A leader" in capsys.readouterr().out
 
 
+@needs_unix
 def test_what_the_system_refuses_is_not_blamed_on_standard_output(folder: Path) -> None:
     command = f"mkdir gone; cd gone; rmdir ../gone; {sys.executable} -m playground run raft-leader-crash --json x"
     ran = subprocess.run(["bash", "-c", command], stderr=subprocess.PIPE, text=True, check=False)
     assert (ran.returncode, ran.stderr) == (2, "playground: the system refuses: No such file or directory\n")
 
 
+@needs_linux
 def test_a_full_disk_under_standard_output_is_reported(folder: Path) -> None:
     command = [sys.executable, "-m", "playground", "run", "story.toml"]
     with open("/dev/full", "wb") as full:

@@ -6,6 +6,7 @@ import os
 from pathlib import Path
 
 import pytest
+from helpers.platforms import needs_unix
 from helpers.programs import printed
 
 
@@ -77,6 +78,7 @@ def test_real_files_can_be_read_and_never_change():
     )
 
 
+@needs_unix
 @pytest.mark.parametrize(
     ("code", "expected"),
     [

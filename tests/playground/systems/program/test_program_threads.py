@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from helpers.platforms import needs_unix
 from helpers.programs import failures, played, printed, scenario
 
 from playground.io.errors import BadInput
@@ -154,6 +155,7 @@ def test_shutting_down_sends_sigterm(server):
     assert played(story)[1][:2] == [("n1", "bye"), ("n1", "the program has ended")]
 
 
+@needs_unix
 def test_an_alarm_interrupts_a_wait():
     server = """
     import signal, time

@@ -9,6 +9,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
+from helpers.platforms import needs_linux, needs_unix
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -74,6 +75,7 @@ def test_chunks_are_powers_of_two_up_to_one_mebibyte() -> None:
     ]  # fmt: skip
 
 
+@needs_unix
 def test_nothing_is_left_behind_however_the_process_ends(folder: Path) -> None:
     child = os.fork()
     if child == 0:
@@ -107,6 +109,7 @@ def told(path: str) -> str:
     return sentences[0]
 
 
+@needs_linux
 def test_a_path_that_is_not_a_file_is_reported(folder: Path) -> None:
     assert told("/nowhere/at/all") == "/nowhere/at/all cannot be read: No such file or directory"
     assert told(str(folder)) == f"{folder} is a folder; name a file in it"
@@ -128,6 +131,7 @@ def test_a_file_that_grows_while_it_is_read_is_reported(folder: Path, monkeypatc
         Spool().take(a_file(folder, bytes(20_000)))
 
 
+@needs_linux
 def test_a_full_disk_is_reported(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(spooling, "new_file", lambda: open("/dev/full", "r+b", buffering=0))  # noqa: SIM115
     with pytest.raises(BadInput, match=r"the chunks of the file cannot be kept in .*/spools: No space left on device"):
