@@ -63,6 +63,7 @@ nav:
   - Home: index.md
   - Watch and learn:
       - guide/first-ten-minutes.md
+      - guide/windows-and-macos.md
       - guide/dashboard.md
       - guide/time-travel.md
       - guide/sharing-on-the-web.md
