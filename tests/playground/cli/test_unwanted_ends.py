@@ -104,7 +104,7 @@ def test_ctrl_c_ends_a_run_with_the_partial_report(tmp_path: Path) -> None:
     out, error = running.communicate(timeout=60)
     assert (running.returncode, error) == (STOPPED, "")
     report = json.loads(out)
-    assert report["verdict"] == "fail"
+    assert report["verdict"] == "undecided"
     assert {check["verdict"] for check in report["checks"]} == {"pass", "unknown"}
     assert 0 < report["virtual_seconds"] < 3600
 
