@@ -39,7 +39,7 @@ def noise(rng: Random) -> bytes:
     """Random bytes, as from a cat on the keyboard or a broken connection, without the keys that quit."""
     piece = rng.choice(PIECES) % (rng.randint(0, 300), rng.randint(0, 99))
     raw = bytes(rng.randrange(256) for _ in range(rng.randint(1, 20)))
-    return rng.choice((piece, raw, b"\x1b", "é漢🙂".encode()[: rng.randint(1, 9)])).translate(None, b"q\x11\x1a")
+    return rng.choice((piece, raw, b"\x1b", "é漢🙂".encode()[: rng.randint(1, 9)])).translate(None, b"qQ\x11\x1a")
 
 
 class Window:

@@ -2,10 +2,6 @@
 
 from __future__ import annotations
 
-from helpers.screen.demo_paxos import (
-    NAMES,
-)
-
 from algorithms.ballots import Ballot
 from algorithms.machine import TimerFired
 from algorithms.synod.messages import Prepare
@@ -16,7 +12,7 @@ from playground.systems.synod.story import MAX_BALLOTS, SynodLog
 def test_a_ballot_counts_once_however_many_acceptors_it_goes_to() -> None:
     log, turn = SynodLog(), Turn(1, "n1", "synod", TimerFired("retry"), ())
     for number in range(1, MAX_BALLOTS + 11):
-        for _ in NAMES:
+        for _ in range(5):
             log.on_send[Prepare](turn, "n2", Prepare(Ballot(number, "n1")))
     assert (log.begun, len(log.ballots), log.ballots[-1]) == (
         MAX_BALLOTS + 10,
