@@ -34,8 +34,10 @@ test: style
 # The released name of `test`.
 quick: test
 
-# All that CI checks. Its last lines name each test that was skipped, and the program that it lacks.
+# All that CI checks: also the types on Windows and macOS, and the slow tests.
+# Its last lines name each test that was skipped, and the program that it lacks.
 test-ci: test
+	$(BIN)/python -P tests/platforms.py
 	$(BIN)/python $(PYTEST) --quiet --durations 10 -m 'slow and not long'
 
 # Monkeys with much time, the README's installs, and twenty times as many hostile inputs, other ones each time.

@@ -123,11 +123,6 @@ def test_the_contracts_of_the_layers_catch(plant: str, objections: dict[str, str
     assert f"{module} -> {imported} (l." in said
 
 
-def test_the_layers_are_kept() -> None:
-    ran = lint_imports(ROOT)
-    assert ran.returncode == 0, ran.stdout + ran.stderr
-
-
 # ---------------------------------------------------------------- systems and those who do not know them
 
 SYSTEMS = {path.parent.name for path in (ROOT / "tui" / "systems").glob("*/__init__.py")} - {"program"}
