@@ -18,7 +18,6 @@ from textual import events
 from textual.app import App
 from textual.dom import DOMNode
 from textual.driver import Driver
-from textual.keys import _character_to_key
 from textual.theme import BUILTIN_THEMES
 from textual.worker import WorkerFailed
 
@@ -35,7 +34,6 @@ from playground.session.spec import Spec
 from tui.config import USUAL, Config, load, over
 from tui.drawing.stylesheet import QuickStylesheet
 from tui.drawing.theme import OWN
-from tui.input.layouts import in_latin, why_nothing
 from tui.live.finale import Finale
 from tui.live.pace import AUTOMATIC, Pace, gentle
 from tui.live.runs import fresh, go_through, loaded, moment, presented
@@ -148,28 +146,12 @@ class PlaygroundApp(App[int]):
             await self.main.controls.mounts.settled()
         if isinstance(event, events.Key):
             self.main.inquiry.background.give_way()
-            event = self._as_meant(event)
+            event = self.main.as_meant(event)
         key = event.key if isinstance(event, events.Key) and not event.is_forwarded else ""
         if key and self._is_in_a_pane and await self._check_bindings(key):
             self.main.flush()
         else:
             await super().on_event(event)
-
-    def _as_meant(self, event: events.Key) -> events.Key:
-        """The key in this one's place, unless text is being typed. A capital without a meaning is its small letter."""
-        typed = event.character or ""
-        if event.is_forwarded or not event.is_printable or (self.focused and self.focused.check_consume_key("a", "a")):
-            return event
-        meant, bound = in_latin(typed), self.active_bindings
-        if self.main.is_active and meant not in bound:
-            meant = meant.lower()
-        key = event.key if meant == typed else "space" if meant == " " else _character_to_key(meant[0])
-        if self.main.is_active and key not in bound and not meant.isdigit():
-            self.main.controls.voice.warn(why_nothing(typed, self.main.controls.key_names["help"]))
-        elif typed.isupper() and meant.islower():
-            self.clear_notifications()
-            self.notify("Is Caps Lock on? Then P, N, M and F do other things than p, n, m and f.")
-        return event if meant == typed else events.Key(key, meant[0])
 
     @property
     def _is_in_a_pane(self) -> bool:

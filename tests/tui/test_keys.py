@@ -44,12 +44,15 @@ async def test_the_footer_and_help_teach_the_twelve_keys_and_a_click_presses_one
         footer = shown(app).splitlines()[-app.main.query_one("#keys").size.height :]
         assert re.split(r"\s\s+", "  ".join(footer).strip()) == [
             "arrows Select", "x Kill", "p Partition", "H Heal", "n Add node", "m Add consumer", "space Resume",
-            "< Back", "enter Zoom", "L Library", "f Follow write", "? Help",
+            "< Back", "enter Zoom Raft", "L Library", "f Follow write", "? Help",
         ]  # fmt: skip
         await click_on(pilot, "Kill")
         assert texts(app) == ["kill n3"]
         await click_on(pilot, "Help")
-        assert all(re.search(rf"{re.escape(key.shown)} +{key.label} ", shown(app)) for key in TWELVE)
+        assert all(key.help in shown(app) for key in TWELVE) or size[0] < 80
+        assert all(f"{key.shown}  {key.label} " in shown(app) for key in TWELVE)
+        await click_on(pilot, "PgDn: more")
+        assert "Signs on the screen" in shown(app) or size == (120, 36)
         await click_on(pilot, "Esc: close")
         assert app.screen is app.main
 

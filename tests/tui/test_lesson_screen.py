@@ -114,6 +114,17 @@ async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
         assert player.number == page - 1
 
 
+async def test_clicks_type_an_answer_and_close_the_console() -> None:
+    body = "```predict\nHow many follow?\nanswer {count(follower(raft))}\n```\n\n```run\nwait 1s\n```\n"
+    async with reading(written(body), (48, 44)) as reader:
+        for words in ("enter answer", "7  ", "del", "4  ", "2  ", "enter answer"):
+            await click_on(reader.pilot, words)
+        assert reader.screen.lesson.player.bets == {0: "42"}
+        await reader.press("colon")
+        await click_on(reader.pilot, "leave the console")
+        assert not reader.screen.has_class("typing")
+
+
 async def test_a_run_is_told_in_sentences_and_its_commands_are_a_key_away() -> None:
     async with reading(written(ASK)) as reader:
         assert ("Kill n1." in reader.sees, "> kill n1" in reader.sees) == (True, False)

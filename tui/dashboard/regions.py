@@ -40,8 +40,8 @@ SHORTEST_TILE = 6
 SHORTEST_STEPS = 4
 """The fewest rows for a scenario's steps below its description."""
 
-ALL_LANES = 34
-"""A board with fewer rows has the timelines of all services in one row."""
+ALL_LANES, ANY_LANE = 34, 21
+"""A board with fewer rows has the timelines of all services in one row, or none."""
 
 ONE_ROW_OF_TABS = 64
 """With fewer columns, the services and the machines have a row each."""
@@ -139,7 +139,7 @@ def with_events(found: dict[str, Region]) -> dict[str, Region]:
 
 def _below(height: int, lanes: int, telling: int, above: int) -> dict[str, int]:
     """The rows of the story and of the timeline. `above` rows are taken already, without those of the tiles."""
-    lanes = 1 if height < ALL_LANES else lanes
+    lanes = 0 if height < ANY_LANE else 1 if height < ALL_LANES else lanes
     room = max(0, height - above - lanes)
     if telling:
         return {STORY: telling if room - telling >= SHORTEST_TILE else room, LANES: lanes}

@@ -41,18 +41,18 @@ class Key:
 
 
 TWELVE: tuple[Key, ...] = (
-    Key("forth", "right", "arrows", "Select", "Select a machine; with Shift, a tile. A click selects either."),
-    Key("kill", "x", "x", "Kill", "Kill the selected machine, or restart it if it is down."),
-    Key("partition", "p", "p", "Partition", "Cut the network into sides that cannot reach each other.", True),
+    Key("forth", "right", "arrows", "Select", "Pick a machine; with Shift, a tile."),
+    Key("kill", "x", "x", "Kill", "Kill that machine, or restart it."),
+    Key("partition", "p", "p", "Partition", "Cut the network into sides.", True),
     Key("heal", "H", "H", "Heal", "Heal every link of the network."),
-    Key("grow", "n", "n", "Add node", "Add a machine, which takes over a share of the data."),
-    Key("add_consumer", "m", "m", "Add consumer", "Add a reader to the broker's group, which then rebalances."),
+    Key("grow", "n", "n", "Add node", "Add a machine. Data moves to it."),
+    Key("add_consumer", "m", "m", "Add consumer", "Add a reader to the broker's group."),
     Key("pause", "space", "space", "Pause", "Pause time, or resume."),
-    Key("jump_back", "less_than_sign", "<", "Back", "Go back in time to the previous fault."),
-    Key("zoom", "F,enter", "enter", "Zoom", "Look closer at the machine or tile that you selected last."),
+    Key("jump_back", "less_than_sign", "<", "Back", "Go back in time to the last fault."),
+    Key("zoom", "F,enter", "enter", "Zoom", "Look closer at what you selected."),
     Key("library", "L", "L", "Library", "Open a lesson or a scenario.", True),
-    Key("follow_write", "f", "f", "Follow write", "Send a write to the selected tile, and stop at each step."),
-    Key("help", "question_mark,f1", "?", "Help", "Explain the keys, and the signs on the screen.", True),
+    Key("follow_write", "f", "f", "Follow write", "Watch one write, step by step."),
+    Key("help", "question_mark,f1", "?", "Help", "Explain the keys and the signs.", True),
 )  # fmt: skip
 """The keys that the footer, the tour and help teach, in the footer's order."""
 

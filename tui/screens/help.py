@@ -45,7 +45,7 @@ class Help(Palette):
         signs = [Entry(_sign_line(*each, width)) for each in self._legend if has_all(words, f"{each[0]} {each[2]}")]
         if words:
             return [*super().entries(words), *signs]
-        rest = Key("palette", "", "", "All else", "Type its name above, or open the command palette here.")
+        rest = Key("palette", "", "", "All else", "Type its name, or choose this line.")
         keys = [Entry(_key_line(key, width), partial(controls.perform, key.action)) for key in (*self._taught, rest)]
         about = [_heading(f"On the screen: {self._part.title}"), Entry(Content(self._part.text))]
         return [*keys, *about, _heading("Signs on the screen"), *signs]

@@ -8,6 +8,7 @@ from contextlib import suppress
 from time import monotonic
 
 from textual import events
+from textual.actions import SkipAction
 
 from playground.io.amounts import read_whole
 from playground.io.errors import BadInput
@@ -265,6 +266,12 @@ class LessonControl:
         """Alternate between the lesson and the cluster."""
         self.view.is_reading = not self.view.is_reading
         self._voice.paint()
+
+    def action_out(self) -> None:
+        """Close the console. Its own key does that too, but a button is no key."""
+        if not self._screen.has_class("typing"):
+            raise SkipAction
+        self._controls.console.close()
 
     def action_read(self, pages: int) -> None:
         """Scroll the lesson."""

@@ -14,6 +14,7 @@ from textual.actions import SkipAction
 from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.geometry import Size
+from textual.keys import _character_to_key
 from textual.message import Message
 from textual.widget import Widget
 
@@ -24,6 +25,7 @@ from tui.dashboard.layout import NODE, TILE
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers
 from tui.input.keys import KEYS, taught
+from tui.input.layouts import in_latin, why_nothing
 from tui.live.live import LiveRun
 from tui.live.runs import go_to_work
 from tui.screens.inquiry import Inquiry
@@ -175,6 +177,22 @@ class MainScreen(SteadyScreen[None]):
             self._compositor_refresh()
 
     # ------------------------------------------------------------ keys and messages
+
+    def as_meant(self, event: events.Key) -> events.Key:
+        """The key in this one's place, unless text is being typed. A capital without a meaning is its small letter."""
+        typed, focused = event.character or "", self.app.focused
+        if event.is_forwarded or not event.is_printable or (focused and focused.check_consume_key("a", "a")):
+            return event
+        meant, bound = in_latin(typed), self.app.active_bindings
+        if self.is_active and meant not in bound:
+            meant = meant.lower()
+        key = event.key if meant == typed else "space" if meant == " " else _character_to_key(meant[0])
+        if self.is_active and key not in bound and not meant.isdigit():
+            self.controls.voice.warn(why_nothing(typed, self.controls.key_names["help"]))
+        elif typed.isupper() and meant.islower():
+            self.app.clear_notifications()
+            self.notify("Is Caps Lock on? Then P, N, M and F do other things than p, n, m and f.")
+        return event if meant == typed else events.Key(key, meant[0])
 
     async def action_perform(self, action: str) -> None:
         """The binding of every key leads here."""

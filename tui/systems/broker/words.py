@@ -34,11 +34,6 @@ def places(partitions: Iterable[TopicPartition], maximum: int = MAX_NAMES) -> st
     return " ".join(names[:maximum]) + more
 
 
-def offset_words(offset: int) -> str:
-    """`1,240`, or a dash if unknown."""
-    return f"{offset:,}" if offset >= 0 else "-"
-
-
 # ---------------------------------------------------------------- messages
 
 
