@@ -128,7 +128,7 @@ def test_a_partition_whose_leader_is_dead_says_so_and_internal_topics_are_hidden
     assert "__cons" in board.text("broker")
 
 
-@pytest.mark.parametrize("fault", ["kill n1 n2 n3", "partition app1 app2 | n1 n2 n3 n4 n5", "pause n1 n2 n3 n4 n5"])
+@pytest.mark.parametrize("fault", ["kill n1 n2 n3 n4", "partition app1 app2 | n1 n2 n3 n4 n5", "pause n1 n2 n3 n4 n5"])
 def test_no_tile_is_green_while_its_clients_are_stuck(board, fault):
     board.do(fault, then=1_500 * MS)
     for service in ("ring", "raft", "broker", "paxos", "keeper"):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from algorithms.ballots import why_broken
 from algorithms.machine import counted
 from algorithms.synod.view import SynodView
 from playground.status.words import listed
@@ -16,7 +17,10 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
     if len(chosen) > 1:
         yield f"Agreement is broken: {' and '.join(chosen)} are both chosen."
     elif chosen:
-        yield f"Every later ballot can only choose {chosen[0]} again."
+        if why_broken(len(state.voters or state.servers.names), state.quorums):
+            yield "These quorums need not overlap, so a later ballot can choose another value."
+        else:
+            yield f"Every later ballot can only choose {chosen[0]} again."
         if late := [view.name for view in views if view.chosen is None]:
             yield f"{listed(late)} {'has' if len(late) == 1 else 'have'} not learned it yet."
     yield from _proposals(views)
