@@ -98,7 +98,7 @@ def test_a_run_is_saved_replayed_shared_checked_and_exported(windows):
     as_powershell_writes("line.txt", output(windows("share", "run.json")))
     assert wanted[:12] in output(windows("replay", "line.txt"))
     as_powershell_writes("history.jsonl", Path("history.jsonl").read_text(encoding="utf-8"))
-    assert "linearizable" in output(windows("check", "history.jsonl"))
+    assert "Linearizable" in output(windows("check", "history.jsonl"))
     output(windows("export", "run.json", "--html", "film.html"))
     assert "größe" in Path("film.html").read_text(encoding="utf-8")
 
@@ -156,14 +156,14 @@ with socket.create_connection((host, int(port))) as server, server.makefile("rb"
     server.sendall(b"SET a 1\\r\\nGET a\\r\\n")
     assert [replies.readline() for _ in range(3)] == [b"+OK\\r\\n", b"$1\\r\\n", b"1\\r\\n"]
 from playground.serving.running import call
-print(call(None, "/do", {"command": "kill n5"}))
+print(call(None, "/do", {"command": "kill n2"}))
 """
 
 
 def test_a_served_cluster_answers_a_client_and_its_control_api(windows):
     Path("client.py").write_text(CLIENT, encoding="utf-8")
     report = output(windows("serve", "raft", "--save", "served.json", "--", "python", "client.py"))
-    assert "kill n5" in report
+    assert "kill n2" in report
     assert digest(report)[:12] in here("replay", "served.json").stdout
 
 
