@@ -96,11 +96,18 @@ class CheckResult(Record, frozen=True):
     """How many findings there were, with those that are not kept; 0 if they were not counted."""
     quoted: int = 0
     """How many of the last lines of `detail` are a program's own output, such as a traceback."""
+    saw_nothing: bool = False
+    """Whether it passes only because the run had nothing for it to check. Reports then show no tick."""
 
     def quoting(self, lines: Sequence[str]) -> CheckResult:
         """The result with these lines below its text. They are indented, so that none can pass for the report's."""
         below = "".join(f"\n{'' if each.startswith('  ') else '  '}{visible(each.expandtabs(2))}" for each in lines)
         return replace(self, detail=self.detail + below, quoted=self.quoted + len(lines))
+
+    @property
+    def sign(self) -> str:
+        """Which mark a report gives it: its verdict, or `nothing`."""
+        return "nothing" if self.saw_nothing and self.verdict == "pass" else self.verdict
 
     @property
     def holds(self) -> Holds:

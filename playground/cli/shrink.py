@@ -47,9 +47,11 @@ def shrink(
 
     It removes faults, operations, time, nodes, clients and settings for as long as the same check fails. The scenario
     fixes the random choices that the failure needs, so it fails under any seed. Ctrl-C keeps the best one so far.
+
+    If your own class fails a safety check under random faults, the search of `playground explore` is tried first.
     """
     from playground.cli.handlers.opening import opened
-    from playground.cli.handlers.shrink import shrink_run
+    from playground.cli.handlers.shrink import shrink_class, shrink_run
     from playground.io.output_file import Output
     from playground.session.planted_bugs.catalogue import with_bug
 
@@ -62,6 +64,8 @@ def shrink(
     output = Output("--to", to, force, (run,)) if to is not None else None
     with with_bug(plant):
         found = opened(run, seed).varied(profile_of(profile, unfair), given, settings)
+    if not (plant or profile or settings) and shrink_class(run, found.run, check, limit, output, seed is None):
+        return 0
     with found.excusing():
         return shrink_run(found.run, check, limit, output, plant or found.plant, found.expect) or found.code
 

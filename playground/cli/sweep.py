@@ -45,6 +45,9 @@ def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: 
     Without --profile, the seeds of a scenario with random faults are shared among several profiles, and those that
     reach new behaviour get more of them.
 
+    A single Python class is first searched as by `playground explore`, unless --seeds, --from, --profile, --known or
+    --dask is given. If that finds a failure, it is the only run of the sweep.
+
     Prints each failure at once, with the command that repeats it, and groups the failures by cause in the end. It
     tries 100 seeds by default, and has no limit with --time or --until-failure. Ctrl-C keeps the results so far.
 

@@ -39,8 +39,14 @@ WIDE = 1_000
 """Columns in which every table fits."""
 HANG = 4
 """Columns by which the rest of a wrapped line is indented."""
-MARKS = {"pass": ("✓", "green"), "fail": ("✗", "bold red"), "unknown": ("?", "yellow"), "undecided": ("?", "yellow")}
-"""By the verdict of a check, or the outcome of a run."""
+MARKS = {
+    "pass": ("✓", "green"),
+    "fail": ("✗", "bold red"),
+    "unknown": ("?", "yellow"),
+    "undecided": ("?", "yellow"),
+    "nothing": ("-", "dim"),
+}
+"""By the sign of a check, or the outcome of a run."""
 
 
 def print_report(
@@ -124,16 +130,16 @@ def _print_check(check: CheckResult, are_several: bool, verbose: bool, console: 
 
 
 def _print_passing(checks: list[CheckResult], console: Console) -> None:
-    mark, colour = MARKS["pass"]
     if not console.is_terminal:
         width = max(len(check.name) for check in checks)
         for check in checks:
-            _print_line(f"{mark} {check.name:<{width}}  {check.printable}", console)
+            _print_line(f"{MARKS[check.sign][0]} {check.name:<{width}}  {check.printable}", console)
         return
     from rich.table import Table
 
     table = Table(box=None, show_header=False, padding=(0, 2, 0, 0), pad_edge=False)
     for check in checks:
+        mark, colour = MARKS[check.sign]
         table.add_row(Text(f"  {mark} {check.name}", colour), Text(check.printable, "dim"))
     console.print(table)
 

@@ -161,7 +161,7 @@ def _check(check: CheckResult) -> dict[str, Any]:
     told: dict[str, Any] = {"name": check.name, "verdict": check.verdict, "detail": check.detail}
     told |= {"held": check.held, "expected": check.expected}
     if not check.findings:
-        return told
+        return told | {"saw_nothing": True} if check.saw_nothing else told
     first = check.findings[0]
     found = [
         {"sentence": each.sentence, "at": each.at, "nodes": each.nodes, "cause": each.cause} for each in check.findings

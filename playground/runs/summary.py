@@ -46,14 +46,15 @@ def seconds(at: int) -> str:
 
 
 def verdict_line(result: RunResult, verbose: bool = False) -> str:
-    """How many checks fail, are undecided, fail as the scenario expects, and pass."""
+    """How many checks fail, are undecided, fail as the scenario expects, pass, and saw nothing."""
     kinds = Counter(
-        "expected" if each.verdict == "pass" and each.is_expected_failure else each.verdict for each in result.checks
+        "expected" if each.verdict == "pass" and each.is_expected_failure else each.sign for each in result.checks
     )
     verbs = {
         "fail": ("fails", "fail"),
         "unknown": ("is undecided", "are undecided"),
         "pass": ("passes", "pass"),
+        "nothing": ("saw nothing", "saw nothing"),
         "expected": ("fails as expected", "fail as expected"),
     }
     parts: list[str] = []

@@ -28,6 +28,8 @@ class Failure(NamedTuple):
     story: tuple[str, ...]
     unfolded: tuple[str, ...]
     recording: Recording
+    before_settling: Recording
+    """The same without the final healing, which only the workloads that converge need. That may take `settle` (us)."""
     settle: int
 
 
@@ -42,6 +44,7 @@ class Searched(NamedTuple):
     """Whether no check of safety saw anything, so that a pass means nothing."""
     troubles: tuple[str, ...] = ()
     """Why some runs do not count: the simulator did not repeat their failure, or a sandbox ended them."""
+    cpu_seconds: float = 0.0
 
 
 def can_search(scenario: Scenario) -> bool:

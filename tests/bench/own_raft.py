@@ -1,9 +1,10 @@
-"""How many classic bugs the default sweep catches in a user's own Raft, which has no invariants or races of its own.
+"""How many classic bugs `playground explore` catches in a user's own Raft, and how long that takes.
 
-Each bug is one change to `scripts/mini_raft.py`. A language model wrote both, from the rules of the Raft paper. A run
-counts if it fails, and the same seed and profile pass without the bug.
+Each bug is one change to `scripts/mini_raft.py`. A language model wrote both, from the rules of the Raft paper. The
+time includes shrinking the failure and repeating it in the simulator. With `--others`, the nodes and bugs are those of
+`tests/helpers/own_bugs.py`. With `--correct`, each node is searched without a bug, and any failure is a false alarm.
 
-Run alone: python tests/bench/own_raft.py [--only NAME...] [--seconds 20] [--from 1] [--with faults=partition]
+Run alone: python tests/bench/own_raft.py [--others | --correct] [--only NAME...] [--seconds 20] [--from 1]
 """
 
 from __future__ import annotations
@@ -15,11 +16,12 @@ from pathlib import Path
 from time import process_time
 
 from figures import Figure
-from hunting import swept
 
-from playground.cli.handlers.sweep import with_all_faults
-from playground.search.sweeps.batch import run_seed
-from playground.session.own_code import OPTIONS, NodeOptions
+sys.path.append(str(Path(__file__).parents[1]))
+from helpers import own_bugs
+
+from playground.cli.handlers.node_search import with_all_faults
+from playground.search.own_nodes import Searched, search_node
 
 CORRECT = Path(__file__).with_name("scripts") / "mini_raft.py"
 
@@ -45,36 +47,51 @@ BUGS = {
 }
 
 
-def hunt(file: Path, first: int, limit: float) -> float | None:
-    """The processor seconds until a run fails."""
-    correct, began = with_all_faults(str(CORRECT), None, str), process_time()
-    for _, result in swept(with_all_faults(str(file), None, str), first, ""):
-        if (took := process_time() - began) > limit:
-            break
-        if result.verdict != "pass":
-            control = run_seed(correct.with_profile(result.profile or None), result.seed)
-            assert control.verdict == "pass", f"A false alarm: {control.complaint}"
-            return took
-    return None
+HARMLESS = ("unverified-entries-committed",)
+"""A leader never steps back more than four entries before a conflict, and sends twenty. So each message either reaches
+the leader's commit index or replaces the follower's stale entries, and the missing limit never matters."""
+
+
+def sources(others: bool, correct: bool) -> dict[str, str]:
+    """The text of each node, by name."""
+    raft = CORRECT.read_text(encoding="utf-8")
+    if correct:
+        return {"mini_raft": raft} | {name: own_bugs.source_of(name) for name in own_bugs.CORRECT}
+    if others:
+        return {name: own_bugs.source_of(name) for name in own_bugs.BUGS}
+    assert all(raft.count(old) == 1 for old, _ in BUGS.values()), "Each bug must change one place."
+    return {name: raft.replace(*change) for name, change in BUGS.items()}
+
+
+def hunt(source: str, seed: int, limit: float) -> tuple[Searched, float]:
+    """The result of a search in this process, and its processor seconds."""
+    with tempfile.TemporaryDirectory() as folder:
+        (file := Path(folder, "node.py")).write_text(source, encoding="utf-8")
+        began = process_time()
+        scenario = with_all_faults(str(file), None, str)
+        found = search_node(scenario, 10**12, seed=seed, goes_on=lambda so_far: process_time() - began < limit)
+        return found, process_time() - began
 
 
 def main() -> int:
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    options.add_argument("--only", nargs="+", default=[*BUGS], help="the names of the bugs to take")
-    options.add_argument("--seconds", type=float, default=20, help="of processor time for each bug")
-    options.add_argument("--from", dest="first", type=int, default=1, help="the first seed")
-    options.add_argument("--with", dest="changes", default="", help="as for playground sweep")
-    chosen, source, caught = options.parse_args(), CORRECT.read_text(encoding="utf-8"), 0
-    OPTIONS.set(NodeOptions(changes=chosen.changes))
-    with tempfile.TemporaryDirectory() as folder:
-        for name in chosen.only:
-            (old, new), file = BUGS[name], Path(folder, f"{name.replace('-', '_')}.py")
-            assert source.count(old) == 1, f"{name} must change one place."
-            file.write_text(source.replace(old, new), encoding="utf-8")
-            took = hunt(file, chosen.first, chosen.seconds)
-            caught += took is not None
-            print(f"  {name:32}{'-' if took is None else f'{took:.1f} s'}", flush=True)
-    Figure(f"caught of {len(chosen.only)}", caught, "bugs").report()
+    options.add_argument("--others", action="store_true", help="take the bugs of other algorithms")
+    options.add_argument("--correct", action="store_true", help="count false alarms")
+    options.add_argument("--only", nargs="+", help="the names of the bugs or nodes to take")
+    options.add_argument("--seconds", type=float, default=20, help="of processor time for each")
+    options.add_argument("--from", dest="seed", type=int, default=1, help="the seed")
+    chosen, caught, troubles = options.parse_args(), 0, 0
+    nodes = sources(chosen.others, chosen.correct)
+    names = chosen.only or [each for each in nodes if each not in HARMLESS]
+    for name in names:
+        found, took = hunt(nodes[name], chosen.seed, chosen.seconds)
+        failure = found.failure
+        caught += failure is not None and (chosen.correct or took <= chosen.seconds)
+        troubles += len(found.troubles)
+        told = f"{failure.check}, {failure.steps} steps, {len(failure.story)} lines" if failure else "no failure"
+        print(f"  {name:40}{took:5.1f} s {found.steps:9,} steps  {told}", *found.troubles, flush=True)
+    Figure("failures that the simulator did not repeat", troubles, "failures").report()
+    Figure(f"{'false alarms in' if chosen.correct else 'caught of'} {len(names)}", caught, "nodes").report()
     return 0
 
 

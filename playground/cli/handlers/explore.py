@@ -1,24 +1,30 @@
-"""The work of `playground explore MODEL`. Progress goes to standard error, if that is a terminal."""
+"""The work of `playground explore`. Progress goes to standard error, if that is a terminal."""
 
 from __future__ import annotations
 
+import json
+import math
 import sys
 import time
 from dataclasses import replace
 
 import msgspec
 
+from playground.cli.handlers.node_search import NodeSearch, content_of, verdict_of, with_all_faults
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_scenario
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.memory import peak_memory
 from playground.io.output_file import Output
+from playground.io.processes import cores
+from playground.io.ranges import WHOLE
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
-from playground.search.model_checking.catalogue import SearchReport, model_named, progress_text
+from playground.search.model_checking.catalogue import UNDECIDED, SearchReport, model_named, progress_text
 from playground.search.model_checking.model import Model
 from playground.search.model_checking.search import Search
+from playground.search.own_nodes import USUAL_STEPS, can_search
 from playground.session.language import read_duration
 from playground.session.planted_bugs.catalogue import with_bug
 from playground.session.recording import save
@@ -37,6 +43,33 @@ class Options(msgspec.Struct, frozen=True):
     save: str | None
     force: bool
     json: bool
+    steps: int | None = None
+    seed: int | None = None
+    jobs: int | None = None
+    verbose: bool = False
+
+
+def explore_class(name: str, options: Options) -> int:
+    """Search the class in this file, or that of `--node` in this scenario. Returns the exit code."""
+    output = Output("--save", options.save, options.force, (name,)) if options.save is not None else None
+    scenario = with_all_faults(name, None, lambda sentence: None)
+    if not can_search(scenario):
+        raise BadInput("only a Python class can be searched; for a program, use playground sweep")
+    search = NodeSearch(name, scenario, 1 if options.seed is None else options.seed)
+    steps = options.steps or (int(WHOLE.most) if options.limit else USUAL_STEPS)
+    found = search.run(options.jobs or cores(), steps, cpu=options.limit or math.inf)
+    if options.json:
+        say_json(json.dumps(search.facts(found), ensure_ascii=False))
+    else:
+        say("\n".join(search.lines(found, options.verbose)))
+    if found.failure is None:
+        if output is not None:
+            tell("Nothing was saved: there is no failure.")
+        return 130 if search.is_interrupted else 0 if verdict_of(found) == "pass" else UNDECIDED
+    if output is not None:
+        output.write(content_of(found.failure, output.path))
+    tell(search.advice(output.path if output else search.keep(found.failure, ".json")))
+    return 1
 
 
 def explore_model(name: str, options: Options) -> int:

@@ -13,15 +13,18 @@ from typing import NamedTuple
 import tomli_w
 
 from algorithms.machine import counted
+from playground.cli.handlers.node_search import NodeSearch, content_of, with_all_faults
 from playground.debug.travel.sharing import as_scenario, named, tidied
 from playground.debug.violations import checked, expectations_of, violation
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, visible
 from playground.io.output_file import Output
+from playground.io.processes import cores
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say_file, tell
 from playground.runs.result import STEPS
 from playground.runs.scenario import Expectations, Scenario
+from playground.search.own_nodes import can_search
 from playground.search.shrinking import attempt
 from playground.search.shrinking.best import Player
 from playground.search.shrinking.edits import REQUESTS
@@ -35,6 +38,8 @@ OTHER_SEEDS = range(900_000, 900_020)
 """The seeds under which a shrunk scenario is tried."""
 FEW = 10
 """A result with this many commands and operations can be read at a glance."""
+SAFETY = {"no-crash": "crash", "protocol": "protocol", **dict.fromkeys(("one-leader", "same-store", "consistency"), "")}
+"""The checks of a user's class that the fast search has, each with its family. A bug may show in any check of one."""
 LATE, LAST = 0.7, 0.9
 """Shares of the limit: after the first the draws are named, and after the second the other seeds are tried."""
 
@@ -70,6 +75,38 @@ def _shrink(shrinker: Shrinker, used: Callable[[], float], show: Callable[[str],
             show("stopped early; this is the best so far")
             break
     return [shrinker.fails_under(each) for each in OTHER_SEEDS if used() < 1]
+
+
+def shrink_class(
+    name: str, run: Recording | Scenario, check: str, seconds: float, output: Output | None, any_run: bool
+) -> bool:
+    """Look for a short run in place of this one, if it has a user's class under random faults. Returns whether one was
+    written. With `any_run`, the user has named no seed, and the run itself need not fail."""
+    if isinstance(run, Recording) or run.chaos is None or run.expect.fails or not can_search(run):
+        return False
+    asked = check
+    if any_run and "@" not in name:
+        run = with_all_faults(name, None, lambda sentence: None)
+    else:
+        with crash_handler(run.spec, run.seed):
+            check = violation(checked(run), check, expectations_of(run)).name
+    if check and check not in SAFETY:
+        return False
+    search = NodeSearch(name.partition("@")[0], run)
+    found = search.run(cores(), real=seconds / 2)
+    if search.is_interrupted:
+        raise KeyboardInterrupt
+    if found.failure is None or asked not in ("", found.failure.check):
+        return False
+    if check and SAFETY[check] != SAFETY[found.failure.check]:
+        return False
+    tell("\n".join(("The search of `playground explore` has found this run:", *search.lines(found))))
+    if output is None:
+        say_file(content_of(found.failure, ".toml").decode().rstrip())
+    else:
+        output.write(content_of(found.failure, ".toml"))
+        tell(search.advice(output.path, is_scenario=True))
+    return True
 
 
 def shrink_run(

@@ -5,11 +5,13 @@ from __future__ import annotations
 import math
 import os
 import re
+import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
 from importlib.util import find_spec
 from typing import Any, NamedTuple
 
+from playground.cli.handlers.node_search import NodeSearch, with_all_faults
 from playground.cli.handlers.sweep_files import Files, as_case
 from playground.debug.reports.cases import annotate
 from playground.io.errors import BUG, BadInput, how_to_install
@@ -21,13 +23,14 @@ from playground.io.terminal import tell
 from playground.runs.run import refuse_unknown_checks
 from playground.runs.scenario import Scenario, load
 from playground.search.causes import refuse_empty
+from playground.search.own_nodes import can_search
 from playground.search.sweeps.batch import SeedResult
 from playground.search.sweeps.history import show_command, totals_text
 from playground.search.sweeps.outcomes import Outcomes
 from playground.search.sweeps.progress import SweepProgress
 from playground.search.sweeps.store import Store, Summary, open_store, usual_path
 from playground.search.sweeps.sweep import Sweep
-from playground.session.own_code import OPTIONS, SECRET, hosting, is_hosted
+from playground.session.own_code import OPTIONS, SECRET, NodeOptions
 
 USUAL_SEEDS = 100
 UNITS = {"ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3_600, "d": 86_400}
@@ -48,6 +51,11 @@ class Options(NamedTuple):
     until_failure: bool
     time: str | None
     known: tuple[str, ...] = ()
+
+    @property
+    def is_default(self) -> bool:
+        """Whether the user has left it to the sweep which runs to make."""
+        return (self.seeds, self.first, self.profile, self.dask) == (None,) * 4 and not self.known
 
     @property
     def is_endless(self) -> bool:
@@ -100,7 +108,15 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     scenarios = [with_all_faults(name, options.profile, files.speak) for name in dict.fromkeys(names)]
     for each in scenarios:
         refuse_unknown_checks(each)
-    total = math.inf if options.is_endless else (seeds.stop - seeds.start) * len(scenarios)
+    is_endless = options.is_endless
+    if options.is_default and len(scenarios) == 1 and can_search(scenarios[0]):
+        began = time.monotonic()
+        with _without_secret():
+            failing = _searched(names[0], scenarios[0], options, limit, files)
+        if failing is not None:
+            scenarios, seeds, is_endless = [failing], range(failing.seed, failing.seed + 1), False
+        limit = math.inf if failing else max(limit / 2, limit - (time.monotonic() - began))
+    total = math.inf if is_endless else (seeds.stop - seeds.start) * len(scenarios)
     with _without_secret(), open_store(path, is_optional=path == usual_path()) as store:
         trouble = None
         with _hire(options, total) as workers:
@@ -123,19 +139,24 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     return _exit_code(summary)
 
 
-def with_all_faults(name: str, profile: str | None, speak: Callable[[str], None]) -> Scenario:
-    """The scenario. If it runs a user's servers and nobody has listed their faults, it has all that they survive."""
-    scenario, options = load(name), OPTIONS.get()
-    if is_hosted(scenario.spec) and (name.endswith(".py") or profile is None):
-        changes, sentence = hosting().survivable(scenario, name, options.changes)
-        if changes:
-            speak(sentence)
-            before = OPTIONS.set(options._replace(changes=",".join(filter(None, (changes, options.changes)))))
-            try:
-                scenario = load(name)
-            finally:
-                OPTIONS.reset(before)
-    return scenario.with_profile(profile)
+def _searched(name: str, scenario: Scenario, options: Options, limit: float, files: Files) -> Scenario | None:
+    """Search a user's class first. Returns the scenario of the failure, if there is one; the sweep then runs only that.
+
+    The search gets half of a time limit at most. Raises KeyboardInterrupt.
+    """
+    search = NodeSearch(name, scenario)
+    found = search.run(options.jobs or cores(), real=limit / 2)
+    files.speak("\n".join(search.lines(found)))
+    if found.failure is None:
+        if search.is_interrupted:
+            raise KeyboardInterrupt
+        return None
+    files.speak(search.advice(search.keep(found.failure, ".json")))
+    before = OPTIONS.set(NodeOptions(search.node))
+    try:
+        return load(search.keep(found.failure, ".toml"))
+    finally:
+        OPTIONS.reset(before)
 
 
 @contextmanager

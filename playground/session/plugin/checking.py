@@ -40,8 +40,9 @@ class Watcher(Protocol):
     One that can tell when acknowledged writes are lost also has an attribute `harm`, a `playground.checks.harm.Harm`.
     """
 
-    rules: int
-    """The number of rules that are watched."""
+    @property
+    def rules(self) -> int:
+        """The number of rules that are watched."""
 
     @property
     def violations(self) -> Sequence[object]:

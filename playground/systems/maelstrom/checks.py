@@ -36,8 +36,8 @@ GUARANTEES = {
 """What each check guarantees, in the order of a report."""
 
 NOTHING_SEEN = {
-    ONE_LEADER: 'saw no leader; to check this, set the attributes `role` ("leader") and `term`',
-    SAME_STORE: "saw no two stores to compare; to check this, set the attributes `last_applied` and `store`",
+    ONE_LEADER: 'saw no leader; to check this, set `role` to "leader", and `term`',
+    SAME_STORE: "saw no stores to compare; to check this, set `last_applied` and `store`",
 }
 """What these checks say in place of a pass."""
 
@@ -79,7 +79,6 @@ class Conduct:
     """Watches every turn: a `Checker` and a `Watcher`."""
 
     names = (NO_CRASH, PROTOCOL, ONE_LEADER, SAME_STORE)
-    rules = len(names)
 
     def __init__(self, world: World, service: str) -> None:
         self._world, self._service = world, service
@@ -111,6 +110,15 @@ class Conduct:
             self._last_words.setdefault(check, more)
 
     @property
+    def rules(self) -> int:
+        """How many of the checks have had something to look at."""
+        return len(self.names) - len(self._idle())
+
+    def _idle(self) -> list[str]:
+        seen = {ONE_LEADER: self._agreement.leaders, SAME_STORE: self._agreement.comparisons}
+        return [name for name, anything in seen.items() if not anything and not self._findings.count(name)]
+
+    @property
     def violations(self) -> tuple[str, ...]:
         return self._findings.sentences()
 
@@ -118,7 +126,10 @@ class Conduct:
         """Nothing to do: every turn is observed."""
 
     def results(self, world: World, expired: Callable[[], bool]) -> tuple[CheckResult, ...]:
-        found = (self._findings.result(name, GUARANTEES[name].replace("`", "")) for name in self.names)
+        idle = {name: CheckResult(name, "pass", NOTHING_SEEN[name], saw_nothing=True) for name in self._idle()}
+        found = (
+            idle.get(name) or self._findings.result(name, GUARANTEES[name].replace("`", "")) for name in self.names
+        )
         fair = (_excused(each, overload(world, self._service)) if FLOODED in each.detail else each for each in found)
         return tuple(each.quoting(self._last_words.get(each.name, ())) for each in fair)
 
@@ -160,7 +171,7 @@ class Answers:
         if in_vain and not any(_has_succeeded(each) for each in everything if each.f == in_vain[0].f):
             few = f"{counted(len(in_vain), 'attempt')} cannot tell why; make the run longer"
             return CheckResult(AVAILABILITY, "unknown", f'no request "{_type(in_vain[0])}" succeeded, and {few}')
-        return CheckResult(AVAILABILITY, "pass", sentence)
+        return CheckResult(AVAILABILITY, "pass", sentence, saw_nothing=not operations)
 
     def _targets(self) -> CheckResult:
         figures, met, missed = self._ledger.figures(), list[str](), list[str]()
@@ -170,7 +181,11 @@ class Answers:
             if target:
                 words = f"{name.replace('_', ' ')}: {write(found)} (target: {write(target)} at most)"
                 (missed if found > target else met).append(words)
-        return CheckResult(TARGETS, "fail" if missed else "pass", "; ".join(missed or met) or "there are none")
+        if not (missed or met):
+            return CheckResult(
+                TARGETS, "pass", "there are none; set one, as in --with max_latency=1s", saw_nothing=True
+            )
+        return CheckResult(TARGETS, "fail" if missed else "pass", "; ".join(missed or met))
 
 
 def _has_succeeded(operation: Operation) -> bool:

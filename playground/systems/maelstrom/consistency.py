@@ -39,7 +39,9 @@ def consistency(
     workload = settings.workload
     if not any(each.outcome in ("ok", "refused") for each in operations):
         has_ended = any(each.ended is not None for each in operations)
-        return CheckResult(CONSISTENCY, "unknown" if has_ended else "pass", "no request has succeeded")
+        return CheckResult(
+            CONSISTENCY, "unknown" if has_ended else "pass", "no request has succeeded", saw_nothing=True
+        )
     if workload == "lin-kv":
         return replace(linearizability_result(operations, expired), name=CONSISTENCY)
     if workload == "lock":
@@ -102,7 +104,7 @@ def _client(operation: Operation) -> str:
 
 def _lock(operations: Sequence[Operation]) -> CheckResult:
     """Holders follow each other in the order of their tokens, and a refusal needs a possible holder."""
-    findings = Findings()
+    found: list[Finding] = []
     releases = [each for each in operations if each.f == "release"]
 
     def release_of(acquire: Operation, outcomes: tuple[str, ...]) -> Operation | None:
@@ -114,13 +116,20 @@ def _lock(operations: Sequence[Operation]) -> CheckResult:
     for one, other in pairwise(grants):
         release, got = release_of(one, ("ok", "info")), f"{_client(other)} got the lock"
         if _client(one) != _client(other) and (release is None or release.began > (other.ended or 0)):
-            findings.add(CONSISTENCY, f"{got} while {_client(one)} held it", at=other.ended_at)
+            found.append(Finding(f"{got} while {_client(one)} held it", other.ended_at, evidence=(one, other)))
         elif json_of(other.result) <= json_of(one.result):
-            findings.add(CONSISTENCY, f"{got} with token {other.result}, after token {one.result}", at=other.ended_at)
+            sentence = f"{got} with token {other.result}, after token {one.result}"
+            found.append(Finding(sentence, other.ended_at, evidence=(one, other)))
     # An acquire whose outcome is unknown may take effect at any later time.
     held = [(each.began, inf) for each in acquires if each.outcome == "info"]
     held += [(each.began, getattr(release_of(each, ("ok",)), "ended", inf)) for each in grants]
     for each in acquires:
         if each.outcome == "refused" and not any(since < (each.ended or 0) and each.began < end for since, end in held):
-            findings.add(CONSISTENCY, f"{_client(each)} was refused while the lock was free", at=each.ended_at)
-    return findings.result(CONSISTENCY, f"{counted(len(grants), 'holder')}, one at a time, with rising tokens")
+            freed = [one for one in releases if one.outcome == "ok" and (one.ended or 0) < each.began][-1:]
+            sentence = f"{_client(each)} was refused while the lock was free"
+            found.append(Finding(sentence, each.ended_at, evidence=(*freed, each)))
+    findings = Findings()
+    for finding in found:
+        findings.add(CONSISTENCY, finding.sentence, at=finding.at)
+    result = findings.result(CONSISTENCY, f"{counted(len(grants), 'holder')}, one at a time, with rising tokens")
+    return replace(result, findings=tuple(found[:MOST]))

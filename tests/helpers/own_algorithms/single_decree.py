@@ -66,10 +66,9 @@ class Server:
 
     def propose(self):
         store = kv.Store()
-        for key, value in max(self.promises.values(), key=lambda each: each.accepted).pairs:
-            store.apply(kv.Put(key, value))
+        store.restore(kv.Pairs(max(self.promises.values(), key=lambda each: each.accepted).pairs))
         self.result = store.apply(self.asked.command)
-        return self.to_all(Accept(self.ballot, store.snapshot()))
+        return self.to_all(Accept(self.ballot, store.snapshot().pairs))
 
     def to_all(self, message):
         return [Send(each, message) for each in self.nodes]

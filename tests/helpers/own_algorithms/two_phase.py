@@ -33,7 +33,9 @@ class Shard(Node):
         self.open[txn] = {"request": request, "owners": owners, "votes": {}}
         self.set_timer(txn, 0.1)
         for owner in owners:
-            self.send(owner, "prepare", txn=txn, steps=[each for each in request["txn"] if self.owner(each[1]) == owner])
+            self.send(
+                owner, "prepare", txn=txn, steps=[each for each in request["txn"] if self.owner(each[1]) == owner]
+            )
 
     def on_prepare(self, message):
         txn, steps = message["txn"], message["steps"]

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import inspect
 import sys
+from collections.abc import Sequence
 from enum import Enum
+from types import ModuleType
 from typing import Any
 
 import msgspec
@@ -44,13 +46,13 @@ COMMANDS = {"read": (kv.Get, ()), "write": (kv.Put, ("value",)), "cas": (kv.Comp
 
 
 class MachineNode:
-    """Create it right after the machine's file was executed.
+    """`modules` are the machine's file and the files beside it, as this life has executed them.
 
     The machine's constructor gets as many of these as it needs: its name, the names of all servers, the body of `init`.
     """
 
-    def __init__(self, kind: Any) -> None:
-        self._kind, self._module = kind, sys.modules[kind.__module__]
+    def __init__(self, kind: Any, modules: Sequence[ModuleType] = ()) -> None:
+        self._kind, self._modules = kind, {each.__name__: each for each in modules}
         self._machine: Any = None
         self._requests: dict[int, tuple[str, Body]] = {}
         self._count = 0
@@ -104,10 +106,7 @@ class MachineNode:
             return value
         if value["type"] == "bytes":
             return bytes.fromhex(value["hex"])
-        # The files beside the machine's are not in `sys.modules`. It has imported either them or their classes.
-        name, own = value["module"], self._module
-        module = own if name == own.__name__ else sys.modules.get(name) or getattr(own, name, own)
-        kind = getattr(module, value["type"])
+        kind = getattr(self._modules.get(value["module"]) or sys.modules[value["module"]], value["type"])
         return kind(**{name: self._restored(each) for name, each in value["fields"].items()})
 
 

@@ -14,7 +14,7 @@ import re
 import reprlib
 import sys
 import traceback
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from enum import Enum
 from functools import cached_property
@@ -140,7 +140,7 @@ def _imports_ours(source: str) -> bool:
 
 
 def _classes(source: str) -> list[ast.ClassDef]:
-    """Those at the top level; none if it is not Python."""
+    """The classes at the top level; none if it is not Python."""
     try:
         return [each for each in ast.parse(source).body if isinstance(each, ast.ClassDef)]
     except (SyntaxError, ValueError, RecursionError):
@@ -196,7 +196,7 @@ class ClassGuest(Guest):
             random.seed(given.key)
         try:
             if self._node is None:
-                self._node = _node_of(code.load() if isinstance(code, Code) else code)
+                self._node = _node_of(code.load(), code.modules) if isinstance(code, Code) else _node_of(code)
             return Output((*self._node(message["src"], message["body"], given.now), *self._report()))
         except KeyboardInterrupt:
             raise
@@ -234,10 +234,10 @@ class ClassGuest(Guest):
         return tuple((name, reprlib.repr(fields[name]).replace("'", "")) for name in shown)
 
 
-def _node_of(kind: type) -> Node | MachineNode:
+def _node_of(kind: type, modules: Sequence[ModuleType] = ()) -> Node | MachineNode:
     """A class may have both methods. Then it is a machine if its `handle` takes an event and `now`."""
     takes_turns = hasattr(kind, "handle") and "now" in inspect.signature(kind.handle).parameters
     if not issubclass(kind, Node) and (takes_turns or not hasattr(kind, "on_message")):
-        return MachineNode(kind)
+        return MachineNode(kind, modules)
     node: Node = object.__new__(kind if issubclass(kind, Node) else type(kind.__name__, (kind, Node), {}))
     return node

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 from random import Random
+from time import process_time
 
 import msgspec
 
@@ -78,7 +79,7 @@ class Batch:
 
     def _told(self, failing: Failing) -> Lead | None:
         """None if the same steps do not fail again, as with a node that reads the real time."""
-        keys = {each.wish.key for each in failing.steps if each.wish is not None}
+        keys = {each.request.key for each in failing.steps if each.request is not None}
         narrator = Narrator(self._plan.settings.workload, shows_keys=len(keys) > 1)
         cluster, broken = self._repeat(failing.setting, failing.steps, narrator.observe)
         if broken is None:
@@ -120,7 +121,10 @@ def _hangs(broken: Broken) -> bool:
 
 def run_batch(path: str, source: str, task: Task) -> Result:
     """What a worker does."""
-    return Batch(path, source, task.plan).search(task.seed, task.steps)
+    began = process_time()
+    result = Batch(path, source, task.plan).search(task.seed, task.steps)
+    result.tally.cpu_seconds = process_time() - began
+    return result
 
 
 class Searcher(Guest):

@@ -17,7 +17,7 @@ NAMES = (*(f"c{number}" for number in range(1, 41)), SERVICES_NODE)
 READ, WRITE, CAS = "read", "write", "cas"
 
 
-class Wish(NamedTuple):
+class Request(NamedTuple):
     """A request in terms that fit every workload. The details depend on the answers so far, so that it stays a valid
     request when steps before it are removed. No two have the same `value`."""
 
@@ -66,19 +66,19 @@ class Clients:
             self.callers[name] = Caller(name, server, self._nodes, self._setup)
         return self.callers[name]
 
-    def begin(self, server: str, wish: Wish, now: int) -> tuple[Caller, Record] | None:
+    def begin(self, server: str, request: Request, now: int) -> tuple[Caller, Record] | None:
         """Let a client of this server make the request. Returns it with its message; None if no client can."""
-        caller = self._free(server, wish)
+        caller = self._free(server, request)
         if caller is None:
             return None
         if self.is_over:
             caller.machine.handle(Asked(0, WindDown()), now)
         self._requests += 1
-        caller.call, caller.outcome = Call(server, *self._words(caller, wish)), None
+        caller.call, caller.outcome = Call(server, *self._words(caller, request)), None
         return caller, self.turn(caller, Asked(self._requests, caller.call), now)[0].message
 
-    def _free(self, server: str, wish: Wish) -> Caller | None:
-        releases = self._workload == "lock" and wish.kind == READ
+    def _free(self, server: str, request: Request) -> Caller | None:
+        releases = self._workload == "lock" and request.kind == READ
         for each in self.callers.values():
             if each.server == server and each.call is None and each.may_hold_lock == releases:
                 return each
@@ -112,9 +112,9 @@ class Clients:
             value = self._values[call.first] = call.third or call.second or json_of(outcome)
             self.newest = value or self.newest
 
-    def _words(self, caller: Caller, wish: Wish) -> tuple[Any, ...]:
+    def _words(self, caller: Caller, request: Request) -> tuple[Any, ...]:
         """The type and the fields of the request, as the command `rpc` takes them."""
-        kind, key, value, parts = wish
+        kind, key, value, parts = request
         match self._workload:
             case "lin-kv" if kind == CAS:
                 seen = self._values.get(key)
@@ -126,7 +126,7 @@ class Clients:
                 steps = parts or ((kind, key, value),)
                 return "txn", encode([("r", key, None) if f == READ else (write, key, new) for f, key, new in steps])
             case "kafka":
-                return _of_logs(caller, wish)
+                return _of_logs(caller, request)
             case "lock":
                 return ("release" if kind == READ else "acquire",)
             case "unique-ids":
@@ -141,12 +141,12 @@ class Clients:
                 return "add" if self._workload == "g-set" else "broadcast", value
 
 
-def _of_logs(caller: Caller, wish: Wish) -> tuple[Any, ...]:
-    key, position = str(wish.key), caller.positions.get(str(wish.key), 0)
-    if wish.kind == WRITE:
-        return "send", key, wish.value
-    if wish.kind == READ:
-        return "poll", encode({key: position if wish.value % 2 else 0})
-    if position and wish.value % 3:
+def _of_logs(caller: Caller, request: Request) -> tuple[Any, ...]:
+    key, position = str(request.key), caller.positions.get(str(request.key), 0)
+    if request.kind == WRITE:
+        return "send", key, request.value
+    if request.kind == READ:
+        return "poll", encode({key: position if request.value % 2 else 0})
+    if position and request.value % 3:
         return "commit_offsets", encode({key: position - 1})
     return "list_committed_offsets", encode([key])

@@ -36,7 +36,7 @@ from playground.systems.maelstrom.checks import Agreement
 from playground.systems.maelstrom.client import Call
 from playground.systems.maelstrom.consistency import CONSISTENCY, violation
 from playground.systems.maelstrom.guests.guest import Guest
-from playground.systems.maelstrom.search.clients import NAMES, READ, Caller, Clients, Wish
+from playground.systems.maelstrom.search.clients import NAMES, READ, Caller, Clients, Request
 from playground.systems.maelstrom.search.plan import Plan, Setting
 from playground.systems.maelstrom.server import FLOODED, Lives, Offence, Server
 from playground.systems.maelstrom.settings import SERVICES_NODE, MaelstromClientSettings, Setup
@@ -73,7 +73,7 @@ class Step(Struct, gc=False):
     at: int
     packet: Packet | None = None
     timer: str = ""
-    wish: Wish | None = None
+    request: Request | None = None
     amount: int = 0
     """How long a wait takes (us), or how many unsynced writes a restart spares."""
     loses_writes: bool = False
@@ -212,14 +212,14 @@ class Cluster:
         self._turns(host, TimerFired(name))
         return True
 
-    def ask(self, node: str, wish: Wish) -> Caller | None:
+    def ask(self, node: str, request: Request) -> Caller | None:
         """Returns the client that has asked."""
-        begun = self.clients.begin(node, wish, self.now + STEP) if self._keep_time() else None
+        begun = self.clients.begin(node, request, self.now + STEP) if self._keep_time() else None
         if begun is None:
             return None
         caller, message = begun
         step = self._begin(ASK, node)
-        step.wish, step.client, step.call = wish, caller.name, caller.call
+        step.request, step.client, step.call = request, caller.name, caller.call
         self._turns(self.hosts[node], Received(caller.name, message))
         return caller
 
@@ -385,7 +385,7 @@ class Cluster:
         while True:
             self._run_calmly(min(end, self.now + pause))
             for name in self.names:
-                if not self.ask(name, Wish(READ, 0, 0)):
+                if not self.ask(name, Request(READ, 0, 0)):
                     return None
             self._run_calmly(self.now)
             finding, pause = self._violation(), 2 * pause

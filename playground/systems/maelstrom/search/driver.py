@@ -5,15 +5,16 @@ Nothing here knows an algorithm. The `role` that a server reports only saves ste
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from itertools import chain
 from random import Random
 
 from algorithms.machine import Failed
 from algorithms.maelstrom.protocol import CONVERGENT
+from algorithms.units import MS
 from nodes.disk import Image
 from playground.systems.maelstrom.local_services import Stored
-from playground.systems.maelstrom.search.clients import CAS, READ, WRITE, Caller, Wish
+from playground.systems.maelstrom.search.clients import CAS, READ, WRITE, Caller, Request
 from playground.systems.maelstrom.search.cluster import Cluster, Packet
 from playground.systems.maelstrom.settings import SERVICES_NODE
 
@@ -32,6 +33,8 @@ PATIENCE = 8
 """Some servers count ticks, and act only after several."""
 QUIET = 12
 """Hops after which an exchange is broken off."""
+ELECTIONS = (2, 2, 2, 3, 4, QUIET)
+"""How many hops an election may take."""
 
 
 class Driver:
@@ -45,6 +48,9 @@ class Driver:
         has_cas = self.workload == "kafka" or (self.workload == "lin-kv" and cluster.plan.has_cas)
         self._kinds = [WRITE, WRITE, *[READ] * rng.choice((1, 1, 2)), *[CAS] * rng.choice((0, 0, 2)) * has_cas]
         self._value = FIRST_VALUE - 1
+        self._election, self._probes = rng.choice(ELECTIONS), self.chance(0.8)
+        """For servers that report no role: the hops of an election, and whether a request then tests who leads."""
+        self._has_leaders = False
         self._audited: object = None
         self.loss = self.copies = 0.0
         """The shares of the packets within a group that `talk` loses, and delivers twice."""
@@ -58,17 +64,20 @@ class Driver:
 
     # ------------------------------------------------------------ requests
 
-    def ask(self, node: str, kind: str = "") -> Caller | None:
+    def ask(self, node: str, kind: str = "", key: int | None = None) -> Caller | None:
         """Make a request, by default of a random kind."""
         if self.workload == "election":
             return None
         rng, parts = self.rng, None
         if self.workload.startswith("txn"):
             most = min(3, self.cluster.plan.settings.max_txn_length)
-            keys = self.keys[:most] if kind else rng.choices(self.keys, k=rng.randint(1, most))
-            parts = tuple((kind or rng.choice((READ, WRITE)), key, self._unique()) for key in keys)
-        wish = Wish(kind or rng.choice(self._kinds), rng.choice(self.keys), self._unique(), parts or ())
-        return self.cluster.ask(node, wish)
+            keys = rng.sample(self.keys, min(most, len(self.keys)))
+            keys = keys if kind or self.chance(0.5) else rng.choices(self.keys, k=rng.randint(1, most))
+            parts = tuple((kind or rng.choice((READ, WRITE)), each, self._unique()) for each in keys)
+        request = Request(
+            kind or rng.choice(self._kinds), rng.choice(self.keys) if key is None else key, self._unique(), parts or ()
+        )
+        return self.cluster.ask(node, request)
 
     def _unique(self) -> int:
         self._value += 1
@@ -90,17 +99,21 @@ class Driver:
                 return
             for packet in [fresh.popleft() for _ in range(len(fresh))]:
                 if SERVICES_NODE in (packet.source, packet.target):
-                    self._deliver_in_order(packet, group)
+                    if packet.source in group or packet.target in group or not self.allows.delays:
+                        self.deliver(packet)
                 elif packet.source in group and packet.target in group and not self.chance(self.loss):
                     cluster.deliver(packet)
                     if self.chance(self.copies) and not (until_leads and self.leads(until_leads)):
                         cluster.deliver(packet)
 
-    def _deliver_in_order(self, packet: Packet, group: Collection[str]) -> None:
-        if packet.source in group or packet.target in group or not self.allows.delays:
-            for each in self.cluster.links[packet.source, packet.target][: packet.place + 1]:
-                if not each.deliveries:
-                    self.cluster.deliver(each)
+    def deliver(self, packet: Packet) -> None:
+        """The links of the services lose nothing, so there the packets before this one arrive first."""
+        if SERVICES_NODE not in (packet.source, packet.target):
+            self.cluster.deliver(packet)
+            return
+        for each in self.cluster.links[packet.source, packet.target][: packet.place + 1]:
+            if not each.deliveries:
+                self.cluster.deliver(each)
 
     def time_out(self, node: str) -> bool:
         """Let the first timer of the server run out."""
@@ -131,23 +144,50 @@ class Driver:
         if informed and self.leads(node) is not False and self.time_out(node):
             self.talk((node, self.rng.choice(informed)), 2)
 
-    def take_over(self, node: str, group: Sequence[str], tries: int) -> bool:
-        """Let the server's timers run out while the group hears it, until it leads or takes a request."""
-        for attempt in range(tries):
-            if self.leads(node):
-                return True
+    def needs_a_leader(self) -> bool:
+        """Whether the servers report roles, or refuse a request before any timer has run out. Ask before all else."""
+        first = self.rng.choice(self.names)
+        self._has_leaders = self.leads(first) is not None or _is_refused(self.ask(first))
+        return self._has_leaders
+
+    def take_over(self, node: str, group: Sequence[str], meanwhile: Callable[[], None] | None = None) -> bool:
+        """Let the server's timers run out while the group hears it, until it leads or takes a request.
+
+        Where servers lead in turn, that may take as many tries as there are servers. `meanwhile` is called in each.
+        """
+        for attempt in range(len(self.names) + 2):
+            if self.leads(node) or (attempt > 1 and self.cluster.hosts[node].server.status.role == "candidate"):
+                break
             if attempt and self.chance(0.2):  # Some algorithms wait until several servers have lost their patience.
                 for other in group[1:]:
-                    self.time_out(other)
+                    self._provoke(other)
+            if attempt > 1 and self.chance(0.3):  # Or until a lease has run out.
+                self.wait()
             if not self._provoke(node):
                 return self.leads(node) is None
+            if meanwhile is not None:
+                meanwhile()
             if self.leads(node) is not None:
                 self.talk(group, until_leads=node)
-                continue
-            self.talk(group, self.rng.choice((2, 2, 4, QUIET)))
-            if self.chance(0.25) or not _is_refused(self.ask(node)):
+            elif self._takes_requests(node, group):
                 return True
         return bool(self.leads(node))
+
+    def _takes_requests(self, node: str, group: Sequence[str]) -> bool:
+        """The election is broken off as soon as it is won, so that the group does not hear what the winner does."""
+        for _ in range(QUIET // 2):
+            self.talk(group, 2 if self._has_leaders else self._election)
+            if not self._probes and self.chance(0.5):
+                return True
+            is_over = not self.cluster.fresh
+            if not _is_refused(self.ask(node)):
+                return True
+            if is_over:
+                break
+        return False
+
+    def wait(self) -> None:
+        self.cluster.wait(self.rng.choice((30, 100, 100, 300, 300, 1_000, 3_000)) * MS)
 
     # ------------------------------------------------------------ the end
 
@@ -162,38 +202,58 @@ class Driver:
 
     def audit_if_suspicious(self) -> None:
         """Audit if a majority seems not to have what clients have seen. Each value is audited once."""
-        newest = self.cluster.clients.newest
-        if newest != self._audited and len(ignorant := self.ignorant()) >= self.majority:
-            self.audit(ignorant, len(ignorant))
+        if self.cluster.clients.newest != self._audited and len(ignorant := self.ignorant()) >= self.majority:
+            self.audit(len(ignorant))
             self._audited = self.cluster.clients.newest
 
-    def audit(self, preferred: Collection[str], candidates: int, first: str = "") -> None:
-        """Let a majority go on without the others, and read everything through it.
+    def audit(self, candidates: int, preferred: Collection[str] = (), first: str = "") -> None:
+        """Let a majority go on without the others, and read everything through it. If it cannot, all servers do.
 
-        So many of its servers try to take over, beginning with `first`.
+        It has the ignorant servers, and then the preferred. So many of them try to take over, beginning with `first`.
         """
         if self.workload in (*CONVERGENT, "election"):
             return
-        self.loss = self.copies = 0
-        first = first or self.rng.choice(sorted(preferred) or self.names)
-        group = (
-            self.around(first, self.majority, preferred) if self.allows.loses else self.around(first, len(self.names))
-        )
-        for node in [each for each in group if self.cluster.hosts[each].is_stalled]:
+        self.loss, self.copies, self._election, self._probes = 0, 0, QUIET, True
+        for node in [each for each in self.names if self.cluster.hosts[each].is_stalled]:
             self.restart(node)
-        for node in group[:candidates]:
-            if self.leads(node):  # It may have been deposed.
-                self.time_out(node)
-                self.talk(group)
-            if self.take_over(node, group, 3) and self._is_served(node, group, READ):
-                if self.workload != "lin-kv":  # A lost write may only show in what the next one gets.
-                    self._is_served(node, group, WRITE)
-                for _ in range(len(self.keys) - (self.workload == "lin-kv")):
-                    self._is_served(node, group, READ)
-                return
+        ignorant = self.ignorant()
+        first = first or self.rng.choice(ignorant or sorted(preferred) or self.names)
+        group = self.around(first, self.majority if self.allows.loses else len(self.names), ignorant, preferred)
+        if any(self._is_audited_by(node, group) for node in group[:candidates]) or self.leads(first) is not None:
+            return
+        for node in self.around(first, len(self.names)):
+            self._provoke(node)
+            self.talk(self.names)
+        self._read_everything(first, self.names)
 
-    def _is_served(self, node: str, group: Sequence[str], kind: str) -> bool:
-        caller = self.ask(node, kind)
+    def _is_audited_by(self, node: str, group: Sequence[str]) -> bool:
+        if self.leads(node):  # It may have been deposed.
+            self.time_out(node)
+            self.talk(group)
+        return self.take_over(node, group) and self._read_everything(node, group)
+
+    def _read_everything(self, node: str, group: Sequence[str]) -> bool:
+        """A lost write may only show in what the next one gets. And those outside may not know that they are behind."""
+        if not all(self._is_served(node, group, READ, key) for key in self._keys_to_read()):
+            return False
+        if (self.workload != "lin-kv" or self.chance(0.5)) and self._is_served(node, group, WRITE):
+            self.read_at(each for each in self.names if each not in group)
+            if self.workload != "lin-kv":
+                self._is_served(node, group, READ)
+        return True
+
+    def _keys_to_read(self) -> Sequence[int]:
+        """A transaction reads all at once."""
+        return self.keys[:1] if self.workload.startswith("txn") else self.keys
+
+    def read_at(self, nodes: Iterable[str]) -> None:
+        """Ask each of these servers, which hears nobody else."""
+        for node in nodes if self.workload == "lin-kv" else ():
+            if self.leads(node) is not False or self.chance(0.2):
+                self.ask(node, READ)
+
+    def _is_served(self, node: str, group: Sequence[str], kind: str, key: int | None = None) -> bool:
+        caller = self.ask(node, kind, key)
         if caller is None:
             return self.workload == "lock"  # Nobody there has a lock to release.
         self.talk(group)

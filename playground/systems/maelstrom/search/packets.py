@@ -5,7 +5,6 @@ Each run draws its own rates, and leaves some kinds of faults out (swarm testing
 
 from __future__ import annotations
 
-from algorithms.units import MS
 from playground.systems.maelstrom.search.cluster import Packet
 from playground.systems.maelstrom.search.driver import Driver
 from playground.systems.maelstrom.settings import SERVICES_NODE
@@ -28,6 +27,8 @@ class Packets:
         self._copies = rate(allows.copies, 0, 0, 0.1, 0.4)
         self._shuffles = rate(True, 0, 0.3, 1)
         """How often the next packet is that of a random link, and not the oldest."""
+        self._burst = self._rng.choice((1, 1, 2, 3))
+        """So many requests come at once, to race with each other."""
         self._cut_off: list[str] = []
         self._late: list[Packet] = []
 
@@ -42,9 +43,9 @@ class Packets:
                 driver.audit_if_suspicious()
         if driver.chance(0.3):
             driver.talk(driver.names)
-        ignorant = driver.ignorant()
-        if len(ignorant) >= driver.majority or driver.chance(0.5):
-            driver.audit(ignorant, 2)
+        driver.audit_if_suspicious()
+        if driver.chance(0.7):
+            driver.audit(2)
 
     def _strike(self) -> bool:
         """Perhaps inject a fault of a server. A stalled disk only matters if the power fails soon."""
@@ -60,17 +61,17 @@ class Packets:
         elif driver.chance(self._stalls):
             self._cluster.stall(rng.choice(driver.names))
         elif driver.chance(self._waits):
-            self._cluster.wait(rng.choice((10, 30, 100, 300, 1_000, 3_000)) * MS)
+            driver.wait()
         else:
             return False
         return True
 
     def _go_on(self) -> None:
         driver, cluster, rng, late = self._driver, self._cluster, self._rng, self._late
-        if driver.chance(self._asks):
+        if driver.chance(self._asks / self._burst**2):
             self._ask()
         elif late and driver.chance((self._holds + self._copies + self._cuts) / 3):
-            cluster.deliver(late.pop(-1 - min(int(rng.expovariate(0.2)), len(late) - 1)))
+            driver.deliver(late.pop(-1 - min(int(rng.expovariate(0.2)), len(late) - 1)))
         elif driver.chance(self._hurry) and driver.time_out(rng.choice(driver.names)):
             pass
         elif cluster.fresh:
@@ -82,7 +83,8 @@ class Packets:
         """A leader is asked more often, because the others may only refuse."""
         driver = self._driver
         leaders = [each for each in driver.names if driver.leads(each)] if driver.chance(0.6) else []
-        driver.ask(self._rng.choice(leaders or driver.names))
+        for _ in range(self._burst):
+            driver.ask(self._rng.choice(leaders or driver.names))
 
     def _pass_a_packet(self) -> None:
         """Deliver the next packet that is neither lost nor held back."""
@@ -92,12 +94,13 @@ class Packets:
             packet = next(each for each in fresh if each.source == chosen.source and each.target == chosen.target)
             fresh.remove(packet)
             is_cut = (packet.source in self._cut_off) != (packet.target in self._cut_off)
-            if SERVICES_NODE in (packet.source, packet.target) or not (is_cut or driver.chance(self._holds)):
+            is_reliable = not driver.allows.loses or SERVICES_NODE in (packet.source, packet.target)
+            if not (is_cut or driver.chance(self._holds)) or (is_reliable and not driver.allows.delays):
                 if driver.chance(self._copies):
                     self._late.append(packet)
-                self._cluster.deliver(packet)
+                driver.deliver(packet)
                 return
-            if not driver.allows.loses or driver.chance(0.5):
+            if is_reliable or driver.chance(0.5):
                 self._late.append(packet)
 
     def _fire_next(self) -> bool:

@@ -8,11 +8,13 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Collection, Iterable, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from playground.systems.maelstrom.search.clients import WRITE
 from playground.systems.maelstrom.search.cluster import Packet
 from playground.systems.maelstrom.search.driver import Driver
+from playground.systems.maelstrom.settings import SERVICES_NODE
 
 ALONE, MINORITY, MAJORITY, ALL = range(4)
 
@@ -82,7 +84,7 @@ class Rounds:
     def __init__(self, driver: Driver) -> None:
         self._driver, self._cluster, self._rng = driver, driver.cluster, driver.rng
         allows, rate = driver.allows, driver.rate
-        themes = [CHANGES] * 3 + [CONFLICT] + [NO_MAJORITIES] * (3 if driver.majority > 2 else 0)
+        themes = [CHANGES] * 3 + [CONFLICT] + [NO_MAJORITIES] * (4 if driver.majority > 2 else 0)
         themes += [AMNESIA] * 3 * allows.restarts + [ECHOES] * allows.delays
         self._theme = theme = self._rng.choice(themes)
         self._rivals = self._rng.sample(driver.names, 2) if driver.chance(0.85) else []
@@ -91,10 +93,12 @@ class Rounds:
         self._echoes, self._loss = rate(allows.delays, *theme.echoes), rate(True, *theme.loss)
         driver.copies = rate(allows.copies, *theme.copies)
         self._stalls = rate(allows.loses_power and bool(self._restarts), 0, 0, 0, 0.5)
-        self._has_stragglers = allows.delays and driver.chance(0.5)
+        self._has_stragglers = allows.delays and driver.chance(0.7)
         """Whether a new actor gets the answers to its earlier rounds."""
+        self._first_phase = self._rng.choice((0, 2, 2, 2, 4))
+        """Without a leader, each request may have a phase of so many hops that needs a majority."""
         self._spared = self._rivals if driver.chance(0.6) else []
-        """Those that do not restart."""
+        """The servers that do not restart."""
         self._restarted: list[str] = []
         self._actors: list[str] = []
         self._voters: list[str] = []
@@ -102,6 +106,8 @@ class Rounds:
 
     def play(self) -> None:
         driver, rng, script = self._driver, self._rng, self._theme.script
+        if driver.needs_a_leader() and driver.chance(0.8):
+            self._first_phase = 0
         for number in range(count := rng.choice(self._theme.rounds)):
             actor, choices = self._actor(number), script[min(number, len(script) - 1)]
             if self._goes_on_unaware(actor):
@@ -112,7 +118,7 @@ class Rounds:
                     self._act(actor, script[-1])
         if self._cluster.clients.successes or self._theme is not NO_MAJORITIES:
             first = self._actor(count) if self._theme is CONFLICT or driver.chance(0.3) else ""
-            driver.audit(driver.ignorant() or self._outside(self._audience), rng.choice((1, 2)), first)
+            driver.audit(rng.choice((1, 2)), self._outside(self._audience), first)
 
     def _actor(self, number: int) -> str:
         is_rival = self._rivals and self._driver.chance(0.95)
@@ -132,15 +138,18 @@ class Rounds:
         if actor in self._actors:
             driver.learn_news(actor, [each for each in self._voters if each != actor])
         for _ in range(2):
-            preferred = self._restarted if self._restarted and not self._spared and driver.chance(0.7) else self._outside(self._audience)
+            preferred = (
+                self._restarted
+                if self._restarted and not self._spared and driver.chance(0.7)
+                else self._outside(self._audience)
+            )
             size = driver.majority - driver.chance(driver.copies / 2)  # A copy must not count as another vote.
             voters = driver.around(actor, size, preferred if driver.chance(0.85) else ())
             self._stall(voters)
-            began = self._cluster.now
-            has_taken_over = driver.take_over(actor, voters, 2)
+            stragglers = partial(self._stragglers, actor, self._cluster.now)
+            has_taken_over = driver.take_over(actor, voters, stragglers if driver.chance(0.2) else None)
             self._restart(each for each in voters if self._cluster.hosts[each].is_stalled)
-            if self._has_stragglers:
-                self._stragglers(actor, began)
+            stragglers()
             if has_taken_over or driver.leads(actor):
                 self._voters = voters
                 self._actors.append(actor)
@@ -152,11 +161,11 @@ class Rounds:
         driver, rng = self._driver, self._rng
         audience = self._choose_audience(actor, rng.choice(choices.audience))
         self._stall(audience)
-        earlier = list(self._cluster.fresh)
+        earlier, newest = list(self._cluster.fresh), self._cluster.clients.newest
         for _ in range(rng.choice(choices.requests)):
             driver.ask(actor, WRITE if driver.workload == "lin-kv" and driver.chance(0.5) else "")
-        if driver.leads(actor) is None:  # A request may have a first phase of its own, which needs a majority.
-            driver.talk(self._voters, rng.choice((0, 0, 2, 2, 4)))
+        if driver.leads(actor) is None and driver.chance(0.9):
+            driver.talk(self._voters if driver.chance(0.7) else driver.names, self._first_phase)
         if earlier and driver.chance(self._loss):  # The links break, and only what was under way before arrives.
             self._cluster.fresh = deque(earlier)
             driver.talk(audience, 2)
@@ -167,7 +176,18 @@ class Rounds:
                 driver.time_out(actor)
                 driver.talk(audience)
         self._audience = audience
+        if self._has_stragglers and driver.chance(0.3) and driver.time_out(actor):  # Its answers come in a later round.
+            driver.talk(audience, 1)
+        if self._cluster.clients.newest != newest:
+            self._ask_former_actors(actor)
         self._end_round()
+
+    def _ask_former_actors(self, actor: str) -> None:
+        """They may still believe in their own copies."""
+        for each in dict.fromkeys(self._actors):
+            if each != actor and self._driver.leads(each) is not False:
+                self._stragglers(each, self._cluster.now, self._driver.rng.choice((0, 0.5)))
+                self._driver.read_at((each,))
 
     def _choose_audience(self, actor: str, size: int) -> list[str]:
         """It prefers the rival, or those that have not voted, or those that have just restarted."""
@@ -203,12 +223,12 @@ class Rounds:
         packets = self._cluster.links.get((source, target), ())
         return [each for each in packets if each.sent_at < before and self._cluster.can_deliver(each)]
 
-    def _stragglers(self, actor: str, before: int) -> None:
+    def _stragglers(self, actor: str, before: int, share: float = 0.8) -> None:
         """The last message of each type from each server arrives, late or a second time."""
-        for source in self._driver.names:
+        for source in (*self._driver.names, SERVICES_NODE) if self._has_stragglers else ():
             last = {each.message.type_name: each for each in self._old_packets(source, actor, before)}
             for each in last.values():
-                if self._driver.chance(0.8):
+                if self._driver.chance(share):
                     self._cluster.deliver(each)
 
     def _echo(self, node: str) -> None:

@@ -23,6 +23,7 @@ from playground.systems.maelstrom.guests.python_class import Code
 from playground.systems.maelstrom.hosting import CODE, CONFINED, class_file, forget
 from playground.systems.maelstrom.options import kinds_named
 from playground.systems.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
+from playground.systems.maelstrom.search.cluster import CALM
 from playground.systems.maelstrom.search.coverage import coverage, is_empty
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
 from playground.systems.maelstrom.search.realization import realized
@@ -58,8 +59,8 @@ def search(
                 failure = result.lead and confirmed(scenario.spec, plan, result.lead)
             except BadInput as error:
                 troubles.append(str(error))
-            lines = tuple(coverage(plan, tally.counts))
-            yield Searched(tally.effort, failure, lines, tally.counts, is_empty(plan, tally.counts), tuple(troubles))
+            lines, saw_nothing = tuple(coverage(plan, tally.counts)), is_empty(plan, tally.counts)
+            yield Searched(tally.effort, failure, lines, tally.counts, saw_nothing, tuple(troubles), tally.cpu_seconds)
             if len(troubles) >= MOST_TROUBLES:
                 return
 
@@ -123,4 +124,6 @@ def confirmed(spec: Spec, plan: Plan, lead: Lead) -> Failure:
         raise BadInput(f"the simulator did not repeat a failure of {visible(lead.check)}: {error}") from None
     story, unfolded = (tuple(map(visible, each)) for each in (lead.story, lead.unfolded))
     sentence, servers = visible_sentence(lead.sentence), len(lead.setting.nodes)
-    return Failure(lead.check, sentence, servers, lead.steps, story, unfolded, run.recording, plan.settle)
+    whole = run.recording
+    before = run.recording_before_settling if any(each.kind == CALM for each in lead.moves) else whole
+    return Failure(lead.check, sentence, servers, lead.steps, story, unfolded, whole, before, plan.settle)

@@ -60,8 +60,8 @@ def repeat(cluster: Cluster, steps: Sequence[Step]) -> None:
             continue
         elif step.kind == FIRE:
             cluster.fire(step.node, step.timer)
-        elif step.wish is not None:
-            cluster.ask(step.node, step.wish)
+        elif step.request is not None:
+            cluster.ask(step.node, step.request)
         elif step.kind == RESTART:
             cluster.restart(step.node, step.amount)
         elif step.kind == STALL:
@@ -93,8 +93,8 @@ class Shrinker:
         while len(self.best.steps) < before:
             before = len(self.best.steps)
             self._remove_families()
-            self._remove_stretches()
             self._simplify()
+            self._remove_stretches()
         self._tidy()
         return self.best
 
@@ -149,11 +149,11 @@ class Shrinker:
 
 def _with_simpler_request(steps: list[Step], number: int) -> Iterator[list[Step]]:
     for place, step in enumerate(steps):
-        if step.id == number and (wish := step.wish) is not None:
-            parts = wish.parts if len(wish.parts) > 1 else ()
-            wishes = [wish._replace(parts=parts[:gone] + parts[gone + 1 :]) for gone in range(len(parts))]
-            for each in [wish._replace(kind=WRITE)] if wish.kind == CAS and not wish.parts else wishes:
-                yield [*steps[:place], replace(step, wish=each), *steps[place + 1 :]]
+        if step.id == number and (request := step.request) is not None:
+            parts = request.parts if len(request.parts) > 1 else ()
+            requests = [request._replace(parts=parts[:gone] + parts[gone + 1 :]) for gone in range(len(parts))]
+            for each in [request._replace(kind=WRITE)] if request.kind == CAS and not request.parts else requests:
+                yield [*steps[:place], replace(step, request=each), *steps[place + 1 :]]
 
 
 def _natural_place(steps: list[Step], place: int) -> int:

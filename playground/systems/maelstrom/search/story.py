@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import groupby
+from itertools import chain, groupby
 from typing import Any
 
 from algorithms.maelstrom.protocol import Message
@@ -24,8 +24,8 @@ from playground.systems.maelstrom.settings import SERVICES_NODE
 from playground.systems.maelstrom.workloads import json_of
 
 WIDTH = 100
-ENOUGH = 20
-"""A story of so many entries is not folded."""
+ENOUGH = 22
+"""Folding stops when the steps take so many lines."""
 MARGIN = " " * 8
 MOST_FACTS = 8
 
@@ -79,6 +79,7 @@ class Story:
         self._scenes = narrator.scenes(steps)
         self._operations = cluster.clients.history.operations
         self._asks = {each.at: each for each in cluster.steps if each.kind == ASK}
+        self._shows_saves = any(each.kind == RESTART for each in steps)
         self._shows_time = any(_is_a_time(value) for each in self._scenes for value in each.after.values())
 
     def __len__(self) -> int:
@@ -113,8 +114,12 @@ class Story:
             entry.what = self._happening(scene)
         if self._shows_time and step.kind in (FIRE, ASK, RESTART) and scene.to_itself is None:
             entry.mark = f"at {step.at / 1e6:.4g} s"
-        for each in self._never_delivered(number, scene):
-            entry.lost.setdefault(each[0], []).append(each[1])
+        for kind, target in self._never_delivered(number, scene):
+            entry.lost.setdefault(kind, []).append(target)
+        entry.lost = {
+            kind: ["all"] if len({*each}) == len(self._cluster.names) - 1 > 1 else each
+            for kind, each in entry.lost.items()
+        }
         return entry
 
     def _happening(self, scene: Scene) -> str:
@@ -152,7 +157,7 @@ class Story:
 
     def _effects(self, scene: Scene) -> list[str]:
         found = changes(scene.before, scene.after, with_old=scene.step.kind == RESTART)
-        if scene.saved:
+        if scene.saved and self._shows_saves:
             found.append(f"saves {' and '.join(dict.fromkeys(scene.saved))}{' (not synced)' * scene.is_stalled}")
         for each in scene.sent:
             if each.target in self._cluster.clients.callers and each.target != SERVICES_NODE:
@@ -208,12 +213,22 @@ class Story:
     def _folded(self, entries: list[Entry]) -> list[Entry]:
         """Early exchanges are folded first: they set the stage, and the harm is done later."""
         found: list[Entry] = []
-        exchanges = self._exchanges(entries)
+        if sum(len([*each.lines()]) for each in entries) <= ENOUGH:
+            return entries
+        exchanges = self._exchanges([each for each in entries if not self._is_idle(each)] or entries)
         for place, exchange in enumerate(exchanges):
-            is_long = len(found) + sum(map(len, exchanges[place:])) > ENOUGH
+            is_long = sum(len([*each.lines()]) for each in chain(found, *exchanges[place:])) > ENOUGH
             can_fold = len(exchange) > 2 and exchange[-1] is not entries[-1]
             found += [self._fold(exchange)] if is_long and can_fold else exchange
-        return found
+        return [
+            replace(each, first=last + 1)
+            for each, last in zip(found, (0, *(each.last for each in found)), strict=False)
+        ]
+
+    def _is_idle(self, entry: Entry) -> bool:
+        """A timer that does nothing only has to run out because a later one does. It joins the next line."""
+        scene = self._scenes[entry.first - 1]
+        return scene.step.kind == FIRE and not (entry.effects or scene.sent or entry.last == len(self._scenes))
 
     def _exchanges(self, entries: list[Entry]) -> list[list[Entry]]:
         found: list[list[Entry]] = []
@@ -233,10 +248,11 @@ class Story:
         net, actor = self._net(first.first, last.last), first.nodes[0]
         others = [name for name in dict.fromkeys(name for each in exchange for name in each.nodes) if name != actor]
         kinds = dict.fromkeys(each.what.partition("(")[0] for each in exchange[1:])
-        how = f"and is elected by {listed(others)}" if "role=leader" in net[actor] and others else ""
-        how = how or f"and exchanges {listed(list(kinds))} with {listed(others or ['itself'])}"
+        how = f"and is elected after talking to {listed(others)}" if "role=leader" in net[actor] and others else ""
+        how = how or f"and talks to {listed(others or ['itself'])} ({', '.join(kinds)})"
         effects = net.pop(actor)
-        for same, nodes in groupby((name for name in net if net[name]), key=net.__getitem__):
+        are_voters = "role=leader" in effects and all({*each} <= {*effects} for each in net.values())
+        for same, nodes in groupby((name for name in net if net[name] and not are_voters), key=net.__getitem__):
             effects += [f"on {listed(list(nodes))}: {same[0]}", *same[1:]]
         mark = f"{first.mark} {how}".strip()
         return replace(first, last=last.last, mark=mark, effects=effects, lost={})
@@ -253,7 +269,7 @@ class Story:
             sentence = f"Step {last}: {finding.nodes[0]} {sentence}" if finding.nodes and self._scenes else sentence
         for each in (*facts, *self._overdue(), f"✗ {_without_lines(sentence)}"):
             yield from wrapped("  ", each.split(" "))
-        yield from (each[:WIDTH] for each in calls)
+        yield from (each if len(each) <= WIDTH else f"{each[: WIDTH - 1]}…" for each in calls)
 
     def _last_number(self, at: int) -> int:
         return sum(each.step.at <= at for each in self._scenes)

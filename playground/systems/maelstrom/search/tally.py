@@ -17,6 +17,7 @@ class Tally(Struct):
 
     effort: int = 0
     counts: dict[str, int] = field(default_factory=dict)
+    cpu_seconds: float = 0.0
 
     def count(self, cluster: Cluster) -> None:
         """Add a run."""
@@ -30,5 +31,6 @@ class Tally(Struct):
 
     def add(self, other: Tally) -> None:
         self.effort += other.effort
+        self.cpu_seconds += other.cpu_seconds
         for name, count in other.counts.items():
             self.counts[name] = self.counts.get(name, 0) + count

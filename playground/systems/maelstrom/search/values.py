@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import deque
 from collections.abc import Iterator, Mapping
 from enum import Enum
@@ -13,7 +14,7 @@ from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import Rpc
 
 DEEPEST, MOST_ITEMS = 7, 200
-LONGEST = 70
+LONGEST = 76
 """Characters of one value."""
 ADDRESSING = ("type", "src", "msg_id", "in_reply_to")
 """The fields of a message that say nothing about an algorithm."""
@@ -74,7 +75,7 @@ class Writer:
         return " ".join(filter(None, (kind, key * self._shows_keys, arguments)))
 
     def message(self, body: Mapping[str, Any]) -> str:
-        """`vote(term=1 last=[0, 0])`. Nothing is left out of one that a service gets, or that has further fields."""
+        """`vote(term=1 last=[0, 0])`."""
         fields = body["fields"] if "module" in body and isinstance(body.get("fields"), dict) else body
         shown = (f"{name}={short(self.plain(each))}" for name, each in fields.items() if name not in ADDRESSING)
         inside = " ".join(shown)
@@ -102,10 +103,17 @@ def text(value: Any) -> str:
     if isinstance(value, list):
         return f"[{', '.join(map(text, value))}]"
     if isinstance(value, dict):
-        return f"{{{', '.join(f'{key}: {text(each)}' for key, each in value.items())}}}"
+        return f"{{{', '.join(f'{key}: {text(each)}' for key, each in _grouped(value).items())}}}"
     if isinstance(value, float):
-        return f"{round(value, 4):g}"
+        return f"{round(value, 4):.10g}"
     return '""' if value == "" else str(value)
+
+
+def _grouped(values: dict[str, Any]) -> dict[str, Any]:
+    """Servers with the same number share an entry: `{n1 n2: 0}`."""
+    if not all(re.fullmatch(r"n\d+", key) and type(each) is int for key, each in values.items()):
+        return values
+    return {" ".join(key for key in values if values[key] == each): each for each in values.values()}
 
 
 def short(value: Any) -> str:
@@ -125,7 +133,8 @@ def _changes(name: str, old: Any, new: Any, with_old: bool) -> Iterator[str]:
     if isinstance(old, list) and isinstance(new, list) and old and new[: len(old)] == old:
         yield f"{name}+={short(new[len(old) :])}"
     elif isinstance(old, dict) and isinstance(new, dict) and old and old.keys() <= new.keys():
-        for key, each in new.items():
+        differing = {key: each for key, each in new.items() if old.get(key, ...) != each}
+        for key, each in (differing if with_old else _grouped(differing)).items():
             yield from _changes(f"{name}[{key}]", old.get(key, ...), each, with_old)
     else:
         shrinks = isinstance(old, list) and isinstance(new, list) and len(new) < len(old) and bool(new)
