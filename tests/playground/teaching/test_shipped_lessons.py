@@ -19,7 +19,7 @@ from playground.teaching.lessons.text import text_of
 from playground.teaching.lessons.vocabulary import unintroduced
 
 SHIPPED = names()
-EDITIONS = Path(__file__).parents[2] / "released" / "0be8155" / "lesson-editions.json"
+RELEASED = Path(__file__).parents[2] / "released"
 
 load = cache(library.load)
 
@@ -33,9 +33,10 @@ def test_no_lesson_needs_a_shell_because_its_reader_may_be_in_a_browser() -> Non
     assert [name for name in SHIPPED if re.search(r"`playground\s", text_of(load(name)))] == []
 
 
-def test_progress_in_a_released_lesson_still_counts() -> None:
+@pytest.mark.parametrize("release", ["0be8155", "28f93e45"])
+def test_progress_in_a_released_lesson_still_counts(release: str) -> None:
     """If only the words of a lesson change, name its released edition in `replaces`."""
-    released = json.loads(EDITIONS.read_text())
+    released = json.loads((RELEASED / release / "lesson-editions.json").read_text())
     assert {name: edition for name, edition in released.items() if not load(name).accepts(edition)} == {}
 
 

@@ -145,6 +145,15 @@ def test_a_synod_chooses_with_a_quorum_of_disks_in_one_ballot(cluster):
     assert re.search(r"n2 \S+ +red +in \S+, on its disk", text_of(board, "synod"))
 
 
+@pytest.mark.parametrize(("promises", "is_final"), [(4, True), (3, False)])
+def test_a_synod_calls_its_choice_final_only_if_its_quorums_overlap(cluster, promises, is_final):
+    quorums = f"synod = {{ phase_1_quorum = {promises}, phase_2_quorum = 2, allow_broken_quorums = true }}"
+    board = cluster('services = ["synod"]', "nodes = 5", quorums)
+    board.do("propose red at n1", then=50 * MS)
+    text = text_of(board, "synod")
+    assert ("Every later ballot" in text, "need not overlap" in text) == (is_final, not is_final)
+
+
 # ---------------------------------------------------------------- the other systems
 
 
