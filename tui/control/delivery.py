@@ -26,4 +26,4 @@ def shared(app: App[Any], line: str) -> str:
     if IN_BROWSER:
         tell_page("share", line=line)
         return "The link opens this run at this moment."
-    return f"{copied(app, f'playground open {line}')}; if it has none, press S and use playground share FILE"
+    return f"{copied(app, f'playground open {line}')}; if it has none, save the run and use playground share FILE"

@@ -36,7 +36,7 @@ TERMS = {
     "commit": "A write is committed, and safe, once a majority has it.",
     r"\bring\b": "The ring spreads keys over the machines, in several copies.",
     "broker|partitions": "The broker stores a stream of records, split into partitions.",
-    "consumer": "Consumers read the broker's records as a group, each from some partitions.",
+    "consumer": "Consumers read the broker's records, each from some partitions.",
     "rebalanc": "To rebalance is to share the partitions out anew.",
     "network partition": "In a network partition, some machines cannot reach the others.",
 }
@@ -172,7 +172,7 @@ def _after_growth(now: Situation) -> str:
 def _before_consumer(now: Situation) -> str:
     has_moved = all(now.run.monitor.status(name).health is Health.OK for name in now.run.watched)
     fact = "Only the new machine's share of the keys has moved. " if has_moved else ""
-    return f"{fact}Press {{key}} to add a consumer, so that the group must rebalance."
+    return f"{fact}Press {{key}} to add a consumer and cause a rebalance."
 
 
 def _before_library(now: Situation) -> str:
