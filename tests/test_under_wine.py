@@ -100,7 +100,8 @@ def test_a_run_is_saved_replayed_shared_checked_and_exported(windows):
     as_powershell_writes("history.jsonl", Path("history.jsonl").read_text(encoding="utf-8"))
     assert "Linearizable" in output(windows("check", "history.jsonl"))
     output(windows("export", "run.json", "--html", "film.html"))
-    assert "größe" in Path("film.html").read_text(encoding="utf-8")
+    here("export", "run.json", "--html", "wanted.html")
+    assert Path("film.html").read_bytes() == Path("wanted.html").read_bytes()
 
 
 def test_a_file_that_is_open_is_refused_and_kept(windows):

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from algorithms.maelstrom.protocol import MALFORMED, encode
 from playground.io.errors import BadInput
 from playground.io.escaping import visible, visible_sentence
-from playground.io.processes import processes
+from playground.io.processes import processes, result_of
 from playground.runs.scenario import Scenario
 from playground.search.own_nodes import Failure, Searched
 from playground.session.spec import Spec
@@ -92,7 +92,7 @@ def _spread(code: Code, tasks: Iterator[Task], jobs: int) -> Generator[Result | 
         )
         while waiting:
             try:
-                yield waiting.popleft().result()
+                yield result_of(waiting.popleft())
             except workers.deaths:
                 yield "a process of the search has died, perhaps because memory ran out"
             waiting.extend(workers.submit(run_batch, code.path, code.source, each) for each in islice(tasks, 1))
