@@ -111,7 +111,7 @@ def longest_gap(operations: tuple[Operation, ...]) -> int:
 
 
 def _asked(operations: tuple[Operation, ...], system: System) -> list[Operation]:
-    """Those that should end at once. What a preset has put into the logs begins at 0, and no client waits for it."""
+    """The requests that should end at once. No client waits for what a preset has put into the logs."""
     blocking = state_of(system).blocking
     return [each for each in operations if each.f not in blocking and each.process != f"preset/{each.began}"]
 

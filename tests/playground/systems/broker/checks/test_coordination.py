@@ -71,7 +71,7 @@ BUGS = {
     ),
     "their record is not committed": (
         "groups.offsets:commit",
-        "offsets)), then)",
+        "offsets)), then, state.commit_deadline)",
         "offsets))); state.complete(then, Error.NONE)",
     ),
     "that assignment is not committed": ("groups.membership:sync", "group.state == STABLE", "True"),
