@@ -187,7 +187,8 @@ class ElectionState(ServiceState):
             sentence = f"{old} still leads, but hears no {self.quorum_noun} and commits nothing."
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
         is_lost = old in self.voters and old not in self.eligible
-        cause = f"The leader {self.servers.absence([old])}" if is_lost else "Nobody leads"
+        title = "The old leader" if old in self.members and not self.members[old].leads else "The leader"
+        cause = f"{title} {self.servers.absence([old])}" if is_lost else "Nobody leads"
         wait = f"; {first} times out in {lasting(max(0, due - self.world.now))}" if first else ""
         if first and due - self.world.now > FAR_OFF:
             wait = ", and no timer runs out soon"

@@ -74,10 +74,10 @@ class Servers:
         while left:
             side = [left.pop(0)]
             for name in side:  # The list grows while it is walked.
-                if left and (near := self.reached(name, left)):
+                if left and (near := dict.fromkeys(self.reached(name, left))):
                     side += near
                     left = [each for each in left if each not in near]
-            found.append([name for name in among if name in side])
+            found.append(list(filter(set(side).__contains__, among)))
         return sorted(found, key=len, reverse=True)
 
     def missing(self, among: Sequence[str]) -> list[str]:

@@ -91,8 +91,10 @@ class Following:
         return True
 
     def show_next(self) -> None:
-        """Show one more step."""
+        """Show one more step. The loss of the write comes with the step that causes it, which takes its ticks away."""
         self.shown, self._waited = self.shown + 1, 0.0
+        if self.follower is not None and self.follower.is_lost and self.shown + 1 == len(self.follower.steps):
+            self.shown += 1
 
     def show_all(self) -> None:
         """Show every step so far. The user has caused them, or has jumped over them."""

@@ -63,7 +63,7 @@ class Follower:
         assert ask.service is not None, "A request that was sent names its service."
         self.request_id = request_id
         self.began = session.world.now
-        self.is_over = False
+        self.is_over = self.is_lost = False
         self._session, self._ask, self._system = session, ask, session.system(ask.service)
         self._title = write(Ask(ask.request, reach=ask.reach))
         self._trail = Trail(session.world, ask.service, ask.client, request_id, ask.request)
@@ -153,7 +153,7 @@ class Follower:
             return
         if self._answer.tone != "bad" and self._tracer.is_write and (loss := self._tracer.loss()):
             self._retract(loss)
-            self.is_over = True
+            self.is_over = self.is_lost = True
         else:
             unfinished = self._tracer.unfinished()
             if session.world.now - trail.steps[-1].at >= PATIENCE and unfinished not in ("", self._awaited):

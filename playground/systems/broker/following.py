@@ -369,7 +369,11 @@ class ProduceTracer(Tracer):
         copies, is_read = self._copies, bool(self._readers.expected())
         answer = self.trail.outcome is None and self._acks != "0", f"{self.trail.client} gets its acknowledgement."
         watermark = copies is None or not copies.is_committed, "The high watermark moves once all in sync have it."
+        is_orphaned = (
+            copies is not None and not copies.is_committed and not self.trail.machine(copies.newest or self._target)
+        )
         stages = (
+            (is_orphaned, "The partition gets a new leader, which may lack the record."),
             (copies is None or copies.offset is None, "The leader appends the record to the partition's log."),
             *((watermark, answer) if self._acks == "all" else (answer, watermark)),
             (is_read, "A consumer fetches the record."),

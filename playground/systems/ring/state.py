@@ -164,7 +164,12 @@ class RingState(ServiceState):
         if len(self.sides[0]) < self.settings.w:
             return Status(Health.DEGRADED, SPLIT, f"No side has the {self.settings.w} nodes that a write needs.")
         if not self.is_estranged:
-            due = max(self._next_verdicts([name for side in self.sides for name in side]).values(), default=0)
+            running = [name for side in self.sides for name in side]
+            due = max(self._next_verdicts(running).values(), default=0)
+            if one_way := next((it for it in self.servers.cuts(running) if self.servers.hears(*it[::-1])), None):
+                sentence = f"{one_way[0]} cannot hear {one_way[1]}, so neither gets an answer from the other."
+                episode = "failure detection" if due else ""  # Gossip crosses one way, so a verdict may never come.
+                return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
             sentence = "Not every side has declared the others dead yet."
             return Status(Health.DEGRADED, SPLIT, sentence, "failure detection", due=due)
         if not self.hints:

@@ -208,7 +208,8 @@ class RingNarrator(Narrator):
                 text = "A side keeps the writes that it cannot deliver to another side as hints."
             self.say(text, (*holders, *targets), Health.DEGRADED)
             self._has_delivered = False
-        self._hinted = [name for name in state.ring.everyone if name in (*self._hinted, *state.targets(stuck))]
+        hinted = {*self._hinted, *(target for _, target in stuck)}
+        self._hinted = [name for name in state.ring.everyone if name in hinted]
 
     def _tell_split(self, state: RingState) -> None:
         self._sides = state.sides
@@ -243,7 +244,8 @@ class RingNarrator(Narrator):
         doubted, awaited = (*state.missing, *state.suspected, *state.dead), state.targets(state.hints)
         back = [name for name in self._hinted if name in state.present and name not in awaited]
         if back and self._has_delivered:
-            text = f"{they(back, 'is', 'are')} back, and the running nodes have handed over their hints."
+            hints = f"{'their' if back[1:] else 'its'} hints"
+            text = f"{they(back, 'is', 'are')} back, and the running nodes have handed over {hints}."
             self.say(text, back, is_outcome=True)
             self._dead = [name for name in self._dead if name not in back]
         self._hinted = [name for name in self._hinted if name not in back]

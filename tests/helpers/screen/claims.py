@@ -77,11 +77,16 @@ def count_absent(f, count, why):
 COMMON = {
     "healthy": lambda f: True,
     "starting|recovering|catching up": anything,
-    "(The (leader|primary) )?<ns> ({is} )?<why>( from <ns>)?": lambda f, *values: f.is_absent(*values),
+    "(The (old leader|primary) )?<ns> ({is} )?<why>( from <ns>)?": lambda f, *values: f.is_absent(*values),
+    "The leader <n> is <why>( from <ns>)?": lambda f, name, *values: (
+        f.is_absent([name], *values) and (name not in f.up or f.leads(name))
+    ),
     "<#> nodes? <why>": count_absent,
     "network is split": lambda f: len(f.ring_sides if f.service == "ring" else f.sides()) > 1,
     "<#> links? {is} cut": lambda f, count: count == broken_links(f),
-    "<n> cannot hear <n>(, but other nodes reach both)?": lambda f, one, other: not f.hears(one, other),
+    "<n> cannot hear <n>(, but other nodes reach both|, so neither gets an answer .*)?": lambda f, one, other: (
+        not f.hears(one, other)
+    ),
     "No (server|node|broker) is running|no (server|node|broker) runs": lambda f: not f.running,
     "no client is served|requests have failed|(<n> is|<#> clients are) stuck": anything,
     "(<n> leads, but no|No) request has succeeded for <t>": lambda f, name, time: (
@@ -225,7 +230,7 @@ RING = {
     ),
     "handing back hints": deliverable,
     "<#> hints? must still go to <ns>": lambda f, count, _: count == deliverable(f),
-    "<ns> {is} back, and the running nodes have handed over their hints": lambda f, names: (
+    "<ns> {is} back, and the running nodes have handed over (its|their) hints": lambda f, names: (
         all(map(f.runs, names)) and not f.hints(targets=names)
     ),
     "rebalancing|rebalance is stuck|The nodes complete the change": lambda f: f.ring.coming,
@@ -294,9 +299,10 @@ BROKER = {
     "<ns> {is} <why>( from <ns>)?, so nothing commits in (<ps>|<#> partitions) until <*> acts": (
         lambda f, names, why, whence, numbers, count, _: f.is_absent(names, why, whence) and stuck(f, numbers, count)
     ),
-    "<n> cannot reach <ns>, so writes to <ps> wait": lambda f, name, names, numbers: (
+    "<n> cannot reach <ns>, so commits in <ps> wait": lambda f, name, names, numbers: (
         not f.reach(name, names) and stuck(f, numbers)
     ),
+    "<n> cannot reach <n>, which is not in sync": lambda f, leader, name: not f.talk(leader, name) and not in_sync(f),
     "No in-sync replica is left to lead (<ps>|<#> partitions)": lambda f, numbers, _: (
         not any(map(f.is_led, f.partitions(numbers or ())))
     ),

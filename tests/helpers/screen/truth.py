@@ -181,11 +181,15 @@ class Truth:
         logs = [state.log for state in self.states("raft").values()]
         return self.states("raft")[name].log.last_term < max(self.leaders) or len({log.last_term for log in logs}) > 1
 
+    def check_copies(self, text, total):
+        """The picture and the sentence have one count of the copies that have arrived."""
+        counts = {int(each) for each in re.findall(rf"(\d+) of {total}\b", text)}
+        counts |= {total} if re.search(r"All (\d+ )?copies", text) else set()
+        if counts:
+            self.claim("copies", len(counts) == 1, f"{counts} of {total}")
+
     def check_ring(self, text):
         states = self.states("ring")
-        moved = set(re.findall(r"(\d+) of (\d+) copies (?:ha\w+ arrived|moved|arrived)", text))
-        moved |= {(count, count) for count in re.findall(r"All (\d+) copies", text)}
-        self.claim("count", len(moved) < 2, f"copies: {moved}")
         if "✓" in text.splitlines()[0]:
             members = max((state.ring for state in states.values()), key=lambda ring: ring.epoch).names
             self.claim("health", all(len(self.reach(name, members)) == len(members) for name in members), "ring")

@@ -69,7 +69,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     assert told["broker"][-1].endswith("so every partition is led.")
     told = after(session, monitor, f"restart {old}")
     assert_told(told["raft"], f"{old} follows {session.leader('raft')} and has caught up.")
-    assert_told(told["ring"], rf"{old} is back, and the running nodes have handed over their hints.")
+    assert_told(told["ring"], rf"{old} is back, and the running nodes have handed over its hints.")
     assert f"{old} has caught up, so all replicas are in sync again." in told["broker"]
 
 
@@ -204,7 +204,7 @@ def test_the_next_step_is_the_next_command_with_its_time():
 
 def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     session, monitor = watched(showcase())
-    assert "is falling behind" in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
+    assert "has fallen behind" in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
     assert monitor.status("broker").headline == "consumers lag"
     assert after(session, monitor, "load 1", 4 * SECOND)["broker"] == ["The group billing has caught up."]
     assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]

@@ -177,3 +177,16 @@ def test_a_trigger_is_blamed_for_its_fault_and_the_cause_of_the_election_stays_i
         rf"you +Paused {old}\..*trigger +{victim} received RequestVote, so the trigger killed", story, re.S
     )
     assert "Killed" not in story
+
+
+def test_the_picture_and_the_sentence_of_a_join_have_one_count():
+    with closing(Watched()) as board:
+        truth, session = Truth(board.run.session), board.run.session
+        board.view.tiles = ("ring",)
+        board.do("ring: add node n6")
+        while not session.state("ring").ring.coming:
+            board.do(then=MS)
+        while session.state("ring").ring.coming:
+            truth.check_copies(board.frame((100, 30)), session.state("ring").copies[1])
+            board.do(then=4 * MS)
+    assert (truth.wrong, truth.claims["copies"] > 3) == ([], True)

@@ -187,8 +187,8 @@ def test_a_refused_vote_says_why(board):
     board.do(f"cut {leader} -- {lonely}")
     step_until(board, lambda: False in raft(board, lonely).votes.values())
     text = " ".join(text_of(board, "raft").split())
-    assert f"no: hears {leader}" in text
-    assert re.search(rf"refuses? {lonely}: it still hears", text)
+    assert f"no: heard {leader}" in text
+    assert re.search(rf"refuses? {lonely}: it has heard", text)
 
 
 def test_only_a_refused_vote_counts_as_a_refusal_in_an_election():

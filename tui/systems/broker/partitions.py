@@ -62,7 +62,7 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
     elif not state.servers.runs(leader):
         trouble = ("leader paused", "paused", "stuck")
     elif awaited := " ".join(state.awaited(record)):
-        trouble = (f"writes wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
+        trouble = (f"commits wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
     elif len(record.in_sync_replicas) < needs:
         trouble = ("too few replicas in sync", "unwritable", "too few", "stuck")
     return Partition(record, log, needs, trouble, is_led)

@@ -19,9 +19,9 @@ from tui.tiles.graph import Graph, Spoke
 from tui.tiles.member import Member, Tally, candidate, leaders
 
 REASONS: Reasons = {
-    rules.ANSWER_PRE_PREPARE: ("hears {leader}", "it still hears {leader}"),
-    rules.STICKINESS: ("hears {leader}", "it still hears {leader}"),
-    rules.MAY_STILL_LEAD: ("hears a leader", "it still hears a leader"),
+    rules.ANSWER_PRE_PREPARE: ("heard {leader}", "it has heard {leader} lately"),
+    rules.STICKINESS: ("heard {leader}", "it has heard {leader} lately"),
+    rules.MAY_STILL_LEAD: ("heard a leader", "it has heard a leader lately"),
     rules.JUST_PROMISED: ("has {promised}", "it has promised ballot {promised}"),
     rules.P1A: ("has {promised}", "it has promised ballot {promised}"),
     rules.REFUSE_LEADER: ("has {promised}", "it has promised ballot {promised}"),

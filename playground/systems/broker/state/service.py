@@ -169,8 +169,8 @@ class BrokerState(ServiceState):
 
     def blocked(self) -> list[PartitionRecord]:
         """The partitions that are leaderless, or wait for a replica that is out of reach."""
-        leaderless = self.leaderless()
-        return [each for each in self.partitions if each in leaderless or self.awaited(each)]
+        leaderless = {each.partition for each in self.leaderless()}
+        return [each for each in self.partitions if each.partition in leaderless or self.awaited(each)]
 
     def under_replicated(self) -> list[PartitionRecord]:
         """The partitions that lack an in-sync replica, apart from those that a reassignment adds."""
@@ -277,7 +277,7 @@ class BrokerState(ServiceState):
         if blocked := self.blocked():
             first = blocked[0]
             sentence = (
-                f"{first.leader} cannot reach {listed(self.awaited(first))}, so writes to {self.listed([first])} wait."
+                f"{first.leader} cannot reach {listed(self.awaited(first))}, so commits in {self.listed([first])} wait."
             )
             return Status(Health.DEGRADED, f"{len(blocked)} of {total} cannot commit", sentence, "repair")
         thin = self.under_replicated()
@@ -317,7 +317,10 @@ class BrokerState(ServiceState):
     def _at_risk(self) -> Status | None:
         if thin := self.under_replicated():
             headline = f"{len(thin)} under-replicated"
-            if back := [name for name in self.out_of_sync(thin) if name not in self.gone]:
+            pairs = [(each.leader, name) for each in thin for name in self.out_of_sync([each]) if name not in self.gone]
+            if pairs and not any(self.servers.talk(*each) for each in pairs):
+                return Status(Health.DEGRADED, headline, "{} cannot reach {}, which is not in sync.".format(*pairs[0]))
+            if back := sorted({name for leader, name in pairs if self.servers.talk(leader, name)}):
                 sentence = f"{they(back, 'is', 'are', 3)} not in sync, and must copy the missing records."
                 return Status(Health.DEGRADED, headline, sentence, "repair")
             absence = self.servers.absence(self.out_of_sync(thin))

@@ -69,7 +69,7 @@ class GroupNarrator:
             return
         known.is_behind = not known.is_behind
         if known.is_behind:
-            text = f"The group {group.name} is falling behind: {group.lag:,} records are unread."
+            text = f"The group {group.name} has fallen behind: {group.lag:,} records are unread."
             self._say(text, group.members, Health.DEGRADED)
         else:
             self._say(f"The group {group.name} has caught up.", group.members)

@@ -143,7 +143,7 @@ class BrokerNarrator(Narrator):
                 text = f"Leadership moves with the replicas: {text}"
             elif is_return:
                 text = f"The controller goes back to the preferred leaders: {text}"
-            elif not state.leaderless():
+            elif not state.leaderless() and not any(each.leader in state.gone for each in state.partitions):
                 text += ", so every partition is led"
             self.say(f"{text}.", (*by, *(each.leader for each in led)), is_outcome=True)
         if lost := [each for each in changed if not each.leader]:
