@@ -9,7 +9,7 @@ from playground.runs.captions.steps import Caption, captions
 from playground.runs.script import Line, Script, named
 from playground.session.language import parse, write
 from playground.session.language.names import IT
-from playground.session.language.steps import Let
+from playground.session.language.steps import After, At, Let, Now
 from playground.session.session import Session
 
 
@@ -31,7 +31,7 @@ def captions_so_far(
     }
     done = []
     for place, (at, line) in enumerate(zip(ended, lines, strict=False)):
-        actions = getattr(line.step, "actions", ())
+        actions = line.step.actions if isinstance(line.step, Now | At | After) else ()
         if len(actions) == 1 and (text := resolved.get((at, write(actions[0].command)))):
             done.append((place, text))
     return _captions(lines, tuple(each.name for each in session.spec.services), tuple(nodes.items()), tuple(done))

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.runs.console.intents import INTENTS, KEY, Intent
-from playground.runs.console.manual import synonym_of, usage
+from playground.runs.console.manual import nowhere, synonym_of, usage
 from playground.runs.console.situation import Situation, sentence
 from playground.runs.console.wording import parts_of, tidied
 from playground.session.language.names import typo_of
@@ -97,9 +97,9 @@ def _meant(situation: Situation, line: str) -> str:
 
 
 def _meant_the_screens(situation: Situation, line: str) -> str:
-    """The arguments of the screen's commands cannot be tried, so only a verb that needs none is suggested."""
+    """The arguments of the screen's commands cannot be tried, so only a verb that always works is suggested."""
     verb = line.partition(" ")[0]
-    if line == verb and any(each.example == verb or "[" in each.form for each in situation.forms_of(verb)):
+    if line == verb and verb in ("status", "help", "break", "share", "quit", "exit"):
         return f"{NOT_SO} Did you mean `{verb}`?"
     return _by_intent(situation, line, "") or f'{NOT_SO} If you mean "{verb}": {usage(situation, verb)}'
 
@@ -115,7 +115,8 @@ def _mended(line: str, problem: str) -> str:
     """The line as the parser's hint would have it; empty if there is none that keeps the intent."""
     if found := LINE_HINT.search(problem):
         return "" if re.search(r"\badd node [a-z]{2,}$", found[1]) else found[1]  # `add partition` names no machine.
-    if (found := WORD_HINT.search(problem)) and (typo_of(found[1], [found[2]]) or found[1] in found[2]):
+    found = WORD_HINT.search(problem)
+    if found and (typo_of(found[1], [found[2]]) or (found[1] in found[2] and "no message" in problem)):
         return re.sub(rf"(?<![\w-]){re.escape(found[1])}(?![\w-])", lambda _: found[2], line, count=1)
     return ""
 
@@ -173,6 +174,8 @@ def _explained(situation: Situation, line: str, problem: str) -> str:
         return f'"on" names the client that sends the request, and {found[1]} is none. The clients: {clients}.'
     if (found := re.match(r'(\S+) has no (command "|\w+)', problem)) and found[1] in situation.services:
         is_command, bare = found[2].startswith("command"), re.sub(r"^[\w-]+:\s*", "", line)
+        if is_command and bare == line and situation.forms_of(verb) and situation.services[1:]:
+            return nowhere(problem.split('"')[1])
         purpose = "To ask" if is_command else f"For the {found[2]} of"
         lines = {
             each: f"{each}: {bare}" if is_command else re.sub(rf"\b{found[2]}(\(\w+\))?", f"{found[2]}({each})", line)
@@ -184,9 +187,9 @@ def _explained(situation: Situation, line: str, problem: str) -> str:
         return sentence(situation.title(found[1]) + UNCHECKED.sub("", problem.removeprefix(found[1]))) + next(ways, "")
     if OF_SYNTAX.match(problem) and situation.forms_of(verb):
         word = re.match(r'"(.*?)" does not fit', problem)
-        why = f"{word[0]} here." if word else "Something is missing."
-        return f"{why} {usage(situation, verb, line)}"
-    if re.match("there is no command|.* is a step of scenarios", problem) or not verb.isascii():
+        why, how = f"{word[0]} here." if word else "Something is missing.", usage(situation, verb, line)
+        return how if how == nowhere(verb) else f"{why} {how}"
+    if re.match("there is no command|.* is a step of scenarios", problem) or not re.match("[a-z]", verb):
         return f"{_no_command(verb)} {HELP}"
     return sentence(UNCHECKED.sub("", problem))
 

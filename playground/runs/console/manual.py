@@ -66,12 +66,17 @@ def usage(situation: Situation, verb: str, line: str = "") -> str:
     forms, words = situation.forms_of(verb), set(line.split()) - {verb}
     usable = [each for each in forms if not isinstance(example_of(each), Ask) or situation.owners([each])]
     if not usable:
-        return f'No system of this cluster has the command "{verb}".'
+        return nowhere(verb)
     fitting = [each for each in usable if words & set(each.form.replace("|", " ").split())] or usable
     if len(fitting) > MOST_FORMS + 1:
         return f"`help {verb}` shows the ways to write it."
     told = [f"{_short(each)}{_as_in(situation, each)}" for each in fitting[:MOST_FORMS]]
     return f"Write {'; or '.join(told)}."
+
+
+def nowhere(verb: str) -> str:
+    """What to say of a request that no service takes."""
+    return f'No system of this cluster has the command "{verb}".'
 
 
 def _short(form: Form) -> str:

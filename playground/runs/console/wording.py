@@ -26,6 +26,8 @@ def tidied(situation: Situation, line: str) -> str:
     if assignment := re.fullmatch(r"(\w+)\s*:?=\s*(\S+)", line):
         return f"put {assignment[1]} {assignment[2]}"
     verb, space, rest = line.partition(" ")
+    if verb.rstrip(":") in situation.machines and situation.forms_of(rest):  # `n1 kill`
+        verb, rest = rest, verb.rstrip(":")
     if not re.match(OF_TIME, verb):
         rest = _with_machines(situation, rest)
     if not (verb.endswith(":") or verb in ("add", "remove")):
