@@ -25,7 +25,7 @@ LONGEST_FINDING = 130
 SHOWN = {
     "chosen": "the value {} was chosen",
     "stopped": "the consumers spent {} ms without partitions",
-    "notified": "the clients got {} watch events in all",
+    "notified": "the number of watch events that clients got was {}",
     "queued": "{} jobs were left waiting",
     "rate": "the clients got {} answers a second",
 }
