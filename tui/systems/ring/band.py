@@ -80,7 +80,7 @@ class Cell(NamedTuple):
 @lru_cache(maxsize=8)
 def cells_of(oval: Oval) -> tuple[Cell, ...]:
     """The cells that the thickest stroke touches, clockwise from the top."""
-    found, scale = [], max(1.0, oval.down / 13)
+    found, scale = [], max(1.0, min(1.5, oval.down / 13))
     for x, y in product(range(oval.width), range(oval.height)):
         place, distance = _polar(oval, x + 0.5, y + 0.5)
         if distance < STROKES[THICK] * scale + 1.2:

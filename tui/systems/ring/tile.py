@@ -56,7 +56,7 @@ class _Tile:
 
     def in_outline(self, canvas: Canvas) -> None:
         """The shares stand below the ring if that leaves it large enough, or else beside it. The last row is a note."""
-        scene, spread, width, height = self._scene, self._spread, canvas.width, canvas.height - 1
+        scene, spread, width, height = self._scene, self._spread, canvas.width, canvas.height - (canvas.height > 7)
         table = rows_of_shares(scene, width) if height < 22 else min(9, len(scene.moment.servers) + 1)
         side = max(7, width - 3 * height)
         if spread.settings.placement == "modulo" or height - table >= min(11, (width - side) // 2):

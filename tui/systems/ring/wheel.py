@@ -88,7 +88,7 @@ class Wheel:
         dots.draw(labels.canvas)
         marks = marks_for(self._scene.moment.servers) if self._has_marks else {}
         draw_band(labels.canvas, oval, list(self._arcs()), marks)
-        if self._key is not None and oval.down >= 6:
+        if self._key is not None and oval.down >= 7:
             self._walk(labels, self._key)
         self._tokens(labels)
         if self._margin and self._spread.is_named:
@@ -128,7 +128,8 @@ class Wheel:
             name, is_roomy = clip(node, LONGEST), min(widths.values()) * oval.length >= 5
             text = f"{sign or ' '}{name} " if is_roomy else sign + name
             side = -1 if self._margin else 1  # The outside belongs to the keys, if they are drawn.
-            points = (oval.point(place + step / 2 / oval.length, side * inset) for step, inset in DETOURS)
+            ways = (each for each in DETOURS if each[1] <= oval.down / 3)  # Further in, it would belong to no arc.
+            points = (oval.point(place + step / 2 / oval.length, side * inset) for step, inset in ways)
             if labels.put(text, style, points, ("node", node)):
                 canvas.explain(text, style, "a token: one of a node's places on the ring (+ is new, - is to go)")
 
