@@ -343,11 +343,9 @@ class World(Traffic):
         for when in [each for each in self._awaited if each.node == node.name and is_awaited(each)]:
             if self._awaited.get(when, self.now) == self.now:
                 continue
-            if when.always:
-                self._awaited[when] = self.now
-            else:
+            self._awaited[when], self.firing = self.now, when
+            if not when.always:
                 del self._awaited[when]
-            self.firing = when
             for fault in when.faults:
                 self.inject(fault)
             self.firing = None

@@ -9,7 +9,7 @@ from nodes.observation import Turn
 from playground.checks.harm import Harm
 from playground.checks.histories.history import Reading
 from playground.checks.stale_reads import StaleReads
-from playground.status.outages import Outages
+from playground.status.outages import SILENCE, Outages
 from playground.status.state import ServiceState
 from playground.status.values import RequestCounts
 
@@ -95,6 +95,11 @@ class Requests:
     def clients(self) -> set[str]:
         """The clients that have an open request."""
         return {client for client, _ in self._open}
+
+    def unserved(self, now: int) -> list[str]:
+        """The clients that wait, or whose request has failed since the last one began that succeeded."""
+        failed = (client for client, at in self._failed.items() if at >= max(self.last_served, now - SILENCE))
+        return sorted({*self.clients, *failed})
 
     def waiting(self, now: int) -> dict[str, int]:
         """The clients with an overdue request, each with its longest wait (us)."""

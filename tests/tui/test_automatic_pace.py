@@ -173,7 +173,7 @@ def test_time_slows_for_the_election_of_a_controller_only_where_it_is_drawn(dash
     run = dashboard(watched=watched)
     run.do(f"kill {run.session.state('broker').leader}")
     words = set()
-    while "new controller" not in texts(run):
+    while "their new controller" not in texts(run):
         words |= {each.words for each in frames(run, 0.2)}
     assert ("slowed down for the broker's election" in words) == is_drawn
 

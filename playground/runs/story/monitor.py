@@ -267,6 +267,9 @@ class ServiceMonitor:
         # Requests that were given up before the latest change say nothing about the service as it is now.
         is_tried = bool(requests.clients) or requests.last_asked >= max(self.narrator.last_outcome, self._last_fault)
         if is_tried and (stalled := len(requests.outages.present(now))):
+            if client := self._stray(state, now):
+                sentence = f"{state.leader} leads, but {client} cannot reach it."
+                return replace(status, health=Health.DEGRADED, headline=f"{client} is not served", sentence=sentence)
             return replace(self._unserved(state, status, stalled), health=Health.DOWN, stalled=stalled)
         if status.health is not Health.OK:
             return status
@@ -280,6 +283,13 @@ class ServiceMonitor:
             sentence = f"Requests of {listed(failing)} have just failed."
             return replace(status, health=Health.DEGRADED, headline="requests have failed", sentence=sentence)
         return status
+
+    def _stray(self, state: ServiceState, now: int) -> str:
+        """The only client that has asked, if it is cut off from a leader that others reach. It speaks for one side."""
+        unserved, talk = self.requests.unserved(now), state.servers.talk
+        if len(unserved) != 1 or state.shard_leaders or talk(unserved[0], state.leader):
+            return ""
+        return unserved[0] if any(talk(each, state.leader) for each in self._clients) else ""
 
     def _unserved(self, state: ServiceState, status: Status, stalled: int) -> Status:
         """The words for an outage of a service whose servers work. They admit a leader that the picture shows."""

@@ -92,6 +92,8 @@ COMMON = {
     "(<n> leads, but no|No) request has succeeded for <t>": lambda f, name, time: (
         (not name or f.leads(name)) and f.world.now - f.answered_at >= 0.94 * time
     ),
+    "<n> is not served": anything,
+    "<n> leads, but <n> cannot reach it": lambda f, name, client: f.leads(name) and not f.talk(name, client),
     "<n> leads now, but the clients have yet to get through": lambda f, name: f.leads(name),
     "<ns> {has} waited (up to )?<t> for an answer": lambda f, names, _: all(f.machine(name) for name in names),
     "Requests of <ns> have just failed": anything,

@@ -218,3 +218,13 @@ def test_a_group_without_consumers_is_degraded_while_records_pile_up():
     after(session, monitor, f"kill {' '.join(consumers)}", 8 * SECOND)
     status = monitor.status("broker")
     assert (status.health, status.headline) == (Health.DEGRADED, "no consumer")
+
+
+def test_one_request_from_the_small_side_does_not_make_the_service_down():
+    session, monitor = watched(Spec(clients=("c1", "c2")))
+    leader = session.leader("raft")
+    small = next(name for name in session.spec.nodes if name != leader)
+    session.do(f"partition {small} c1 | {' '.join(name for name in session.spec.nodes if name != small)} c2")
+    after(session, monitor, "put x 1 on c1", 500 * MS)
+    status = monitor.status("raft")
+    assert (status.health, status.sentence) == (Health.DEGRADED, f"{leader} leads, but c1 cannot reach it.")

@@ -79,7 +79,7 @@ def _member(
     canvas: Canvas, scene: Scene, states: Mapping[str, State], leading: Mapping[str, Member], name: str
 ) -> Member:
     if name not in states:
-        return Member(name, "not in Raft" if canvas.is_up(name) else "down")
+        return Member(name, "stopped" if canvas.is_up(name) else "down")
     state = states[name]
     if name in leading:
         member = _leader(scene, leading[name], state)

@@ -119,14 +119,14 @@ def _phase(group: Group) -> str:
         return f"The coordinator of {group.name} computes a new target at the next heartbeat."
     if group.consumer is not None:
         members, epoch = group.consumer.members, group.consumer.assignment_epoch
-        if revoking := sorted(each.client for each in members if each.revoking):
+        if revoking := sorted({each.client: None for each in members if each.revoking}):
             return f"The group waits for {listed(revoking, 3)} to give up partitions."
-        behind = sorted(each.client for each in members if not each.has_reached(epoch))
+        behind = sorted({each.client: None for each in members if not each.has_reached(epoch)})
         return f"The group waits for the next heartbeat of {listed(behind, 3)}."
     if group.state == COMPLETING:
         leader = group.members.get(group.leader)
         return f"{leader.client if leader else 'One member'} assigns the partitions for the new generation."
-    late = sorted(each.client for each in group.members.values() if each.joining is None)
+    late = sorted({each.client: None for each in group.members.values() if each.joining is None})
     if late:
         return f"The group waits for {listed(late, 3)} to join again."
     return f"The group {group.name} waits a moment for more members."
