@@ -108,7 +108,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     scenarios = [with_all_faults(name, options.profile, files.speak) for name in dict.fromkeys(names)]
     for each in scenarios:
         refuse_unknown_checks(each)
-    is_endless = options.is_endless
+    is_endless, failing = options.is_endless, None
     if options.is_default and len(scenarios) == 1 and can_search(scenarios[0]):
         began = time.monotonic()
         with _without_secret():
@@ -128,10 +128,11 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
             except BadInput as error:
                 state, trouble = "broken off", error
             summary = store.end(state, follower.outcomes)
-        files.speak(totals_text(summary))
+        if failing is None:  # The story has told that run, whose single messages no total of faults describes.
+            files.speak(totals_text(summary))
         if store.path is not None:
             files.speak(f"see the stored results: {show_command(summary, store.path)}")
-        if follower.first_failure is not None:
+        if follower.first_failure is not None and failing is None:
             files.speak(f"next: {follower.first_failure.repeat}")
         files.write(store, summary, scenarios)
     if trouble is not None:

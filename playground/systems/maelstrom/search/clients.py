@@ -15,11 +15,13 @@ from playground.systems.maelstrom.workloads import MaelstromReading, is_refusal,
 
 NAMES = (*(f"c{number}" for number in range(1, 41)), SERVICES_NODE)
 READ, WRITE, CAS = "read", "write", "cas"
+FIRST_VALUE = 101
+"""Values are larger than terms and indexes, so that a story cannot confuse them."""
 
 
 class Request(NamedTuple):
     """A request in terms that fit every workload. The details depend on the answers so far, so that it stays a valid
-    request when steps before it are removed. No two have the same `value`."""
+    request when steps before it are removed. No two write the same `value`."""
 
     kind: str
     key: int

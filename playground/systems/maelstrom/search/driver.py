@@ -14,14 +14,12 @@ from algorithms.maelstrom.protocol import CONVERGENT
 from algorithms.units import MS
 from nodes.disk import Image
 from playground.systems.maelstrom.local_services import Stored
-from playground.systems.maelstrom.search.clients import CAS, READ, WRITE, Caller, Request
+from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE, Caller, Request
 from playground.systems.maelstrom.search.cluster import Cluster, Packet
 from playground.systems.maelstrom.settings import SERVICES_NODE
 
 LEADING = ("leader", "primary")
 NOT_LEADING = ("follower", "candidate", "pre_candidate", "pre-candidate", "precandidate", "backup")
-FIRST_VALUE = 101
-"""Values are larger than terms and indexes, so that a story cannot confuse them."""
 KEYS = {
     "lin-kv": (1, 1, 1, 1, 2, 3),
     "kafka": (1, 1, 2),

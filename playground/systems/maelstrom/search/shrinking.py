@@ -6,11 +6,12 @@ Removing a step changes the later messages, so a step names its message by the s
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from itertools import count
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.systems.maelstrom.search.clients import CAS, WRITE
+from playground.systems.maelstrom.search.clients import CAS, FIRST_VALUE, READ, WRITE
 from playground.systems.maelstrom.search.cluster import (
     ASK,
     CALM,
@@ -96,6 +97,8 @@ class Shrinker:
             self._simplify()
             self._remove_stretches()
         self._tidy()
+        self.effort = max(self.effort, 1)
+        self._try(_renumbered(self.best.steps), slack=1)
         return self.best
 
     def _try(self, steps: list[Step], setting: Setting | None = None, slack: int = 0) -> bool:
@@ -154,6 +157,18 @@ def _with_simpler_request(steps: list[Step], number: int) -> Iterator[list[Step]
             requests = [request._replace(parts=parts[:gone] + parts[gone + 1 :]) for gone in range(len(parts))]
             for each in [request._replace(kind=WRITE)] if request.kind == CAS and not request.parts else requests:
                 yield [*steps[:place], replace(step, request=each), *steps[place + 1 :]]
+
+
+def _renumbered(steps: list[Step]) -> list[Step]:
+    """The same steps with consecutive values."""
+    values, found = count(FIRST_VALUE), []
+    for step in steps:
+        if (request := step.request) is not None:
+            parts = tuple((kind, key, 0 if kind == READ else next(values)) for kind, key, _ in request.parts)
+            value = request.value if request.kind == READ or parts else next(values)
+            step = replace(step, request=request._replace(value=value, parts=parts))
+        found.append(step)
+    return found
 
 
 def _natural_place(steps: list[Step], place: int) -> int:
