@@ -88,6 +88,7 @@ nav:
       - guide/real-clients.md
       - guide/pytest-plugin.md
       - guide/your-own-nodes.md
+      - guide/finding-bugs-in-a-node.md
       - guide/checking-histories.md
   - Systems:
       - systems/ring.md

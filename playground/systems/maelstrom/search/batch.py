@@ -28,14 +28,16 @@ BY_ROUNDS = 0.5, 0.85
 """The share of the runs that are chosen round by round, on up to three servers and on more."""
 SHORT = 15
 """A failure of at most this many steps is good enough. After a longer one, the batch looks for another."""
-SHRINKING = 30_000
-"""The most turns that a batch spends on shrinking. A sandbox would end one that takes much longer."""
+ANOTHER = 15_000
+"""A batch looks for no other failure once shrinking has taken so many turns."""
 
 
 class Task(Record, frozen=True):
     plan: Plan
     seed: str
     steps: int
+    shrinking: int
+    """The most turns that it may spend on shrinking."""
 
 
 class Lead(Record, frozen=True):
@@ -61,12 +63,12 @@ class Batch:
     def __init__(self, path: str, source: str, plan: Plan) -> None:
         self._code, self._plan = SharedCode(path, source), plan
 
-    def search(self, seed: str, steps: int) -> Result:
+    def search(self, seed: str, steps: int, shrinking: int) -> Result:
         """Make runs until they have so many steps, and tell the shortest failure."""
         plan, rng, tally = self._plan, Random(seed), Tally()
         failures: list[Failing] = []
-        effort = SHRINKING
-        while tally.effort < steps and effort > SHRINKING // 2:
+        effort = shrinking
+        while tally.effort < steps and effort > shrinking - ANOTHER:
             setting = Setting(rng.choice(plan.clusters), rng.choice(plan.inits), rng.randrange(1, 1_000))
             cluster, broken = self._play(setting, partial(_choose, rng.getrandbits(64)))
             tally.count(cluster)
@@ -122,7 +124,7 @@ def _hangs(broken: Broken) -> bool:
 def run_batch(path: str, source: str, task: Task) -> Result:
     """What a worker does."""
     began = process_time()
-    result = Batch(path, source, task.plan).search(task.seed, task.steps)
+    result = Batch(path, source, task.plan).search(task.seed, task.steps, task.shrinking)
     result.tally.cpu_seconds = process_time() - began
     return result
 

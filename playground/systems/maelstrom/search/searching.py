@@ -33,6 +33,8 @@ from playground.systems.maelstrom.specs import hosted, settings_of
 
 BATCH = 5_000
 """Steps."""
+SHRINKING, CONFINED_SHRINKING = 60_000, 30_000
+"""Turns. A sandbox would end a batch that takes much longer than the second."""
 SMALL_LOGS = (1, 2, 3)
 """Values of `max_log`. A run is over long before a log reaches the usual ones."""
 MOST_TROUBLES = 3
@@ -48,7 +50,10 @@ def search(
         raise BadInput("only a Python class can be searched; for a program, use playground sweep")
     code, tally, troubles = CODE[node], Tally(), list[str]()
     plan = plan_for(scenario, code, faults, sizes)
-    tasks = (Task(plan, f"{seed}/{done}", min(BATCH, steps - done)) for done in range(0, max(1, steps), BATCH))
+    shrinking = CONFINED_SHRINKING if node in CONFINED else SHRINKING
+    tasks = (
+        Task(plan, f"{seed}/{done}", min(BATCH, steps - done), shrinking) for done in range(0, max(1, steps), BATCH)
+    )
     with closing(_confined(code, tasks) if node in CONFINED else _spread(code, tasks, jobs)) as results:
         for result in results:
             failure = None
@@ -56,7 +61,7 @@ def search(
                 if isinstance(result, str):
                     raise BadInput(result)
                 tally.add(result.tally)
-                failure = result.lead and confirmed(scenario.spec, plan, result.lead)
+                failure = confirmed(scenario.spec, plan, result.lead) if result.lead else None
             except BadInput as error:
                 troubles.append(str(error))
             lines, saw_nothing = tuple(coverage(plan, tally.counts)), is_empty(plan, tally.counts)

@@ -143,7 +143,7 @@ class Story:
         return self._writer.request(step.call.body(self._cluster.plan.settings.workload))
 
     def _mark(self, number: int, step: Step) -> str:
-        """A message is late if another has overtaken it, or if a timer ran out or a server restarted meanwhile."""
+        """A message is late if another has overtaken it, or a timeout, a request or a restart came meanwhile."""
         packet = step.packet
         assert packet is not None, "It is a delivery."
         between = [each.step for each in self._scenes[: number - 1] if each.step.at > packet.sent_at]
@@ -152,7 +152,7 @@ class Story:
             return f"AGAIN (a copy from {sent})"
         link = self._cluster.links[packet.source, packet.target]
         is_overtaken = any(each.packet in link[packet.place :] for each in between)
-        is_late = is_overtaken or any(each.kind in (FIRE, WAIT, RESTART) for each in between)
+        is_late = is_overtaken or any(each.kind in (FIRE, WAIT, RESTART, ASK) for each in between)
         return f"LATE (from {sent})" if is_late else ""
 
     def _effects(self, scene: Scene) -> list[str]:
@@ -265,8 +265,8 @@ class Story:
         facts = [f"Step {self._last_number(each.at)}: {each.text}." for each in reversed(finding.leads)]
         proof = [each for each in finding.evidence if isinstance(each, Operation)]
         facts += [self._fact(each) for each in proof[-MOST_FACTS:]]
-        if not facts:
-            sentence = f"Step {last}: {finding.nodes[0]} {sentence}" if finding.nodes and self._scenes else sentence
+        if not facts and finding.nodes:
+            sentence = f"{f'Step {last}' if last else 'At the start'}: {finding.nodes[0]} {sentence}"
         for each in (*facts, *self._overdue(), f"✗ {_without_lines(sentence)}"):
             yield from wrapped("  ", each.split(" "))
         yield from (each if len(each) <= WIDTH else f"{each[: WIDTH - 1]}…" for each in calls)

@@ -7,6 +7,7 @@ from collections import Counter
 from msgspec import Struct, field
 
 from playground.systems.maelstrom.search.cluster import Cluster
+from playground.systems.maelstrom.settings import SERVICES_NODE
 
 BOOT = 1
 """The steps that it takes to set up a server, besides its first turn."""
@@ -24,7 +25,8 @@ class Tally(Struct):
         counts = Counter(each.kind for each in cluster.steps)
         counts.update(runs=1, steps=len(cluster.steps), succeeded=cluster.clients.successes)
         counts.update(leaders=len(cluster.agreement.leaders), stores=cluster.agreement.comparisons)
-        deliveries = Counter(each.deliveries for packets in cluster.links.values() for each in packets)
+        links = (packets for link, packets in cluster.links.items() if SERVICES_NODE not in link)
+        deliveries = Counter(each.deliveries for packets in links for each in packets)
         counts.update(lost=deliveries[0], copied=deliveries[2], overtaken=cluster.overtaken)
         counts.update(abandoned=int(cluster.is_abandoned))
         self.add(Tally(cluster.turns + BOOT * len(cluster.names), counts))
