@@ -64,7 +64,7 @@ def shrink(
     output = Output("--to", to, force, (run,)) if to is not None else None
     with with_bug(plant):
         found = opened(run, seed).varied(profile_of(profile, unfair), given, settings)
-    if not (plant or profile or settings) and shrink_class(run, found.run, check, limit, output, seed is None):
+    if not (plant or settings) and shrink_class(run, found.run, check, limit, output, seed is None):
         return 0
     with found.excusing():
         return shrink_run(found.run, check, limit, output, plant or found.plant, found.expect) or found.code

@@ -404,5 +404,7 @@ def _check_notes(checks: Sequence[CheckResult], because: str) -> Iterator[Cell]:
         yield Cell(f"Expected to fail, but held: {listed(held, 6)}.", "waiting")
     if undecided := _names([each for each in checks if each.holds is None]):
         yield Cell(f"Not decided: {listed(undecided, 6)}.", "waiting")
+    elif not failed and (idle := _names([each for each in checks if each.saw_nothing])):
+        yield Cell(f"No check fails, but these saw nothing: {listed(idle, 6)}.")
     elif not failed:
         yield Cell("The only check passes." if len(checks) == 1 else f"All {len(checks)} checks pass.")

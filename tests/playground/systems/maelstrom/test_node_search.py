@@ -293,9 +293,13 @@ def test_a_sweep_reports_the_failure_of_the_search_as_its_run(capsys: pytest.Cap
     assert "consistency" in run["checks"]
 
 
-def test_shrink_writes_the_run_of_the_search(capsys: pytest.CaptureFixture[str]) -> None:
-    assert _main(["shrink", written(STALE), "--to", "small.toml"]) == 0
-    assert len(load("small.toml").lines) <= 10
+@pytest.mark.parametrize(
+    "run", [(), pytest.param(("--profile", "rounds", "--seed", "1", "--check", "consistency"), marks=pytest.mark.slow)]
+)
+def test_shrink_writes_the_run_of_the_search(run: tuple[str, ...], capsys: pytest.CaptureFixture[str]) -> None:
+    assert _main(["shrink", written(STALE), *run, "--to", "small.toml"]) == 0
+    assert "ANSWERS" in capsys.readouterr().err
+    assert len(load("small.toml").lines) <= 5
     assert _main(["run", "small.toml", "--node", "node.py"]) == 1
     assert "✗ consistency" in capsys.readouterr().out
 
