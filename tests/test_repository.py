@@ -400,7 +400,7 @@ def test_no_file_names_a_package_index() -> None:
 def test_the_check_that_guards_changes_fails_when_the_tests_fail(tmp_path: Path) -> None:
     (tmp_path / ".ci").mkdir()
     shutil.copy(ROOT / ".ci" / "run", tmp_path / ".ci" / "run")
-    (tmp_path / "Makefile").write_text("test:\n\t@echo one test has failed; exit 1\n", encoding="utf-8")
+    (tmp_path / "Makefile").write_text("test-ci:\n\t@echo one test has failed; exit 1\n", encoding="utf-8")
     ran = subprocess.run([str(tmp_path / ".ci" / "run")], capture_output=True, text=True)
     assert ran.returncode != 0
     assert "one test has failed" in ran.stdout
