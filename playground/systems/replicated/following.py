@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from algorithms import kv
-from algorithms.machine import Note, Ok, Received, Record, Send, SetTimer, TimerFired
+from algorithms.machine import Answer, Note, Ok, Received, Record, Send, SetTimer, TimerFired
 from algorithms.replicated import rules
 from algorithms.replicated.client_request import Identity
 from algorithms.replicated.messages import ClientCommand, ClientRequest, ClientResponse
@@ -65,7 +65,8 @@ class Tries:
         trail, event, target = self._trail, turn.event, self._new_try(turn)
         client = trail.client
         if type(event) is Received and isinstance(event.message, ClientResponse) and self.is_ours(event.message):
-            if event.message.status == "not_leader":
+            gives_up = any(type(each) is Answer and each.request_id == trail.request_id for each in turn.effects)
+            if event.message.status == "not_leader" and trail.outcome is None and not gives_up:
                 self._turned_away(event.source, target)
         elif target and not self._server:
             known = f"the {self._role}, {target}" if target in leaders else target

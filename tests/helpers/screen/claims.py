@@ -64,7 +64,8 @@ def anything(*_):
 
 
 def broken_links(f):
-    return sum(not f.talk(one, other) for one in f.running for other in f.running if one < other)
+    names = [name for name in f.running if f.service != "ring" or name in f.ring.everyone]
+    return sum(not f.talk(one, other) for one in names for other in names if one < other)
 
 
 def count_absent(f, count, why):
