@@ -151,7 +151,7 @@ async def test_help_is_searched_and_enter_does_what_it_says() -> None:
     async with opened() as (app, pilot):
         await pilot.press("question_mark")
         assert isinstance(app.screen, Help)
-        await pilot.press(*"restart it if", "enter")
+        await pilot.press(*"or restart it", "enter")
         await pilot.pause()
         assert app.screen is app.main
         assert texts(app) == ["kill n1"]

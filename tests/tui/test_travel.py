@@ -119,7 +119,7 @@ async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path
         for line in (f"save {path}", f"save {path}", "prune other", "prune main", "go late", "go", "share"):
             main.console.enter(line)
         assert played(load(str(path))).story == main.run.session.recording()
-        for complaint in ("exists already", "switch to another one", 'no bookmark "late"', "write go TIME"):
+        for complaint in ("exists already", "switch to another one", 'no bookmark "late"', "To stop or start time"):
             assert complaint in main.console.plain
         assert pilot.app.clipboard.startswith("playground open playground1:")
 

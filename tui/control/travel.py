@@ -64,8 +64,11 @@ class Travel:
             return said
         self._refuse_in_a_lesson()
         self._playback.continue_with(moment(self._run, at, branch))
-        where = f"at {at / 1e6:.6f} s of {self._run.branches.current.name}"
-        text = f"back {where}: space plays it again, a command starts a branch" if at < self._run.end else where
+        branches = self._run.branches
+        where = f"at {at / 1e6:.6f} s" + f" of the branch {branches.current.name}" * (len(branches.all) > 1)
+        text = (
+            f"back {where}: space plays it again, a command starts a branch" if at < self._run.end else f"now {where}"
+        )
         self._voice.say(text)
         return text
 

@@ -16,7 +16,7 @@ from playground.session.recording import Intervention
 from playground.status.values import Line
 from tui.live.live import LiveRun
 
-RAN = 'Ran "'
+RAN = "Ran `"
 
 RECENT = 40
 """Commands. Earlier ones are in the event log."""
@@ -55,7 +55,7 @@ def _sentence(command: str, client: str) -> str:
         case ["load", factor]:
             return f"Set the load to {factor} times the usual rate."
         case _:
-            return f'{RAN}{command}".'
+            return f"{RAN}{command}`."
 
 
 def actor_of(run: LiveRun, line: Line) -> str:

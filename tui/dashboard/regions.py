@@ -41,7 +41,7 @@ SHORTEST_STEPS = 4
 """The fewest rows for a scenario's steps below its description."""
 
 ALL_LANES, ANY_LANE = 34, 21
-"""A board with fewer rows has the timelines of all services in one row, or none."""
+"""A board with fewer rows has the timelines of all services in one row; below the second, tiles take that row too."""
 
 ONE_ROW_OF_TABS = 64
 """With fewer columns, the services and the machines have a row each."""
@@ -114,7 +114,7 @@ def arrange(width: int, height: int, tiles: int, has_about: bool = False, tellin
     """
     beside = has_about and width // (tiles + 1) >= COMFORTABLE and not (height >= TWO_ROWS and tiles > 2)
     rows = {HEADER: 1, ABOUT: 1 if has_about and not beside else 0, MACHINES: 4, "tiles": 0}
-    lanes = 1 if width // tiles < NARROWEST and height < TWO_ROWS else tiles
+    lanes = 0 if height < ANY_LANE else 1 if width // tiles < NARROWEST and height < TWO_ROWS else tiles
     found = _stacked(width, height, rows | _below(height, lanes, telling, sum(rows.values())), "tiles")
     room = found.pop("tiles")
     if beside:
@@ -139,7 +139,7 @@ def with_events(found: dict[str, Region]) -> dict[str, Region]:
 
 def _below(height: int, lanes: int, telling: int, above: int) -> dict[str, int]:
     """The rows of the story and of the timeline. `above` rows are taken already, without those of the tiles."""
-    lanes = 0 if height < ANY_LANE else 1 if height < ALL_LANES else lanes
+    lanes = min(lanes, 1) if height < ALL_LANES else lanes
     room = max(0, height - above - lanes)
     if telling:
         return {STORY: telling if room - telling >= SHORTEST_TILE else room, LANES: lanes}

@@ -39,11 +39,11 @@ class Beats(NamedTuple):
         return f"{counted(count, 'token')} {'comes or goes' if count == 1 else 'come or go'}."
 
     def arcs(self, are_thick: bool) -> str:
-        """The second beat. It points at the arcs if the picture draws them thick."""
+        """The second beat. An arc whose owner stays may still get another second or third replica."""
         node, is_one = self.subject[0], self._tokens == 1
         tokens = f"{node}'s token{'s' * (not is_one)}" if node else "that token" if is_one else "those tokens"
         arcs = f"thick arcs, before {tokens}," if are_thick else f"arcs just before {tokens}"
-        return f"Only the {arcs} change hands."
+        return f"Only keys on the {arcs} move."
 
     def travel(self, is_done: bool, keys_now: int) -> str:
         """The third beat. It is the only one of hash mod n, which has no tokens."""

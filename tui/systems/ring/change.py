@@ -47,7 +47,7 @@ def draw_change(canvas: Canvas, spread: Spread, move: Move) -> int:
         looks = [("✓", colors.dim)] * (move.beat - 1) + [(canvas.look.glyphs.pointer, colors.bright)]
         looks += [("·", colors.faint)] * (len(texts) - move.beat)
         every = [(sign, text, color) for text, (sign, color) in zip(texts, looks, strict=True)]
-        now = [("", f"{move.beat}/3: {texts[move.beat - 1]}", colors.bright)]
+        now = [("", texts[move.beat - 1], colors.bright)]
         cost, rest = cost * (move.beat == TRAVELLING), rest * (move.beat > LANDING)
     for lines in (every + cost + rest, every + rest, now + rest, now + brief * bool(rest), now):
         if (rows := sum(len(wrap(text, canvas.width - 2 * len(sign))) for sign, text, _ in lines)) <= canvas.height:

@@ -73,7 +73,8 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
     """A heading, and a row for each node that has the key, or should have it."""
     colors, names = canvas.colors, max((len(each.node) for each in face.replicas), default=0)
     title = f"{canvas.look.glyphs.chosen} {clip(visible(face.key), max(4, canvas.width - 14))} "
-    siblings = f"{len(face.values)} siblings" if len(face.values) > 1 else "lives on" if face.values else "belongs on"
+    place = "lives on" if face.values and not face.coming else "belongs on"
+    siblings = f"{len(face.values)} siblings" if len(face.values) > 1 else place
     canvas.fitted(
         canvas.text(0, 0, title, colors.bright, bold=True), 0, siblings, colors.gold if len(face.values) > 1 else ""
     )

@@ -187,7 +187,7 @@ def test_a_change_has_three_beats_and_names_the_keys_that_really_move(name, sign
         assert set(signs(LOW).values()) == {"•"}
         assert not thick(board)
         step_until(board, lambda: all(each.ring.coming for each in states(board).values()))
-        assert "2/3: Only the thick arcs, before n4's tokens, change hands." in words(board, LOW)
+        assert "Only keys on the thick arcs, before n4's tokens, move." in words(board, LOW)
         state = states(board)["n1"]
         spans = [span for span, _, _ in differences(state.ring.members, state.ring.coming, state.settings)]
         places = [[int((place + off) % 1 * 2**64) for off in (-0.02, 0, 0.02)] for place in thick(board)]
@@ -195,7 +195,7 @@ def test_a_change_has_three_beats_and_names_the_keys_that_really_move(name, sign
         assert all(any(span.has(each) for near in places for each in near) for span in spans)
         marked = {key for key, each in signs(LOW).items() if each == "○"}
         step_until(board, lambda: board.run.session.state("ring").copies[0] == 1)
-        assert "3/3: cat, ham and pig travel" in words(board, LOW)
+        assert "cat, ham and pig travel" in words(board, LOW)
         assert Counter(signs(HIGH).values()) == {"●": 1, "○": 2, "•": 5}
         board.do(then=2_000 * MS)
         moved = {
