@@ -100,7 +100,7 @@ def test_the_tour_leads_a_newcomer_through_an_election_in_a_real_terminal(termin
     terminal.type(shlex.join(PLAY[:3]), "Enter")
     old = leading(terminal.wait(lambda screen: "Press x to kill it" in screen and leading(screen)))
     terminal.type("Space", "x", "B", "l")
-    terminal.wait(lambda screen: f"Killed {old}." in screen and "Watch Raft's timers" in screen)
+    terminal.wait(lambda screen: f"Killed {old}." in screen and "Watch the timers" in screen)
     terminal.type("r")
     terminal.wait(lambda screen: "by breakpoint 1" in screen and "wins term 2" in screen)
 
