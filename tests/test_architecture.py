@@ -123,6 +123,7 @@ def test_the_contracts_name_every_system_and_everything_that_must_not_know_one(p
     assert packages | {f"algorithms.{system}" for system in BUILT_IN} == forbidden
 
 
+@pytest.mark.slow
 def test_no_modules_import_each_other_even_for_types_or_inside_functions() -> None:
     graph = grimp.build_graph("algorithms", "nodes", "playground", "tui", "cluster_playground", cache_dir=None)
     # A timeline is made of states, and a state reads its timeline's past. Only the type is imported.
@@ -130,6 +131,7 @@ def test_no_modules_import_each_other_even_for_types_or_inside_functions() -> No
     TopologicalSorter({name: graph.find_modules_directly_imported_by(name) for name in graph.modules}).prepare()
 
 
+@pytest.mark.slow
 def test_a_page_is_exported_without_textual(tmp_path: Path) -> None:
     program = "import sys; sys.modules['textual'] = None; from playground.cli.main import main; main()"
     page = tmp_path / "page.html"

@@ -57,6 +57,7 @@ def test_no_bug_of_the_museum_is_planted_in_a_compiled_module() -> None:
     assert {f"{name.replace('.', '/')}.py" for name in modules}.intersection(COMPILED) == set()
 
 
+@pytest.mark.slow
 def test_the_version_says_which_build_runs() -> None:
     version = subprocess.check_output([sys.executable, "-m", "playground", "--version"], cwd=ROOT, text=True)
     assert version.endswith("(compiled)\n" if is_compiled() else "(pure Python)\n")

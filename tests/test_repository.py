@@ -204,6 +204,7 @@ def loaded_by(scenario: str) -> list[str]:
     return ran.stderr.split()
 
 
+@pytest.mark.slow
 def test_a_headless_run_loads_no_screen() -> None:
     assert {name.split(".")[0] for name in loaded_by("raft-leader-crash")} & {
         "textual",
@@ -213,6 +214,7 @@ def test_a_headless_run_loads_no_screen() -> None:
     } == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("scenario", "systems"),
     [
@@ -320,6 +322,7 @@ def test_no_assert_has_a_side_effect() -> None:
     assert {path: effects for path, effects in found.items() if effects} == {}
 
 
+@pytest.mark.slow
 def test_python_without_asserts_gives_the_same_history() -> None:
     """The tests of the built-in scenarios compare the run with asserts with the same table."""
     command = [sys.executable, "-O", "-m", "playground", "run", "broker-transaction", "--json", "-"]
@@ -357,6 +360,7 @@ def wanted() -> list[Requirement]:
     return [each for each in found if each.name != PROJECT["name"]]
 
 
+@pytest.mark.slow
 def test_every_dependency_has_a_lower_bound_and_an_exact_pin_that_keeps_it() -> None:
     for requirement in wanted():
         assert any(each.operator == ">=" for each in requirement.specifier), f"{requirement} has no lower bound"

@@ -52,6 +52,7 @@ def test_no_two_rules_have_the_same_id() -> None:
     assert len(ids) == len(set(ids))
 
 
+@pytest.mark.slow
 def test_every_rule_is_cited() -> None:
     cited = {each for path in ALGORITHMS.rglob("*.py") for each in citations(path.read_text(encoding="utf-8"))}
     rules = [(system, name) for system in SYSTEMS for name in rules_of(system)]

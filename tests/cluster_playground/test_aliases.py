@@ -132,6 +132,7 @@ gc.freeze()
 """
 
 
+@pytest.mark.slow
 def test_every_old_path_of_the_playground_can_be_imported_and_replaces_nothing(tmp_path):
     assert python(tmp_path, "-c", EVERY_ENTRY) == "pass"
 

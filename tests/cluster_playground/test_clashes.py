@@ -29,6 +29,7 @@ def python(folder, files, *arguments):
     return ran.stdout + ran.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", ["playground.py", "nodes.py", "algorithms/__init__.py"])
 def test_the_plugin_never_runs_a_namesake_and_names_it_to_the_test_that_needs_a_cluster(tmp_path, file):
     said = python(tmp_path, {file: "open('RAN', 'w')", "test_it.py": TESTS}, *PYTEST)
@@ -37,6 +38,7 @@ def test_the_plugin_never_runs_a_namesake_and_names_it_to_the_test_that_needs_a_
     assert not (tmp_path / "RAN").exists()
 
 
+@pytest.mark.slow
 def test_the_modules_in_a_plain_folder_are_found_beside_ours(tmp_path):
     files = {"algorithms/sorting.py": "sort = sorted", "test_it.py": f"from algorithms.sorting import sort\n{TESTS}"}
     assert "2 passed" in python(tmp_path, files, *PYTEST)
@@ -47,6 +49,7 @@ def test_a_program_is_told_which_file_is_in_the_way(tmp_path):
     assert f'ImportError: {tmp_path / "nodes.py"} hides the package "nodes"' in said
 
 
+@pytest.mark.slow
 def test_the_command_and_its_workers_run_beside_namesakes(tmp_path):
     files = dict.fromkeys(("nodes.py", "algorithms.py", "tui.py"), "open('RAN', 'w')")
     said = python(tmp_path, files, "-m", "playground", "sweep", "raft-leader-crash", "--seeds", "2", "--jobs", "2")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from heapq import heappop
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -20,6 +21,7 @@ def order(agenda: Agenda) -> list[tuple[int, int]]:
     return found
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 5)))
 def test_items_are_sorted_by_time_and_then_by_planning(instants: list[int]) -> None:
     agenda = Agenda()

@@ -289,6 +289,7 @@ print(synchronous(5))
 """
 
 
+@pytest.mark.slow
 def test_hash_seeds_do_not_matter() -> None:
     here = Path(__file__).parent
     script = HISTORY.format(path=[str(here), str(here.parent), str(here.parents[1])])

@@ -73,6 +73,7 @@ def test_its_check_finds_the_second_token() -> None:
     assert verdicts(run(read_scenario(story, "story", "story")))["one-token"] == "fail"
 
 
+@pytest.mark.slow
 def test_the_command_line_knows_it() -> None:
     environment = {**os.environ, "PYTHONPATH": str(PACKAGE)}
     command = [sys.executable, "-m", "playground", "run", str(STORY), "--events"]

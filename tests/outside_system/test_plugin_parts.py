@@ -60,6 +60,7 @@ def holds(condition, session):
     return evaluate(parse_condition(condition, names=names_of(session.spec)), session)
 
 
+@pytest.mark.slow
 def test_its_checker_finds_the_forgotten_counter():
     story = STORY.read_text(encoding="utf-8").partition("[expect]")[0]
     verdicts = {each.name: each.verdict for each in run(read_scenario(story, "story", "story")).checks}

@@ -30,6 +30,7 @@ sys.exit(_main(["run", sys.argv[2]]))
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", ["49eb6c43", "28f93e45"])
 @pytest.mark.parametrize(
     ("folder", "name", "scenario"),

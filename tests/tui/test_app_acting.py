@@ -147,6 +147,7 @@ async def test_going_back_in_time_and_doing_something_else() -> None:
         assert not app.main.run.session.world.node("n1").up
 
 
+@pytest.mark.slow
 async def test_help_is_searched_and_enter_does_what_it_says() -> None:
     async with opened() as (app, pilot):
         await pilot.press("question_mark")
@@ -157,6 +158,7 @@ async def test_help_is_searched_and_enter_does_what_it_says() -> None:
         assert texts(app) == ["kill n1"]
 
 
+@pytest.mark.slow
 async def test_a_click_on_a_line_that_a_letter_has_taken_away_picks_nothing() -> None:
     async with opened() as (app, pilot):
         await pilot.press("ctrl+p", *"heal every")
@@ -184,6 +186,7 @@ async def test_the_palette_knows_the_keys() -> None:
         assert texts(app) == ["heal"]
 
 
+@pytest.mark.slow
 async def test_the_palette_knows_the_themes() -> None:
     async with opened() as (app, pilot):
         await pilot.press("ctrl+p", *"theme nord", "enter")

@@ -24,6 +24,7 @@ NAMES = {" ": "space", ":": "colon"}
 # ---------------------------------------------------------------- the console
 
 
+@pytest.mark.slow
 async def test_a_mistake_in_the_console_is_shown_in_the_console() -> None:
     async with opened() as (app, pilot):
         await pilot.press("colon", *"kil n3", "enter")

@@ -93,6 +93,7 @@ def texts(run):
     return " ".join(line.text for line in run.monitor.story)
 
 
+@pytest.mark.slow
 def test_the_dashboard_opens_on_a_working_cluster_at_a_calm_speed(dashboard):
     run = dashboard()
     assert run.now < 600_000
@@ -103,6 +104,7 @@ def test_the_dashboard_opens_on_a_working_cluster_at_a_calm_speed(dashboard):
     assert run.now - began == pytest.approx(4 * CALM * 1e6, rel=0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_all_three_react_to_a_killed_leader_within_twenty_seconds(dashboard, seed):
     run = dashboard(seed)
@@ -116,6 +118,7 @@ def test_all_three_react_to_a_killed_leader_within_twenty_seconds(dashboard, see
     assert "slowed down for Raft's election" in {each.words for each in seen}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(
     ("before", "command", "most"),
@@ -140,6 +143,7 @@ def test_no_reaction_keeps_the_viewer_waiting(dashboard, seed, before, command, 
     assert shown_for(seen, lambda each: each.words == "holding for a moment") >= 0.7
 
 
+@pytest.mark.slow
 def test_keys_are_seen_to_move_and_a_group_to_rebalance(dashboard):
     run = dashboard()
     run.do("ring: add node n6")
@@ -162,6 +166,7 @@ def test_each_beat_of_a_join_lasts_long_enough_to_be_read():
     assert 1 <= beats["arcs"] <= 3
 
 
+@pytest.mark.slow
 def test_time_slows_down_only_for_what_is_on_the_screen(dashboard):
     run = dashboard(watched=("ring",))
     run.do("kill leader(raft)")
@@ -192,6 +197,7 @@ def test_an_election_that_nobody_can_win_does_not_hold_time_back(dashboard):
     assert {each.words for each in frames(run, 4)} == {"Speed 1/4"}
 
 
+@pytest.mark.slow
 def test_an_election_that_never_ends_is_given_up(dashboard):
     run = dashboard(watched=("raft",), spec=Spec())
     run.do("cut * -- * of RequestVoteResponse")
@@ -212,6 +218,7 @@ def test_plus_and_minus_take_over_from_the_present_speed(dashboard):
     assert run.pace_words() == "paused"
 
 
+@pytest.mark.slow
 def test_a_scenario_is_fast_forwarded_to_its_next_step_and_holds_there():
     scenario = read_scenario('title = "t"\nsteps = """at 10s kill n1\nwait 1s"""', "t", "t.toml")
     run = staged(scenario, 1, AUTOMATIC)
@@ -228,6 +235,7 @@ def account(monitor):
     return list(monitor.story), [(monitor.lane(name), monitor.status(name)) for name in monitor.services]
 
 
+@pytest.mark.slow
 def test_neither_history_nor_story_depends_on_the_pace_or_on_going_back():
     run, digests = fresh(showcase(), 3, AUTOMATIC), (Digest(), Digest())
     try:

@@ -112,6 +112,7 @@ async def test_a_failure_opens_at_its_fatal_moment_with_the_reasons() -> None:
         assert main.run.now == check.violations[0].at
 
 
+@pytest.mark.slow
 async def test_a_setting_mends_a_stale_read_and_the_comparison_shows_it() -> None:
     main = screen("raft-deposed-leader-read")
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import closing
 
+import pytest
 from helpers.screen.piloting import opened, press, shown, texts
 
 from algorithms.machine import Record
@@ -36,6 +37,7 @@ def test_the_records_of_a_list_go_by_their_first_field_and_show_no_empty_one() -
     assert [name for name, _ in rows(Peer("n1", 0), Peer("n1", 1))] == ["0", "1"]
 
 
+@pytest.mark.slow
 def test_in_every_system_the_view_before_is_found_afterwards_and_every_offer_is_a_command() -> None:
     with closing(fresh(working(), 1, Pace(1.0), paused=True)) as run:
         world = run.session.world

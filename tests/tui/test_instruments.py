@@ -84,6 +84,7 @@ async def test_a_configured_key_beats_the_default_of_another_action() -> None:
         assert app.main.console.widget.prompt.value == "z"
 
 
+@pytest.mark.slow
 async def test_every_key_changes_what_is_on_the_screen() -> None:
     app = zoomed_in()
     async with app.run_test(size=(80, 24)) as pilot:

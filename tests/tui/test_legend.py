@@ -19,6 +19,7 @@ def meanings(app):
     return {meaning: sign for sign, _, meaning in legend_of(app.main)}
 
 
+@pytest.mark.slow
 async def test_every_glyph_of_an_enlarged_part_is_explained_and_nothing_else():
     async with opened(spec=working()) as (app, pilot):
         await press(pilot, "x")

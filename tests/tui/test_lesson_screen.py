@@ -93,6 +93,7 @@ async def test_a_page_is_copied_as_its_text_and_no_drawn_pane_as_its_name() -> N
         assert screen.app.clipboard == tutor.plain != ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(48, 44), (120, 36)])
 async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
     async with reading(Sitting(Course(None, "en"), "first-look"), size) as reader:
@@ -163,6 +164,7 @@ async def never_shown(sitting: Sitting, size: tuple[int, int], key: tuple[str, .
             await reader.press(*key)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", SIZES)
 async def test_the_key_that_goes_on_shows_every_word(size: tuple[int, int]) -> None:
     wide = ASK.replace("wait 10ms", f'put x "{"very " * 30}long"')
@@ -197,6 +199,7 @@ async def test_keys_scroll_under_the_question_and_alternate_with_the_cluster() -
 # ---------------------------------------------------------------- what is shown
 
 
+@pytest.mark.slow
 async def test_the_panes_follow_the_commands_and_show_what_the_page_names() -> None:
     show = "```show\nservice raft\nnode n4\npane inspect\nmoment 10ms\n```\nA majority.\n"
     body = f"```run\nring: put x 1\nwait 100ms\n```\n```show\noperations x\n```\n{ELECT}{show}"
@@ -235,6 +238,7 @@ def test_a_long_run_quickens_and_ends_within_ten_seconds_of_frames() -> None:
 # ---------------------------------------------------------------- what the reader does
 
 
+@pytest.mark.slow
 async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None:
     typed = "```predict\nWhich term?\nanswer {term(raft)}\n```\n"
     sitting = written(typed + ELECT + WRITE + AIM.replace("hint Second.", "faults 1"))
@@ -270,6 +274,7 @@ async def test_a_watched_lesson_is_reloaded_on_its_page_and_survives_a_mistake()
             assert (reader.sees.split()[0], said in reader.screen.status.plain) == (shown, True)
 
 
+@pytest.mark.slow
 async def test_a_key_that_comes_too_late_to_hurry_a_run_skips_no_page(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(LessonControl, "reaction_time", 600.0)
     async with reading(Sitting(Course(), "one-copy"), (120, 60)) as reader:

@@ -23,6 +23,7 @@ async def replaced(app, pilot, *keys):
     await press(pilot, "f2")
 
 
+@pytest.mark.slow
 def test_every_lesson_and_scenario_is_listed_once_and_has_a_system():
     items = [item for shelf in shelves().values() for item in shelf]
     assert sorted(item.name for item in items if item.number) == sorted(names())
@@ -73,6 +74,7 @@ def test_a_word_is_not_found_inside_another():
     assert ("keeper-herd-effect" in found, "clocks-lie" in found) == (True, False)
 
 
+@pytest.mark.slow
 async def test_a_scenario_opens_in_place_and_the_run_before_is_kept():
     async with opened((80, 24)) as (app, pilot):
         await press(pilot, "x", "L", *"zzzz")
@@ -95,6 +97,7 @@ async def test_the_keys_in_a_window_s_footer_can_be_clicked():
         assert app.screen is app.main
 
 
+@pytest.mark.slow
 async def test_leaving_a_lesson_from_the_library_returns_to_the_cluster_as_it_was():
     async with opened() as (app, pilot):
         await press(pilot, "x", "L")

@@ -18,6 +18,7 @@ import pytest
 from helpers.screen.monkey import play
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long) for seed in (2, 3))])
 async def test_a_monkey_breaks_nothing(seed: int) -> None:
     await play(seed, 300)
@@ -65,6 +66,7 @@ class Window:
         fcntl.ioctl(self.master, termios.TIOCSWINSZ, struct.pack("HHHH", height, width, 0, 0))
 
 
+@pytest.mark.slow
 @pytest.mark.terminal
 @pytest.mark.parametrize("seed", range(2))
 def test_bytes_that_no_keyboard_sends_break_no_terminal(seed: int, tmp_path: Path) -> None:

@@ -46,6 +46,7 @@ def test_the_parts_around_an_enlarged_one_cover_the_screen_without_overlap(zoom,
             assert len(cells) == len(set(cells)) == width * height
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", SIZES)
 async def test_each_zoom_keeps_the_header_the_story_and_the_timeline_and_escape_returns(size):
     app = newcomer()
@@ -207,6 +208,7 @@ async def test_a_selected_event_stays_is_shown_whole_and_can_be_copied():
         assert [each in part.plain for each in (picked.rule, "End: back", "killed")] == [False, False, True]
 
 
+@pytest.mark.slow
 async def test_home_scrolls_to_the_first_event_and_a_click_selects_one():
     async with opened((80, 24), at=3_000_000, spec=working()) as (app, pilot):
         await press(pilot, "E", "a", "home")
@@ -216,6 +218,7 @@ async def test_home_scrolls_to_the_first_event_and_a_click_selects_one():
         assert app.main.view.picked_event() == first
 
 
+@pytest.mark.slow
 async def test_every_part_is_plain_in_ascii():
     async with opened(spec=working(), config=Config(glyphs="ascii")) as (app, pilot):
         for key in ("[", *"vvvv", "o", "E", "escape", "escape", "escape", "d", "escape", "L"):
@@ -244,6 +247,7 @@ async def test_the_header_speaks_of_the_services_that_are_shown():
         assert "! keeper degraded" in shown(app).splitlines()[0]
 
 
+@pytest.mark.slow
 async def test_a_start_is_no_trouble_until_somebody_dies():
     async with opened(at=1_000) as (app, pilot):
         assert ("… Raft starting" in shown(app), "✕" in shown(app)) == (True, False)
@@ -251,6 +255,7 @@ async def test_a_start_is_no_trouble_until_somebody_dies():
         assert "✕ Raft down" in shown(app)
 
 
+@pytest.mark.slow
 async def test_no_headline_is_cut_off_on_a_small_screen():
     app = newcomer()
     async with app.run_test(size=(80, 24)) as pilot:

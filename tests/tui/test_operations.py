@@ -18,6 +18,7 @@ from tui.capture.operations import MAX_INTERVALS, Operations
 OK, FAILED = Ok(None), Failed("no leader")
 
 
+@pytest.mark.slow
 def test_counts_and_percentiles_agree_with_the_history_in_every_system() -> None:
     spec = working()
     log = ScreenLog(spec.services, spec.clients)

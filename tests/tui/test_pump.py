@@ -70,6 +70,7 @@ def test_trios_own_sleep_is_virtual_too() -> None:
         assert woken == [3_600.0]
 
 
+@pytest.mark.slow
 def test_a_slice_ends_when_its_budget_is_used_up_and_the_next_one_goes_on() -> None:
     seen: list[float] = []
     with pumping(sleeper(seen), horizon=100_000_000) as pump:

@@ -14,6 +14,7 @@ def styles(app):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(80, 24), (200, 60)])
 async def test_textuals_stylesheet_would_change_nothing(size):
     async with opened(size) as (app, pilot):

@@ -81,6 +81,7 @@ def leading(screen: str) -> str:
     return found.group(1) if found else ""
 
 
+@pytest.mark.slow
 def test_a_leader_is_killed_in_a_real_terminal_which_is_as_it_was_afterwards(terminal: Terminal) -> None:
     terminal.type(f"{shlex.join(PLAY)} --speed 0.5; echo left with $?", "Enter")
     old = leading(terminal.wait(leading))
@@ -96,6 +97,7 @@ def test_a_leader_is_killed_in_a_real_terminal_which_is_as_it_was_afterwards(ter
     assert not terminal.alternate
 
 
+@pytest.mark.slow
 def test_the_tour_leads_a_newcomer_through_an_election_in_a_real_terminal(terminal: Terminal) -> None:
     terminal.type(shlex.join(PLAY[:3]), "Enter")
     old = leading(terminal.wait(lambda screen: "Press x to kill it" in screen and leading(screen)))
@@ -147,6 +149,7 @@ def replayed(sentence: str) -> subprocess.CompletedProcess[str]:
     return run_python("-m", "playground", "replay", path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129), (signal.SIGINT, 130)])
 def test_a_signal_ends_the_screen_and_the_run_is_kept(terminal: Terminal, number: int, code: int) -> None:
     os.kill(pid(terminal, [*PLAY, "--speed", "0.5"]), number)
@@ -156,6 +159,7 @@ def test_a_signal_ends_the_screen_and_the_run_is_kept(terminal: Terminal, number
     assert replayed(screen).returncode == 0
 
 
+@pytest.mark.slow
 def test_a_signal_ends_even_what_never_returns(terminal: Terminal) -> None:
     now, hung = terminal.home / "now", terminal.home / "hung"
     hanging = (
@@ -177,6 +181,7 @@ def test_a_signal_ends_even_what_never_returns(terminal: Terminal) -> None:
     assert replayed(screen).returncode == 0
 
 
+@pytest.mark.slow
 def test_a_terminal_that_goes_away_ends_the_screen_and_the_run_is_kept(tmp_path: Path) -> None:
     child, master = pty.fork()
     if child == 0:
@@ -189,6 +194,7 @@ def test_a_terminal_that_goes_away_ends_the_screen_and_the_run_is_kept(tmp_path:
     assert len(list(tmp_path.glob("cluster-playground/saved/*.json"))) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_ignored", [False, True])
 def test_the_screen_ends_with_its_terminal_even_if_no_signal_reaches_it(tmp_path: Path, is_ignored: bool) -> None:
     """The shell leads the session, so it alone gets the SIGHUP. Like make, it goes on waiting for its child."""

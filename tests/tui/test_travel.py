@@ -47,6 +47,7 @@ def state(run: LiveRun) -> object:
     return seen, digest.hexdigest()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
@@ -97,6 +98,7 @@ def test_a_command_in_the_past_starts_a_branch_and_the_old_future_is_kept() -> N
     assert [(depth, each.name) for depth, each in run.branches.tree()] == [(0, "main"), (1, "b1")]
 
 
+@pytest.mark.slow
 async def test_keys_and_console_move_between_moments_and_branches(tmp_path: Path) -> None:
     main = main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config())
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -59,6 +60,7 @@ def test_a_restored_snapshot_equals_the_image(written: list[MetadataRecord]) -> 
     assert other.of_topic("a") == image.of_topic("a")
 
 
+@pytest.mark.slow
 @given(records(), st.data())
 def test_a_copy_is_independent(written: list[MetadataRecord], data: st.DataObject) -> None:
     image = made_of(written)

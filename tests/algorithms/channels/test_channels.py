@@ -5,6 +5,7 @@ from __future__ import annotations
 from random import Random
 
 import msgspec
+import pytest
 
 from algorithms import kv
 from algorithms.channels.channels import Arrived, Broken, Channels, Happened
@@ -215,6 +216,7 @@ def test_a_large_payload_is_not_sent_again_before_it_is_known_to_be_lost() -> No
     assert again[0].sequence == sent[0].sequence
 
 
+@pytest.mark.slow
 def test_whatever_the_network_does_payloads_arrive_in_order() -> None:
     """Loss, copies and reordering by seed; some texts are too large for one segment."""
     texts = [str(number) * (1 if number % 7 else 20_000) for number in range(30)]

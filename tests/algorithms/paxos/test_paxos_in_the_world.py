@@ -21,6 +21,7 @@ SETTINGS: tuple[dict[str, object], ...] = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_whatever_happens_each_answered_command_was_applied_once_and_all_servers_agree(seed: int) -> None:
     world = make(seed, **SETTINGS[seed % 4])
@@ -53,6 +54,7 @@ def test_all_nodes_lose_power_and_what_was_answered_is_there() -> None:
         assert all(word in text(state) for word in sure)
 
 
+@pytest.mark.slow
 def test_an_idle_cluster_keeps_its_leader() -> None:
     world = make(2)
     world.run_until(SECOND)
@@ -110,6 +112,7 @@ def test_leadership_goes_where_it_is_asked_to() -> None:
         assert next(state.name for state in states(world) if state.role == "leader") == target
 
 
+@pytest.mark.slow
 def test_a_world_that_was_put_aside_goes_on_as_if_nothing_had_been() -> None:
     world = make(6, snapshot_after=40)
     world.run_until(2 * SECOND)

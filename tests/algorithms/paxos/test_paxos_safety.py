@@ -33,12 +33,14 @@ SMALL: dict[str, Any] = {"snapshot_after": 5, "keep_slots": 1, "snapshot_chunk":
 SCHEDULES = st.binary(min_size=200, max_size=1_200)
 
 
+@pytest.mark.slow
 @given(SCHEDULES)
 @settings(max_examples=60, deadline=None)
 def test_safe_with_nothing_that_keeps_the_peace(schedule: bytes) -> None:
     world(NAMES[:3], **PLAIN).run(schedule)
 
 
+@pytest.mark.slow
 @given(SCHEDULES)
 @settings(max_examples=60, deadline=None)
 def test_safe_with_everything_on_and_much_compaction(schedule: bytes) -> None:
@@ -112,6 +114,7 @@ def test_a_leader_that_adopts_nothing_is_caught(monkeypatch: pytest.MonkeyPatch)
     assert breaks(three) == "Agreement"
 
 
+@pytest.mark.slow
 def test_adopting_what_is_heard_last_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     def last(self: Preparation, proposal: Proposal) -> None:
         self.adopted[proposal.slot] = proposal
@@ -166,6 +169,7 @@ def test_believing_what_was_accepted_in_another_ballot_is_caught(monkeypatch: py
     assert breaks(three) == "Agreement"
 
 
+@pytest.mark.slow
 def test_a_log_that_is_read_backwards_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     boot = recovery.boot
 
@@ -191,6 +195,7 @@ def test_a_promise_that_leaves_something_out_is_caught(monkeypatch: pytest.Monke
     assert breaks(three) == "Agreement"
 
 
+@pytest.mark.slow
 def test_a_configuration_that_counts_at_once_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     add = Configurations.add
 
@@ -201,6 +206,7 @@ def test_a_configuration_that_counts_at_once_is_caught(monkeypatch: pytest.Monke
     assert breaks(lambda: world(NAMES[:3], **PLAIN)) == "Agreement"
 
 
+@pytest.mark.slow
 def test_a_leader_that_runs_ahead_of_alpha_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     init = State.__init__
 
@@ -222,6 +228,7 @@ def test_a_learner_that_forgets_where_the_snapshot_ends_is_caught(monkeypatch: p
     assert breaks(small) == "Agreement"
 
 
+@pytest.mark.slow
 def test_reading_without_asking_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(requests, "wait_for_round", lambda state, leading, read: requests.answer_read(state, read))
     assert breaks(three) == "Linearizability"
@@ -238,6 +245,7 @@ def test_reading_before_all_is_chosen_that_was_found_is_caught(monkeypatch: pyte
     assert breaks(three) == "Linearizability"
 
 
+@pytest.mark.slow
 def test_an_acceptor_state_without_its_commit_index_is_only_slower(monkeypatch: pytest.MonkeyPatch) -> None:
     boot = recovery.boot
 

@@ -44,11 +44,13 @@ def by_hand(ring: HashRing, position: int) -> int:
     return 0
 
 
+@pytest.mark.slow
 @given(rings, positions)
 def test_a_position_is_in_the_range_that_ends_at_the_next_token(ring: HashRing, position: int) -> None:
     assert ring.range_of(position) == by_hand(ring, position)
 
 
+@pytest.mark.slow
 @given(rings)
 def test_a_range_includes_its_last_position_and_excludes_its_first(ring: HashRing) -> None:
     for number, bound in enumerate(ring.bounds):
@@ -76,6 +78,7 @@ def test_a_ring_of_one_token_has_one_range() -> None:
     assert ring.preference_list_at(0, 3) == ("a",)
 
 
+@pytest.mark.slow
 @given(rings)
 def test_each_member_has_as_many_tokens_as_its_weight_says(ring: HashRing) -> None:
     owned = Counter(ring.owner_of_range(number) for number in range(len(ring.bounds)))
@@ -87,6 +90,7 @@ def test_each_member_has_as_many_tokens_as_its_weight_says(ring: HashRing) -> No
 # ---------------------------------------------------------------- preference lists
 
 
+@pytest.mark.slow
 @given(rings, st.data())
 def test_a_walk_has_every_node_once_and_the_owner_first(ring: HashRing, data: st.DataObject) -> None:
     number = data.draw(st.integers(0, len(ring.bounds) - 1))
@@ -95,6 +99,7 @@ def test_a_walk_has_every_node_once_and_the_owner_first(ring: HashRing, data: st
     assert walked[0] == ring.owner_of_range(number)
 
 
+@pytest.mark.slow
 @given(rings, st.data())
 def test_the_clockwise_order_is_that_of_the_tokens(ring: HashRing, data: st.DataObject) -> None:
     number = data.draw(st.integers(0, len(ring.bounds) - 1))
@@ -102,6 +107,7 @@ def test_the_clockwise_order_is_that_of_the_tokens(ring: HashRing, data: st.Data
     assert list(ring.clockwise(number)) == list(dict.fromkeys(around))
 
 
+@pytest.mark.slow
 @given(rings, st.data())
 def test_no_zone_is_repeated_before_every_zone_was_used(ring: HashRing, data: st.DataObject) -> None:
     number = data.draw(st.integers(0, len(ring.bounds) - 1))
@@ -128,6 +134,7 @@ def test_zones_can_be_ignored() -> None:
     assert any(list(HashRing(found, 8).walk(number)) != list(plain.walk(number)) for number in range(48))
 
 
+@pytest.mark.slow
 @given(rings, st.integers(1, 12))
 def test_a_preference_list_can_have_all_nodes(ring: HashRing, n: int) -> None:
     assert ring.preference_list_at(0, n) == tuple(islice(ring.walk(0), n))
@@ -137,12 +144,14 @@ def test_a_preference_list_can_have_all_nodes(ring: HashRing, n: int) -> None:
 # ---------------------------------------------------------------- other rings
 
 
+@pytest.mark.slow
 @given(rings, weights)
 def test_keys_move_only_to_a_new_node(ring: HashRing, weight: float) -> None:
     after = ring.with_node("new", weight, "x")
     assert all(after.owner(key) in (ring.owner(key), "new") for key in KEYS[:200])
 
 
+@pytest.mark.slow
 @given(rings, weights, st.data())
 def test_a_change_of_weight_moves_keys_only_to_the_node_or_only_from_it(
     ring: HashRing, weight: float, data: st.DataObject
@@ -183,6 +192,7 @@ def test_a_ring_is_as_even_as_its_hash(hashing: str, good: bool) -> None:
 # ---------------------------------------------------------------- values
 
 
+@pytest.mark.slow
 @given(some_members)
 def test_rings_of_the_same_members_are_equal_in_any_order(found: tuple[Member, ...]) -> None:
     one, other = HashRing(found, 4), HashRing(found[::-1], 4)

@@ -99,6 +99,7 @@ def said(seed: str) -> str:
     return ran.stdout
 
 
+@pytest.mark.slow
 def test_owners_are_the_same_in_every_process() -> None:
     first = said("1")
     assert first.count("\n") == 6

@@ -50,6 +50,7 @@ def test_adding_and_removing_a_node_changes_nothing(name: str, found: tuple[str,
     assert before.with_node("new").without_node("new") == before
 
 
+@pytest.mark.slow
 @given(every, nodes)
 def test_a_placement_is_a_value(name: str, found: tuple[str, ...]) -> None:
     one, other = EVERY[name](found), EVERY[name](found)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from helpers.ring.postman import Held, Postman
 from helpers.ring.server_talk import NODES, booted, fired, notes, sent, timers, told
 from helpers.ring.values import disk, replica_states, written
@@ -106,6 +107,7 @@ def test_it_can_be_switched_off() -> None:
 # ---------------------------------------------------------------- repair
 
 
+@pytest.mark.slow
 @settings(max_examples=25, deadline=None)
 @given(st.dictionaries(st.text(max_size=3), st.dictionaries(st.sampled_from(range(3)), STATES, min_size=1), max_size=9))
 def test_all_replicas_are_equal_after_one_rotation(world: dict[str, dict[int, Versions]]) -> None:

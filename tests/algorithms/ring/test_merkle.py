@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import assume, given
 from hypothesis import strategies as st
 
@@ -24,6 +25,7 @@ def leaves_below(path: int) -> list[int]:
     return [path] if path >= LEAVES else [leaf for child in children(path) for leaf in leaves_below(child)]
 
 
+@pytest.mark.slow
 @given(CONTENTS, st.randoms(use_true_random=False))
 def test_equal_contents_have_equal_roots(content: Content, rng) -> None:
     keys = list(content)
@@ -31,6 +33,7 @@ def test_equal_contents_have_equal_roots(content: Content, rng) -> None:
     assert tree(content).digest(ROOT) == tree({key: content[key] for key in keys}).digest(ROOT)
 
 
+@pytest.mark.slow
 @given(CONTENTS, CONTENTS)
 def test_different_contents_have_different_roots(one: Content, other: Content) -> None:
     assume(one != other)
@@ -41,6 +44,7 @@ def test_different_contents_have_different_roots(one: Content, other: Content) -
     assert (tree(one).digest(ROOT) == tree(other).digest(ROOT)) == (one == other)
 
 
+@pytest.mark.slow
 @given(CONTENTS.filter(len), st.data())
 def test_a_changed_key_changes_only_the_digests_above_it(content: Content, data: st.DataObject) -> None:
     key = data.draw(st.sampled_from(sorted(content)))
@@ -54,6 +58,7 @@ def test_a_changed_key_changes_only_the_digests_above_it(content: Content, data:
     assert all(key in dict(after.under(path)) for path in changed)
 
 
+@pytest.mark.slow
 @given(CONTENTS, st.lists(st.tuples(st.text(max_size=1), POSITIONS, st.none() | DIGESTS), max_size=30))
 def test_a_tree_changed_in_steps_equals_one_made_at_once(
     content: Content, steps: list[tuple[str, int, int | None]]

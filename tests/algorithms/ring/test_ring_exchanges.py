@@ -45,6 +45,7 @@ def compared(post: Postman, span: Span | None = EVERYWHERE, pull: bool = False, 
 # ---------------------------------------------------------------- results
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(HELD, HELD, SPANS)
 def test_both_nodes_end_with_the_join_of_the_keys_in_the_span(ours: Held, theirs: Held, span: Span | None) -> None:
@@ -55,6 +56,7 @@ def test_both_nodes_end_with_the_join_of_the_keys_in_the_span(ours: Held, theirs
     assert post.held("n2") == theirs | wanted
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(HELD, HELD, SPANS)
 def test_a_pull_changes_only_the_node_that_asks(ours: Held, theirs: Held, span: Span | None) -> None:

@@ -87,6 +87,7 @@ def test_only_keys_are_loaded_whatever_their_names() -> None:
     assert list(storage.keys) == ["a/b", ""]
 
 
+@pytest.mark.slow
 @given(st.dictionaries(KEYS, st.text(max_size=4)), st.lists(st.tuples(KEYS, st.text(max_size=4)), max_size=12))
 def test_keys_and_bytes_are_counted_correctly(before: dict[str, str], later: list[tuple[str, str]]) -> None:
     state = fresh({key: written(value) for key, value in before.items()})

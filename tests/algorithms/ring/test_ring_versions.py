@@ -47,6 +47,7 @@ def test_join_is_associative(one: Versions, other: Versions, third: Versions) ->
     assert join(join(one, other), third) == join(one, join(other, third))
 
 
+@pytest.mark.slow
 @given(STATES, STATES)
 def test_join_is_idempotent(one: Versions, other: Versions) -> None:
     both = join(one, other)
@@ -59,11 +60,13 @@ def test_nothing_changes_nothing(one: Versions) -> None:
     assert join(one, NOTHING) == join(NOTHING, one) == one
 
 
+@pytest.mark.slow
 @given(LATEST, LATEST)
 def test_last_write_wins_is_commutative(one: Versions, other: Versions) -> None:
     assert joined_late(one, other) == joined_late(other, one)
 
 
+@pytest.mark.slow
 @given(LATEST, LATEST, LATEST)
 def test_last_write_wins_is_associative(one: Versions, other: Versions, third: Versions) -> None:
     assert joined_late(joined_late(one, other), third) == joined_late(one, joined_late(other, third))

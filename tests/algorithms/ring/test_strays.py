@@ -304,6 +304,7 @@ def test_a_value_larger_than_a_chunk_has_a_message_to_itself() -> None:
 MOVES = st.lists(st.tuples(st.sampled_from(["carry", "lose", "double", "late", "look", "write"]), st.integers(0, 9)))
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(MOVES)
 def test_whatever_the_network_does_a_stray_is_not_erased_before_its_homes_have_it(moves: list[tuple[str, int]]) -> None:

@@ -95,6 +95,7 @@ def test_a_proposer_that_takes_its_own_value_is_caught(monkeypatch: pytest.Monke
     assert breaks(maker()) == "Agreement"
 
 
+@pytest.mark.slow
 def test_a_proposer_that_takes_the_lowest_accepted_value_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     def choice(self: Proposer) -> str:
         heard = [each for each in self.promises.values() if each.value is not None]
@@ -115,6 +116,7 @@ def test_equal_ballots_of_two_proposers_are_caught(monkeypatch: pytest.MonkeyPat
     assert breaks(maker()) == "Agreement"
 
 
+@pytest.mark.slow
 def test_quorums_that_need_not_meet_are_caught() -> None:
     assert breaks(maker(FIVE, phase_1_quorum=3, phase_2_quorum=2, allow_broken_quorums=True), FIVE) == "Agreement"
 

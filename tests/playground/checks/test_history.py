@@ -125,6 +125,7 @@ def operations(draw: st.DrawFn) -> list[Operation]:
     return made
 
 
+@pytest.mark.slow
 @given(operations())
 def test_what_is_written_is_read_again(history: list[Operation]) -> None:
     text = "\n".join(write_lines(history))

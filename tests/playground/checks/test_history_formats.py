@@ -74,6 +74,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(VALUES)
 def test_what_is_printed_as_edn_is_read_again(value: object) -> None:
@@ -81,6 +82,7 @@ def test_what_is_printed_as_edn_is_read_again(value: object) -> None:
     assert list(edn.elements([(7, as_edn(event).encode())], msgspec.json.decode)) == [(7, event)]
 
 
+@pytest.mark.slow
 def test_a_line_means_the_same_whether_it_is_rewritten_as_json_or_parsed() -> None:
     words = [*'[]{}",:   ;\\', "nil", "null", ":a", ":nil", "1", "-2.5", "#{", "#_", '" nil, :a "', ", :b ", "{:c "]
     rng, read = Random(1), 0
@@ -119,6 +121,7 @@ def test_a_broken_file_is_refused_with_its_line(text: str, complaint: str, check
     assert (code, complaint in output) == (2, True), output
 
 
+@pytest.mark.slow
 def test_a_history_with_any_values_gets_a_verdict_or_a_sentence(tmp_path: Path) -> None:
     rng, odd = (
         Random(1),
@@ -206,6 +209,7 @@ def test_one_partition_of_a_log_can_be_checked_alone(checked: Checked) -> None:
     assert [checked(text, "--key", key)[0] for key in "12"] == [0, 1]
 
 
+@pytest.mark.slow
 def test_a_history_of_our_own_brokers_is_checked_as_far_as_their_clients_have_read(checked: Checked) -> None:
     sent = done("produce", '"a"', '"t-0@0"')
     reads = '["t-0@0 a"]', '["t-0@0 b"]', '["t-0@0 a" "t-0@1 a"]', "[]"

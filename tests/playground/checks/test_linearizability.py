@@ -108,12 +108,14 @@ def get(value: Value, began: int, ended: int) -> Operation:
     return Operation(began, "get", "x", None, "ok", value, began, ended)
 
 
+@pytest.mark.slow
 @settings(max_examples=600, deadline=None)
 @given(st.one_of(REGISTERS, SWAPS, APPENDS, EVERYTHING))
 def test_the_verdict_is_that_of_trying_every_order(operations: list[Operation]) -> None:
     assert check_linearizable(operations).holds == explained(operations)
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(st.one_of(REGISTERS, SWAPS, APPENDS, EVERYTHING), st.one_of(SWAPS, APPENDS))
 def test_each_key_is_checked_for_itself(one: list[Operation], other: list[Operation]) -> None:
@@ -127,6 +129,7 @@ def test_each_key_is_checked_for_itself(one: list[Operation], other: list[Operat
     assert check_linearizable(one + moved).holds == (explained(one) and explained(other))
 
 
+@pytest.mark.slow
 @settings(max_examples=300, deadline=None)
 @given(st.one_of(REGISTERS, SWAPS, APPENDS, EVERYTHING))
 def test_a_witness_proves_that_the_whole_history_is_illegal(operations: list[Operation]) -> None:
@@ -147,6 +150,7 @@ def cut(operation: Operation, position: int) -> Operation:
     return msgspec.structs.replace(operation, outcome="info", ended=None)
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(st.integers(0, 10_000), st.sampled_from(["get put", "get put cas", "get append", "get put cas append"]))
 def test_what_really_happened_is_linearizable(simulate, seed: int, fs: str) -> None:
@@ -258,6 +262,7 @@ def test_the_earliest_violation_of_all_keys_is_reported() -> None:
 # ---------------------------------------------------------------- size and time
 
 
+@pytest.mark.slow
 def test_many_unknown_writes_do_not_make_it_slow() -> None:
     writes = [put(number, number, None, "info") for number in range(1, 2_001)]
     reads = [get(number % 2_000 + 1, 2 * number + 4_000, 2 * number + 4_001) for number in range(700, 1_900)]
@@ -266,17 +271,20 @@ def test_many_unknown_writes_do_not_make_it_slow() -> None:
     assert check_linearizable([*writes, *reads, again]).holds is False
 
 
+@pytest.mark.slow
 def test_many_equal_unknown_operations_do_not_make_it_slow() -> None:
     unknown = [put(number % 3, number, None, "info") for number in range(1, 201)]
     reads = [get(number * 2 % 3, 2 * number + 1_000, 2 * number + 1_001) for number in range(204)]
     assert check_linearizable([*unknown, *reads]).holds is False
 
 
+@pytest.mark.slow
 def test_a_long_history_needs_no_deep_stack(simulate) -> None:
     history = simulate(1, 20_000, concurrency=10, fs="get put cas", values=5)
     assert check_linearizable(history).holds is True
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(st.one_of(REGISTERS, SWAPS))
 def test_looking_ahead_changes_no_verdict(operations: list[Operation]) -> None:
@@ -299,6 +307,7 @@ def test_an_outage_after_which_many_writes_are_open_at_once_is_checked_quickly()
     assert stale.run(10_000) is False
 
 
+@pytest.mark.slow
 def test_chains_of_cas_that_nobody_has_seen_do_not_hide_an_order() -> None:
     """The search explains the refusal by a chain, and would try every use of the others before it thinks again."""
     chains = [put(10 * each, 10 * each, None, "info") for each in range(1, 30)]
@@ -345,12 +354,14 @@ def test_unique_writes_are_decided_without_a_step_of_the_search(simulate) -> Non
     assert check_linearizable(simulate(1, 3_000, concurrency=300, unknown=0.3), steps=1).holds
 
 
+@pytest.mark.slow
 def test_a_violation_after_a_past_with_too_many_orders_is_found(simulate) -> None:
     history = simulate(1, 800, concurrency=20, fs="get put cas", unknown=0.05, values=5)
     wrong = msgspec.structs.replace(get(9, 1_601, 1_602), key="k0")
     assert check_linearizable([*history, wrong], steps=50_000).witness.operations == (wrong,)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fs", ["get put cas", "get put append cas"])
 def test_no_part_of_a_legal_history_refutes_it(simulate, fs: str) -> None:
     for seed in range(8):
@@ -411,6 +422,7 @@ def test_a_bug_planted_in_the_search_is_found(
         look_for_a_wrong_verdict()
 
 
+@pytest.mark.slow
 def test_pruning_of_unknown_operations_only_saves_time(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Problem, "_matters", all_matter)
     look_for_a_wrong_verdict()

@@ -30,6 +30,7 @@ def in_turn(text: str) -> list[dict[str, Any]]:
     return events
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("histories", [500, pytest.param(2_000, marks=pytest.mark.long)])
 @pytest.mark.parametrize("case", CASES)
 def test_a_model_agrees_with_its_reference(case: str, histories: int) -> None:

@@ -125,6 +125,7 @@ def test_an_order_of_versions_is_found_for_a_long_history(level: str) -> None:
     assert check(simulated(Random(1), transactions("w", "uvxyz"), 600, 10)[1], consistency=level).holds
 
 
+@pytest.mark.slow
 def test_the_worst_cycle_is_that_of_listing_all_cycles() -> None:
     def rank(kinds: list[int]) -> int:
         adjacent = any(kind == RW == kinds[place - 1] for place, kind in enumerate(kinds))

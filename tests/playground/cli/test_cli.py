@@ -80,6 +80,7 @@ def test_json_to_a_file_leaves_the_report_on_the_screen(folder: Path, capsys: py
     assert f"digest {report['digest']}" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_verifying_determinism_runs_twice_and_compares(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["run", "good.toml", "--verify-determinism", "--json", "-"]) == 0
     captured = capsys.readouterr()
@@ -87,6 +88,7 @@ def test_verifying_determinism_runs_twice_and_compares(folder: Path, capsys: pyt
     assert "the same digest" in captured.err
 
 
+@pytest.mark.slow
 def test_a_run_that_is_not_deterministic_exits_1(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -210,6 +212,7 @@ def test_a_bug_of_ours_is_a_sentence_with_the_line_that_repeats_it(
 # ---------------------------------------------------------------- the program itself
 
 
+@pytest.mark.slow
 def test_without_a_terminal_the_bare_command_runs_the_leader_crash(tmp_path: Path) -> None:
     ran = subprocess.run(
         COMMAND, cwd=tmp_path, env={**os.environ, "PYTHONPATH": str(ROOT)}, capture_output=True, text=True
@@ -234,6 +237,7 @@ def test_the_command_line_itself_loads_nothing_heavy() -> None:
     assert not heavy & set(ran.stdout.split())
 
 
+@pytest.mark.slow
 def test_a_scripted_run_loads_only_what_it_uses() -> None:
     """Imports are most of a short run's time, which tests/bench/startup.py measures."""
     command = [sys.executable, "-X", "importtime", "-m", "playground", "run", "raft-leader-crash"]
@@ -282,6 +286,7 @@ def test_without_a_file_one_is_made(keeping: Path, capsys: pytest.CaptureFixture
     assert report["shown"][0]["label"] == "holdings of ring"
 
 
+@pytest.mark.slow
 def test_a_run_with_a_file_is_verified_and_replayed(keeping, capsys, monkeypatch) -> None:
     monkeypatch.setenv("PLAYGROUND_READ_FILES", "1")
     requests = ["--input", "my report.bin", "--save", "run.json", "--verify-determinism", "--json", "-"]

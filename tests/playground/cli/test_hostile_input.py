@@ -134,6 +134,7 @@ def written(text: str, name: str) -> str:
     return name
 
 
+@pytest.mark.slow
 @FEW
 @given(rng)
 def test_a_scenario(must_end_well: Callable[[list[str]], None], rng: Random) -> None:
@@ -141,6 +142,7 @@ def test_a_scenario(must_end_well: Callable[[list[str]], None], rng: Random) -> 
     must_end_well(["run", written(mutated(rng, rng.choice(texts), texts), "story.toml")])
 
 
+@pytest.mark.slow
 @FEW
 @given(rng)
 def test_a_lesson(must_end_well: Callable[[list[str]], None], rng: Random) -> None:
@@ -150,6 +152,7 @@ def test_a_lesson(must_end_well: Callable[[list[str]], None], rng: Random) -> No
     must_end_well(["learn", written(mutated(rng, small, texts), "lesson.md"), "--check", "--seeds", "1"])
 
 
+@pytest.mark.slow
 @FEW
 @given(rng)
 def test_a_recording(must_end_well: Callable[[list[str]], None], rng: Random) -> None:
@@ -157,6 +160,7 @@ def test_a_recording(must_end_well: Callable[[list[str]], None], rng: Random) ->
     must_end_well(["replay", written(mutated(rng, rng.choice(texts), texts), "run.json")])
 
 
+@pytest.mark.slow
 @MANY
 @given(rng)
 def test_a_history(must_end_well: Callable[[list[str]], None], rng: Random) -> None:
@@ -207,6 +211,7 @@ def commands() -> list[str]:
     ]
 
 
+@pytest.mark.slow
 @FEW
 @given(rng)
 def test_lines_in_the_console(rng: Random) -> None:

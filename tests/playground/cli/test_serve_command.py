@@ -15,6 +15,7 @@ from playground.cli.main import app
 from playground.io.errors import BadInput
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no SIGTERM")
 def test_it_serves_obeys_its_input_and_reports_after_a_signal(tmp_path: Path) -> None:
     saved = str(tmp_path / "run.json")

@@ -20,6 +20,7 @@ SCRIPTS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("shell", "line", "word"),
     [

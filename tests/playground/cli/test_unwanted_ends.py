@@ -90,6 +90,7 @@ def test_a_bug_in_a_lesson_that_is_checked_is_reported_like_any_other(
 # ---------------------------------------------------------------- signals
 
 
+@pytest.mark.slow
 def test_ctrl_c_ends_a_run_with_the_partial_report(tmp_path: Path) -> None:
     long = tmp_path / "long.toml"
     long.write_text(HOUR, encoding="utf-8")
@@ -109,6 +110,7 @@ def test_ctrl_c_ends_a_run_with_the_partial_report(tmp_path: Path) -> None:
     assert 0 < report["virtual_seconds"] < 3600
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
 def test_a_sweep_takes_its_workers_along(number: int) -> None:
     command = [*COMMAND, "sweep", "raft-random-chaos", "--jobs", "2"]
@@ -121,6 +123,7 @@ def test_a_sweep_takes_its_workers_along(number: int) -> None:
     assert (running.returncode, error) == (STOPPED if number == signal.SIGINT else -number, "")
 
 
+@pytest.mark.slow
 def test_a_worker_that_is_killed_is_one_sentence() -> None:
     command = [*COMMAND, "museum", "run", "raft", "--jobs", "2"]
     running = subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)

@@ -49,6 +49,7 @@ def after(*commands: str) -> Recording:
     return Recording(Spec(), 1, tuple(Intervention(SECOND, each) for each in commands), 2 * SECOND)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CRASHES)
 def test_every_message_and_timer_has_the_turn_that_made_it(name: str) -> None:
     graph = graph_of(name)
@@ -102,6 +103,7 @@ def still_happens(graph: Graph, point: Point, withheld: Flight) -> bool:
     return decision(point.turn.effects) in [decision(each.turn.effects) for each in others if each.turn]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [3, pytest.param(50, marks=pytest.mark.long)])
 @pytest.mark.parametrize(
     "name", ["raft-random-chaos", "paxos-random-chaos", "keeper-random-chaos", "ring-strict-chaos"]

@@ -37,6 +37,7 @@ def show(browser: Browser, file: Path, players: int = 1, **device: int) -> None:
     browser.until(lambda: len(browser.texts(".clock")) == players)
 
 
+@pytest.mark.slow
 def test_a_film_has_faults_and_roles_at_their_exact_times() -> None:
     found = film.film(CRASH)
     track = dict(found["services"][0]["machines"])["n3"]
@@ -60,6 +61,7 @@ def test_a_minute_of_five_systems_is_under_two_megabytes() -> None:
     assert len(page({"main": Recording(working(), 1, (), 60_000_000)}, "Five systems")) < 2_000_000
 
 
+@pytest.mark.slow
 def test_keys_move_through_time_and_branches_without_the_network(browser: Browser, tmp_path: Path) -> None:
     file, title = tmp_path / "run.html", "</title><img src=x>"
     file.write_text(page({"main": CALM, "b1": CRASH}, title), encoding="utf-8")
@@ -81,6 +83,7 @@ def test_keys_move_through_time_and_branches_without_the_network(browser: Browse
     assert browser.reported("Runtime.exceptionThrown") == []
 
 
+@pytest.mark.slow
 def test_the_page_opens_with_the_tiles_and_they_follow_the_time(browser: Browser, tmp_path: Path) -> None:
     (tmp_path / "run.html").write_text(page({"main": CRASH}, "A crash"), encoding="utf-8")
     show(browser, tmp_path / "run.html")
@@ -99,6 +102,7 @@ def test_the_page_opens_with_the_tiles_and_they_follow_the_time(browser: Browser
     assert browser.reported("Runtime.exceptionThrown") == []
 
 
+@pytest.mark.slow
 def test_on_a_phone_the_page_fits_shows_the_violation_and_follows_a_finger(browser: Browser, tmp_path: Path) -> None:
     assert _main(["export", "primary-backup-split-brain", "--html", str(tmp_path / "run.html")]) == 0
     show(browser, tmp_path / "run.html", width=390, height=844, phone=True)
@@ -107,6 +111,7 @@ def test_on_a_phone_the_page_fits_shows_the_violation_and_follows_a_finger(brows
     browser.until(lambda: browser.tap(".timeline") or browser.texts(".mark") == ["cut"])
 
 
+@pytest.mark.slow
 def test_embedded_players_are_independent(browser: Browser, tmp_path: Path) -> None:
     html = f'<!doctype html><meta charset="utf-8">{embed(CALM)}{embed(CRASH, "After", since=420_000)}{assets()}'
     (tmp_path / "lesson.html").write_text(html, encoding="utf-8")
@@ -129,6 +134,7 @@ def address(tmp_path: Path) -> Iterator[str]:
             server.wait(PATIENCE)
 
 
+@pytest.mark.slow
 def test_the_served_screen_takes_keys_from_its_own_page_only(browser: Browser, address: str) -> None:
     def printed() -> bytes:
         frames = (each["response"] for each in browser.reported("Network.webSocketFrameReceived"))

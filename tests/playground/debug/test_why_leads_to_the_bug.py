@@ -161,6 +161,7 @@ def test_why_explains_the_run_whose_repeat_line_it_is_given(tmp_path, capsys):
 # ---------------------------------------------------------------- where it leads
 
 
+@pytest.mark.slow
 def test_the_answer_starts_where_a_replica_diverged_and_shows_the_difference():
     first, second, *_ = texts(load("raft-minority-leader"), "same-store", "unverified-entries-committed")
     assert first == 'n3 diverged at entry 18: ak1 is "c1.2 c1.5 " there, and "c1.2 c1.9 " on n2, n4 and n5'
@@ -288,6 +289,7 @@ def test_diff_says_in_words_what_each_run_does():
     assert not REPR.search(found.one + found.other)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "system", ["raft", "ring", "paxos", "synod", "broker", "keeper", "primary-backup", "balancer", "maelstrom"]
 )

@@ -174,6 +174,7 @@ def test_a_locale_without_check_marks_gets_signs_that_it_has() -> None:
     assert written.getvalue() == rb"v \xe9|"
 
 
+@pytest.mark.slow
 @needs_linux
 def test_a_reader_that_has_enough_does_not_change_the_exit_code(folder: Path) -> None:
     command = [sys.executable, "-m", "playground", "run", "story.toml"]
@@ -193,6 +194,7 @@ def test_a_terminal_that_claims_no_width_gets_a_report(
     assert "raft-leader-crash: A leader" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 @needs_unix
 def test_what_the_system_refuses_is_not_blamed_on_standard_output(folder: Path) -> None:
     command = f"mkdir gone; cd gone; rmdir ../gone; {sys.executable} -m playground run raft-leader-crash --json x"
@@ -200,6 +202,7 @@ def test_what_the_system_refuses_is_not_blamed_on_standard_output(folder: Path) 
     assert (ran.returncode, ran.stderr) == (2, "playground: the system refuses: No such file or directory\n")
 
 
+@pytest.mark.slow
 @needs_linux
 def test_a_full_disk_under_standard_output_is_reported(folder: Path) -> None:
     command = [sys.executable, "-m", "playground", "run", "story.toml"]

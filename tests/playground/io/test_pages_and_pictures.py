@@ -6,6 +6,7 @@ import re
 from pathlib import Path
 from xml.etree import ElementTree
 
+import pytest
 from helpers.browser import chromium
 
 import playground
@@ -32,6 +33,7 @@ def test_only_the_base_template_and_the_svg_writer_begin_a_document():
     assert "default-src 'self'" in (root.parent / "tui/browser/page/index.html").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_a_page_runs_its_own_scripts_and_no_others(tmp_path):
     page = render("io/base.html", title=f"{HOSTILE}\u202e", scripts=["window.own = true"])
     (tmp_path / "page.html").write_text(page.replace("<body>", "<body><script>window.other = true</script>"), "utf-8")

@@ -15,6 +15,7 @@ from algorithms.replicated.client_settings import LogClientSettings
 from playground.runs.chaos.schedule import Chaos
 from playground.runs.run import Run, RunResult
 from playground.runs.scenario import Scenario, built_in, load
+from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.spec import ServiceSpec
 
 SECOND = 1_000_000
@@ -34,14 +35,27 @@ def failed(result: RunResult) -> list[tuple[str, str]]:
 
 HEAVY = ("ring-hot-key", "ring-cascade")
 """Each takes as long as fifty others, for its amount of data."""
+QUICK = (
+    "balancer-scale-out",
+    "broker-leader-crash",
+    "keeper-leader-crash",
+    "maelstrom-lin-kv",
+    "paxos-leader-crash",
+    "paxos-value-adoption",
+    "primary-backup-split-brain",
+    "raft-leader-crash",
+    "redis-lock-two-holders",
+    "ring-join",
+)
+"""One for each system."""
 
 
 def stories() -> Iterator[object]:
     """Other seeds are long tests, apart from one where the seed chooses the faults."""
     for name in built_in():
-        quick = () if name in HEAVY else (None, OTHER_SEEDS[0]) if name.endswith("-chaos") else (None,)
+        in_ci = () if name in HEAVY else (None, OTHER_SEEDS[0]) if name.endswith("-chaos") else (None,)
         for seed in (None, *OTHER_SEEDS):
-            marks = [] if seed in quick else [pytest.mark.long]
+            marks = [pytest.mark.long] if seed not in in_ci else [] if name in QUICK else [pytest.mark.slow]
             yield pytest.param((name, seed), marks=marks, id=f"{name}-{seed or 'its own seed'}")
 
 
@@ -49,6 +63,10 @@ def stories() -> Iterator[object]:
 def result(request: pytest.FixtureRequest, story: Callable[..., RunResult]) -> RunResult:
     """The scope keeps the two tests of a run next to each other, so that one process gets both."""
     return story(*request.param)
+
+
+def test_the_quick_scenarios_cover_every_system() -> None:
+    assert {service.kind for name in QUICK for service in load(name).spec.services} == set(BUILT_IN)
 
 
 def test_a_story_is_true(result: RunResult) -> None:
@@ -74,6 +92,7 @@ def shortened(service: ServiceSpec, seconds: int = 15) -> Scenario:
 SAFE = load("raft-random-chaos").spec.services[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2])
 def test_a_fault_schedule_passes_where_nothing_is_planted(seed: int) -> None:
     result = result_of(shortened(SAFE), seed)

@@ -32,12 +32,14 @@ def test_the_same_seed_draws_the_same_fault_schedule() -> None:
     assert drawn(RAFT, 7) != drawn(RAFT, 8)
 
 
+@pytest.mark.slow
 @settings(max_examples=15, deadline=None)
 @given(st.integers(0, 10**6), st.integers(1, 7))
 def test_every_line_of_a_fault_schedule_is_a_sentence(seed: int, size: int) -> None:
     must_be_sentences(drawn(cluster("raft", servers=(*SERVERS, "n6", "n7")[:size]), seed))
 
 
+@pytest.mark.slow
 @given(st.integers(0, 10**6))
 def test_a_server_whose_disk_lies_never_loses_power(seed: int) -> None:
     lines = drawn(RAFT, seed)
@@ -46,6 +48,7 @@ def test_a_server_whose_disk_lies_never_loses_power(seed: int) -> None:
     assert len(liars) <= 2
 
 
+@pytest.mark.slow
 @given(st.integers(0, 10**6))
 def test_no_disk_is_ever_wiped(seed: int) -> None:
     assert not concerned(drawn(RAFT, seed), "disk wipe")

@@ -28,6 +28,7 @@ def row(conclusion, label):
     return next([cell.text for cell in each.cells] for each in conclusion.rows if each.label == label)
 
 
+@pytest.mark.slow
 def test_two_designs_stand_side_by_side_and_an_expected_loss_is_still_a_loss():
     conclusion = of("two-designs-acks-all-and-acks-1")
     assert conclusion.services == ("acks_all", "acks_1")
@@ -70,10 +71,12 @@ def test_the_wait_of_one_client_counts_although_another_is_served():
     assert (raft[-2:], primary[-3:]) == (" s", " ms")
 
 
+@pytest.mark.slow
 def test_a_change_of_members_shows_how_much_data_moved():
     assert row(of("two-designs-ring-and-modulo"), "data moved") == ["15%", "51%"]
 
 
+@pytest.mark.slow
 def test_a_file_that_came_back_says_that_its_sha_256_matches():
     files = [each for each in of("file-on-three-nodes").notes if each.text.startswith("File")]
     assert [(each.tone, "SHA-256" in each.text and "matches" in each.text) for each in files] == [("good", True)] * 2

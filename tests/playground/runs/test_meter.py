@@ -45,6 +45,7 @@ def test_the_rate_forgets_after_a_second_and_the_latency_does_not() -> None:
     assert holds(session, "rate(raft) == 0 and latency(raft, p100) > 5ms and latency(raft, p0) < 20ms")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["broker-leader-crash", "broker-transaction", "ring-join", "keeper-leader-crash"])
 def test_no_check_is_broken_in_the_middle_of_a_sound_run(name: str) -> None:
     run, asked_at = Run(load(name)), 0

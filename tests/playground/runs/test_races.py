@@ -105,6 +105,7 @@ def test_no_race_is_staged_where_faults_must_spare_a_majority(monkeypatch):
     assert failed(Run(scenario(fixed=["victims"]), 1)) == set()
 
 
+@pytest.mark.slow
 def test_a_cluster_that_does_not_recover_in_a_rest_gets_no_further_fault(monkeypatch):
     def play(rounds):
         yield from rounds._rest()

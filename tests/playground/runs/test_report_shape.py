@@ -51,6 +51,7 @@ def test_a_plain_fault_of_the_network_is_reported_in_words(story, command: str, 
     assert brief_lines(result)[0] == f"faults: {said} at 1.500 s"
 
 
+@pytest.mark.slow
 def test_a_run_without_faults_says_what_was_done_instead(story) -> None:
     commands, moved = brief_lines(story("ring-join"))[1:3]
     assert commands.startswith("commands: client c1 sends `add node n5` to the ring service at")
@@ -61,6 +62,7 @@ def test_lost_records_are_counted_in_plain_words(story) -> None:
     assert "  in total, 3 acknowledged records had been lost by 2.889 s" in lines(story("broker-acks-1-loss"))
 
 
+@pytest.mark.slow
 def test_a_comparison_shows_its_table_and_little_else(story) -> None:
     result = story("one-cut-five-reactions")
     assert len(lines(result)) <= 18

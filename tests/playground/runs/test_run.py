@@ -82,11 +82,13 @@ def busy_result() -> RunResult:
     return run(BUSY, 4)
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_result_and_another_one_another(busy_result: RunResult) -> None:
     assert busy_result == run(BUSY, 4)
     assert busy_result.digest != run(BUSY, 5).digest
 
 
+@pytest.mark.slow
 def test_looking_while_it_goes_on_changes_nothing(busy_result: RunResult) -> None:
     """A progress bar reads the state at arbitrary times."""
     watched = Run(BUSY, 4)
@@ -96,6 +98,7 @@ def test_looking_while_it_goes_on_changes_nothing(busy_result: RunResult) -> Non
     assert watched.result() == busy_result
 
 
+@pytest.mark.slow
 def test_the_recording_of_a_run_replays_to_its_digest() -> None:
     running, digest = Run(BUSY, 4), Digest()
     for _ in running.go_on():
@@ -105,6 +108,7 @@ def test_the_recording_of_a_run_replays_to_its_digest() -> None:
     assert again.interventions == running.session.interventions
 
 
+@pytest.mark.slow
 def test_a_fault_schedule_replays_to_its_digest() -> None:
     schedule = load("raft-random-chaos")
     assert schedule.chaos is not None
@@ -171,6 +175,7 @@ def test_a_server_that_does_not_write_its_log_is_found(monkeypatch: pytest.Monke
     assert verdict(result, "committed-is-durable") == "fail"
 
 
+@pytest.mark.slow
 def test_a_server_whose_store_has_gone_astray_is_found() -> None:
     running = Run(BUSY, 1)
     for number, _ in enumerate(running.go_on()):
@@ -290,6 +295,7 @@ def printed(
     return capture.get()
 
 
+@pytest.mark.slow
 def test_the_report_tells_the_verdict_the_leaders_and_how_to_do_it_again() -> None:
     result = run(msgspec.structs.replace(BUSY, typed="t.toml"), 4)
     text = printed(result)
@@ -341,11 +347,13 @@ def test_a_report_fits_its_terminal_and_cuts_no_heading(story, width: int, headi
     assert len(headings) == len(joined(COLUMNS) if headings == HEADINGS else COLUMNS)
 
 
+@pytest.mark.slow
 def test_a_piped_report_keeps_its_sentences_on_their_lines() -> None:
     """This way grep finds them."""
     assert any(line.startswith("  clients: ") and "outage" in line for line in printed(run(BUSY), 80).split("\n"))
 
 
+@pytest.mark.slow
 def test_the_numbers_of_a_report_are_those_of_the_run() -> None:
     running = Run(BUSY, 4)
     for _ in running.go_on():

@@ -38,6 +38,7 @@ def of(*kinds: str, **more: int) -> Scenario:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", [name for name, each in PROFILES.items() if not each.is_for_programs])
 def test_correct_code_survives_and_the_recording_replays_without_the_fault_schedule(profile: str) -> None:
     running, digest = Run(chaotic().with_profile(profile), len(profile)), Digest()
@@ -46,6 +47,7 @@ def test_correct_code_survives_and_the_recording_replays_without_the_fault_sched
     assert (running.result().verdict, running.digest) == ("pass", digest.hexdigest())
 
 
+@pytest.mark.slow
 def test_seeds_draw_different_clusters_and_keep_what_is_fixed_named_or_set() -> None:
     def specs(scenario: Scenario) -> set:
         return {scenario.under(seed).spec for seed in range(15)}
@@ -67,6 +69,7 @@ def test_a_profile_stays_within_the_kinds_of_the_scenario() -> None:
         scenario.with_profile("swam")
 
 
+@pytest.mark.slow
 def test_every_fault_ends_with_the_fault_schedule() -> None:
     running = Run(
         of(
@@ -90,6 +93,7 @@ def test_every_fault_ends_with_the_fault_schedule() -> None:
     assert under_way(replay(running.story).world) == ("calm",)
 
 
+@pytest.mark.slow
 def test_an_aimed_power_loss_finds_unsynced_writes() -> None:
     running, unsynced = Run(of("power-loss", gap=60 * SECOND, aim=100, duration=6 * SECOND, longest=50_000)), []
     world = running.session.world
@@ -201,6 +205,7 @@ def test_outages_do_not_outlast_the_tombstones_of_a_ring(profile: str, is_drawn:
     assert any("ring.tombstone_grace=5s" in scenario.under(seed).swarm_draw.settings for seed in range(20)) == is_drawn
 
 
+@pytest.mark.slow
 def test_raft_keeps_its_defence_against_removed_servers_while_its_members_change() -> None:
     scenario = chaotic()
     drawn = [scenario.under(seed).swarm_draw for seed in range(60)]

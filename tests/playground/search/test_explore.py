@@ -45,22 +45,26 @@ def test_a_known_state_space_has_its_known_size() -> None:
     assert (search.complete, search.progress.states) == (True, 16_668)
 
 
+@pytest.mark.slow
 def test_copies_of_a_request_make_no_new_states_without_end() -> None:
     search = searched(model_named("raft-single-server-change"), 5_000)
     assert (search.complete, search.progress.states) == (True, 4_417)
 
 
+@pytest.mark.slow
 def test_a_quorum_of_one_in_phase_1_lets_paxos_choose_two_values_in_ten_steps() -> None:
     search = searched(model_named("synod-small-quorums"))
     assert search.violation == "two values are chosen: red in 1.n1, blue in 1.n2"
     assert len(search.path()) == search.progress.depth == 10
 
 
+@pytest.mark.slow
 def test_a_backup_takes_over_beside_a_primary_that_lives() -> None:
     search = searched(model_named("primary-backup"))
     assert search.violation == "c1 and c2 were both told that they are the first to write x"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "depth", "check"),
     [
@@ -238,6 +242,7 @@ def test_the_last_turn_and_the_order_of_arrival_make_no_other_state() -> None:
 # ---------------------------------------------------------------- the command
 
 
+@pytest.mark.slow
 def test_the_command_tells_the_way_to_a_violation(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["explore", "synod-small-quorums"]) == 0
     out = capsys.readouterr().out
@@ -251,6 +256,7 @@ def test_the_command_tells_the_way_to_a_violation(capsys: pytest.CaptureFixture[
     assert steps[0]["notes"][0].startswith("begins ballot 1.n1 [")
 
 
+@pytest.mark.slow
 def test_a_planted_bug_is_found_on_the_shortest_way(capsys: pytest.CaptureFixture[str]) -> None:
     assert _main(["explore", "primary-backup", "--plant", "backups-not-awaited", "--json"]) == 0
     steps = len(json.loads(capsys.readouterr().out)["steps"])
@@ -259,6 +265,7 @@ def test_a_planted_bug_is_found_on_the_shortest_way(capsys: pytest.CaptureFixtur
     assert "did you mean" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_violation_happens_in_a_real_cluster_too(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """The cluster's own check notices it, and not only the model's."""
     way = str(tmp_path / "way.json")
@@ -267,6 +274,7 @@ def test_a_violation_happens_in_a_real_cluster_too(tmp_path: Path, capsys: pytes
     assert "✗ n1 and n3: agreement: blue was chosen in ballot 1.n2 by n1 and n2" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_an_unexpected_verdict_and_a_limit_have_exit_codes_of_their_own() -> None:
     unexpected = replace(model_named("synod-small-quorums"), fails="")
     assert SearchReport("x", searched(unexpected), 0).code == 1

@@ -37,6 +37,7 @@ def mixed(text):
     return profiles_to_mix(read_scenario(text, "t", "t"))
 
 
+@pytest.mark.slow
 def test_each_failure_prints_the_command_that_repeats_it_and_the_store_keeps_that(capsys):
     report = swept("failing.toml --seeds 5 --jobs 1", 1)
     printed = capsys.readouterr().out

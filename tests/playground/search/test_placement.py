@@ -58,6 +58,7 @@ def asked(strategy: str, question: Question = SMALL) -> Answer:
 # ---------------------------------------------------------------- what moves
 
 
+@pytest.mark.slow
 def test_from_10_to_11_nodes_modulo_moves_91_percent_and_the_ring_9() -> None:
     assert asked("modulo").moved_share == pytest.approx(10 / 11, abs=0.01)
     for name in ("ring", "ketama", "rendezvous", "jump", "maglev"):
@@ -268,6 +269,7 @@ def test_the_help_names_every_hash() -> None:
     assert getattr(option, "help", "") == f"{', '.join(HASHES[:-1])} or {HASHES[-1]}."
 
 
+@pytest.mark.slow
 def test_the_answers_are_the_same_in_every_process() -> None:
     """Only the lookups per second and rounding by the memory allocator may differ."""
     command = [sys.executable, "-m", "playground", "placement", "--keys", "2000", "--json", "-"]

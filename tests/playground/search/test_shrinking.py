@@ -61,6 +61,7 @@ def turns(run: Recording, drawn: list[Draw] | None = None) -> list[Turn]:
 # ---------------------------------------------------------------- draws
 
 
+@pytest.mark.slow
 @given(st.text(min_size=1), st.integers(1, 10**6), st.integers(-(10**9), 10**9), st.sampled_from(["a", "b"]))
 def test_a_draw_is_read_as_it_was_written(name: str, number: int, time: int, service: str) -> None:
     draw = Draw("delay", Occasion(service, "n1", "n2", name, number), time)
@@ -116,6 +117,7 @@ def test_a_node_leaves_the_commands_that_can_do_without_it(command: str, rest: s
     assert edits.renamed(command, {"n1": ""}) == rest
 
 
+@pytest.mark.slow
 def test_only_what_the_failure_needs_is_left(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     large, file = tmp_path / "large.toml", str(tmp_path / "small.toml")
     large.write_text(f'title = "t"\n{SPLIT}')
@@ -129,6 +131,7 @@ def test_only_what_the_failure_needs_is_left(tmp_path: Path, capsys: pytest.Capt
     assert len(played(small).story.interventions) == 3
 
 
+@pytest.mark.slow
 def test_the_luck_that_a_failure_needs_is_named() -> None:
     """The backup takes over only if a heartbeat is very late, and at the mean latency none is."""
     steps = "steps = '''at 500ms cas x null 1 on c1\nat 1s cas x null 2 on c2'''\n"
@@ -140,6 +143,7 @@ def test_the_luck_that_a_failure_needs_is_named() -> None:
     assert all(map(shrinker.fails_under, range(5)))
 
 
+@pytest.mark.slow
 def test_the_result_of_a_planted_bug_fails_only_with_it(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     file, plant = str(tmp_path / "small.toml"), ["--plant", "vote-not-saved"]
     assert _main(["shrink", "raft-leader-crash", "--to", file, *plant]) == 0
@@ -173,6 +177,7 @@ def test_a_check_that_may_fail_is_not_shrunk_unless_it_is_named():
     assert (shrinker.violation.name, shrinker.may_fail) == ("fresh-reads", ())
 
 
+@pytest.mark.slow
 def test_the_file_keeps_the_expectations_and_fails_only_before_the_fix(tmp_path, capsys):
     large, file = tmp_path / "large.toml", str(tmp_path / "small.toml")
     large.write_text(f'title = "t"\n{STALE_AND_BROKEN}')
@@ -210,6 +215,7 @@ def test_a_run_that_also_fails_without_the_bug_is_given_up():
     assert len(best.attempt.run.interventions) == 4
 
 
+@pytest.mark.slow
 def test_time_and_operations_go_first_and_attempts_can_be_played_elsewhere():
     def elsewhere(trial):
         return pickle.loads(pickle.dumps(play(pickle.loads(pickle.dumps(trial)))))

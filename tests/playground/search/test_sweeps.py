@@ -57,12 +57,14 @@ def digests(report: dict[str, Any]) -> dict[int, str]:
 # ---------------------------------------------------------------- workers
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("jobs", [1, 3])
 def test_every_seed_has_the_digest_of_a_single_run(jobs: int) -> None:
     alone = {seed: run(load("good.toml"), seed).digest for seed in range(-2, 10)}
     assert digests(swept(f"good.toml --seeds -2..9 --jobs {jobs}")) == alone
 
 
+@pytest.mark.slow
 def test_a_sweep_over_dask_equals_the_local_one_although_a_worker_dies() -> None:
     Path("own.py").write_text(DIES_ONCE, encoding="utf-8")
     command = [sys.executable, "-m", "playground", "sweep", "good.toml", "worker.toml", "--seeds", "12"]
@@ -79,6 +81,7 @@ def test_a_worker_with_another_version_is_refused() -> None:
         run_batch(b"", range(1), "0.0.1")
 
 
+@pytest.mark.slow
 def test_a_worker_draws_the_same_cluster_for_programs_and_refuses_other_ones(monkeypatch: pytest.MonkeyPatch) -> None:
     Path("own.py").write_text("print(1)", encoding="utf-8")
     scenario = load("own.toml").with_profile("calm")
@@ -90,12 +93,14 @@ def test_a_worker_draws_the_same_cluster_for_programs_and_refuses_other_ones(mon
         run_batch(plain, range(1), version())
 
 
+@pytest.mark.slow
 def test_the_seeds_of_a_dead_process_are_run_again(capsys: Capture) -> None:
     Path("own.py").write_text(DIES_ONCE, encoding="utf-8")
     assert [each["seed"] for each in swept("worker.toml --seeds 6 --jobs 2")["runs"]] == [1, 2, 3, 4, 5, 6]
     assert "a process of the sweep has died" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_seed_that_kills_every_worker_is_an_error_and_spoils_no_other() -> None:
     Path("own.py").write_text("import os; os._exit(9)", encoding="utf-8")
     runs = swept("good.toml worker.toml --seeds 2 --jobs 2", BUG)["runs"]
@@ -114,6 +119,7 @@ def test_a_sweep_without_a_last_seed_stops_at_its_time_limit() -> None:
     assert swept("good.toml --time 1ms --jobs 1")["state"] == "stopped at its time limit"
 
 
+@pytest.mark.slow
 def test_ctrl_c_keeps_what_is_known(capsys: Capture) -> None:
     command = [sys.executable, "-m", "playground", "sweep", "bad.toml", "--seeds", "0..999999999999", "--jobs", "2"]
     with subprocess.Popen([*command, "--json", "out.json"], stdout=subprocess.PIPE, text=True) as running:
@@ -126,6 +132,7 @@ def test_ctrl_c_keeps_what_is_known(capsys: Capture) -> None:
     assert json.loads(capsys.readouterr().out) == report
 
 
+@pytest.mark.slow
 def test_a_sweep_fails_if_a_sometimes_step_holds_under_no_seed() -> None:
     steps = "sometimes leader(raft) == n1\\nsometimes term(raft) > 99\\nwait 500ms"
     Path("rare.toml").write_text(GOOD.replace("wait 1ms", steps), encoding="utf-8")
@@ -178,6 +185,7 @@ def test_github_gets_an_annotation_at_the_step_that_failed(capsys: Capture, monk
     assert line.endswith("%0Arepeat: playground run bad.toml --seed 1")
 
 
+@pytest.mark.slow
 def test_the_first_failure_becomes_a_scenario_that_fails_too() -> None:
     Path("own.py").write_text("1 / 0", encoding="utf-8")
     assert playground("sweep own.toml --until-failure --jobs 1 --shrink small.toml") == 1

@@ -95,6 +95,7 @@ def test_a_system_gets_only_what_it_survives_unless_a_scenario_lists_more(monkey
     assert read_scenario(f"{CLUSTER}[chaos]\nonly = ['kill']", "t", "t").chaos.kinds == ("kill",)
 
 
+@pytest.mark.slow
 def test_a_node_gets_crashes_only_if_it_saves_state_and_lists_no_faults(capsys):
     code, report = swept("plain.py", PROXY, "--seeds", "3")
     assert (code, "kill" in report["tried"]["never"], "partition" in report["tried"]["faults"]) == (0, True, True)
@@ -112,11 +113,13 @@ def test_a_single_server_that_must_answer_everything_passes_without_faults(capsy
     assert "so it gets no faults" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_all_faults_are_those_of_the_table():
     tried = swept("plain.py", PROXY, "--seeds", "20", "--with", "faults=all", "--profile", "uniform")[1]["tried"]
     assert {"kill", "partition", "drift", "failing-disk"} <= {*tried["faults"]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("profile", ["membership", "uniform", "rounds"])
 def test_the_faults_of_a_served_cluster_aim_at_what_exists_and_add_nothing(profile):
     pytest.importorskip("kio")
@@ -131,6 +134,7 @@ def test_the_faults_of_a_served_cluster_aim_at_what_exists_and_add_nothing(profi
     assert all("payments/" in each or "shut" in each for each in requests), requests
 
 
+@pytest.mark.slow
 def test_programs_lose_all_servers_in_some_runs_and_never_start_meanwhile():
     Path("saves.py").write_text("import time\nwhile True:\n    open('f', 'w').write('x')\n    time.sleep(0.5)\n")
     scenario, most = scenario_of(Setup(programs=("saves.py",), server="saves.py"), with_faults=True), 0
@@ -201,6 +205,7 @@ def test_a_known_cause_hides_what_follows_from_it_and_nothing_else():
     assert new_causes(["liveness"], ["keyerror"]) == ["liveness"]
 
 
+@pytest.mark.slow
 def test_a_search_goes_past_one_bug_to_the_next(capsys):
     Path("two.py").write_text(
         "import os, time\n"

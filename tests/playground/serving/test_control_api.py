@@ -154,6 +154,7 @@ def _waiting(api: Api, condition: str) -> socket.socket:
     return raw
 
 
+@pytest.mark.slow
 def test_abandoned_waits_free_their_places(api: Api) -> None:
     with ExitStack() as stack:
         for _ in range(MOST_KNOWN):

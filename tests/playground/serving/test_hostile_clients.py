@@ -85,6 +85,7 @@ def damaged(data: bytes) -> Iterator[bytes]:
             yield data[:place] + bytes([other]) + data[place + 1 :]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "handshake"), HANDSHAKES.values(), ids=HANDSHAKES.keys())
 def test_a_handshake_may_be_cut_or_changed_anywhere(kind: str, handshake: bytes) -> None:
     survives(kind, list(damaged(handshake)))
@@ -101,6 +102,7 @@ frames = st.builds(
 )
 
 
+@pytest.mark.slow
 @settings(derandomize=True)
 @given(st.lists(frames | st.binary(), max_size=8), st.binary())
 def test_any_frames_of_a_session_are_survived(parts: list[bytes], noise: bytes) -> None:
@@ -117,6 +119,7 @@ commands = st.builds(
 )
 
 
+@pytest.mark.slow
 @settings(derandomize=True)
 @given(st.lists(commands, max_size=8), st.binary())
 def test_any_commands_are_survived(parts: list[bytes], noise: bytes) -> None:

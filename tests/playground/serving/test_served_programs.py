@@ -93,6 +93,7 @@ def test_a_mistake_is_refused_before_anything_starts(words: str, sentence: str) 
         app.main(["serve", *words.split()], standalone_mode=False)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no SIGTERM")
 def test_each_mistyped_or_refused_fault_on_standard_input_fails_the_run() -> None:
     wrong = ["kil n1", "kill n9", "kill owner(x)", "raft: fail-next SET NOPE", "when n1 sends Nothing kill it"]
@@ -135,6 +136,7 @@ def test_mistyped(served_cluster):
 """
 
 
+@pytest.mark.slow
 def test_the_fixture_checks_the_cluster_at_teardown(tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(TESTS)
     plugins = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "cluster_playground.pytest_plugin"}
@@ -163,6 +165,7 @@ def test_stale_read(shared):
 """
 
 
+@pytest.mark.slow
 def test_a_module_shares_a_cluster_that_may_fail_a_check(tmp_path: Path) -> None:
     for name, option in (("allowed", 'may_fail=["linearizable"]'), ("checked", "")):
         (tmp_path / f"test_{name}.py").write_text(TESTS.partition("@pytest")[0] + SHARED % option)

@@ -197,12 +197,14 @@ def test_another_seed_gives_another_digest() -> None:
     assert plain(3) != plain(4)
 
 
+@pytest.mark.slow
 def test_a_machine_that_asks_a_set_is_found_out() -> None:
     """The check can fail: the planted machine sends its messages in the order of a set."""
     first = elsewhere("1")["planted"]
     assert any(elsewhere(seed)["planted"] != first for seed in ("2", "3", "4"))
 
 
+@pytest.mark.slow
 def test_other_processes_and_hash_seeds_give_the_same_digest() -> None:
     assert {elsewhere(seed)["plain"] for seed in ("0", "1", "2")} == {plain()}
 

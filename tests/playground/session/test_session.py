@@ -217,6 +217,7 @@ def test_a_story_has_one_history_with_and_without_trio(seed: int) -> None:
 SCRIPT = "import sys; sys.path[:0] = {path!r}; from test_session import digest_of; print(digest_of(4))"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hash_seed", ["0", "1"])
 def test_processes_and_hash_seeds_do_not_matter(hash_seed: str) -> None:
     here = Path(__file__).parent

@@ -206,10 +206,12 @@ def test_a_ring_that_never_becomes_calm_fails_with_what_it_lacks(monkeypatch: py
     assert liveness.detail.startswith("5s after everything healed ")
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_result() -> None:
     assert run(scenario(BOTH, WORK), 4) == run(scenario(BOTH, WORK), 4)
 
 
+@pytest.mark.slow
 def test_a_recording_of_both_replays_to_its_digest() -> None:
     running, digest = Run(scenario(BOTH, WORK, "add node n6\nwait 1s\nremove node n1\nkill n2")), Digest()
     for _ in running.go_on():
@@ -266,6 +268,7 @@ print(run(read_scenario(sys.argv[1], "t", "t.toml")).digest)
 """
 
 
+@pytest.mark.slow
 def test_no_hash_seed_changes_the_history_of_a_ring() -> None:
     text = f'title = "T"\nsteps = "add node n6 then remove node n1 after 500ms then kill n2 after 1s"\n{BOTH}\n{WORK}'
     digests = {

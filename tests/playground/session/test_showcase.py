@@ -81,6 +81,7 @@ def test_consumer_machines_hold_no_session_of_another_system():
     assert [bool(session.world.view(name, "keeper").session_id > 0) for name in ("app1", "c1")] == [True, False]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["kill n1", "isolate n2"])
 def test_every_system_has_reacted_to_a_fault_within_one_and_a_half_seconds(fault):
     session, node = started(), fault.split()[1]
@@ -91,6 +92,7 @@ def test_every_system_has_reacted_to_a_fault_within_one_and_a_half_seconds(fault
     assert not ring.servers(session.world, "ring")["n3"].is_alive(node)
 
 
+@pytest.mark.slow
 def test_a_new_machine_gets_its_share_of_keys_in_batches_and_of_partitions():
     session = started()
     machine = actions.add_machine(session)
@@ -108,6 +110,7 @@ def test_a_new_machine_gets_its_share_of_keys_in_batches_and_of_partitions():
     assert len({each.replicas[0] for each in orders(session)}) == 6
 
 
+@pytest.mark.slow
 def test_a_broker_that_is_down_does_not_hold_up_the_moves_to_a_new_one():
     session = started()
     session.do("kill n3")
@@ -129,6 +132,7 @@ def test_the_group_rebalances_soon_after_a_join_or_a_leave():
     assert names(session) == [("c2", True), ("c3", True)]
 
 
+@pytest.mark.slow
 def test_the_group_notices_a_dead_consumer_at_its_session_timeout_and_a_restart_brings_it_back():
     session = started()
     session.do("add consumer")
@@ -154,6 +158,7 @@ def test_there_are_consumer_machines_for_one_more_than_the_partitions():
         actions.add_consumer(session)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("relief", ["load 1", "add consumer"])
 def test_lag_builds_under_load_and_drains(relief):
     session = started()
@@ -164,6 +169,7 @@ def test_lag_builds_under_load_and_drains(relief):
     assert within(session, 5_000 * MS, lambda: (lag(session) or 0) in range(1, 21))
 
 
+@pytest.mark.slow
 def test_the_load_has_steps_and_reaches_a_client_that_is_down():
     session = started()
     session.do("kill app2")
@@ -195,6 +201,7 @@ def test_a_bare_role_is_that_of_the_service_in_view_or_else_of_the_first_that_ha
     assert session.do(in_view(session, "kill leader", "ring")).text == f"kill {leader}"
 
 
+@pytest.mark.slow
 def test_what_the_keys_did_is_replayed_from_a_saved_recording():
     first, second = Digest(), Digest()
     session = started(observers=(first.observe,))
@@ -227,11 +234,13 @@ wait 1s
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, *(pytest.param(each, marks=pytest.mark.long) for each in range(2, 12))])
 def test_all_checks_pass_under_kills_partitions_and_joins(seed):
     assert failing(TOUR, seed) == []
 
 
+@pytest.mark.slow
 def test_a_run_that_ends_with_a_backlog_gets_the_time_to_work_it_off():
     assert failing("wait 600ms\nremove consumer\nload 6\nwait 1500ms", 1) == []
 

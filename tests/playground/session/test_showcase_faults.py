@@ -53,6 +53,7 @@ def who_is_served(session, monitor, service, before):
     return LARGE_SIDE if large >= session.spec.work(service).rate - 1 else SOME_ON_LARGE_SIDE
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "ring", "majority", "broker"),
     [pytest.param(*row, marks=() if row[0] in QUICK else pytest.mark.slow, id=row[0]) for row in TABLE],
@@ -68,6 +69,7 @@ def test_each_system_serves_those_whom_its_documents_promise(fault, ring, majori
     assert found == {"ring": ring, "raft": majority, "paxos": majority, "keeper": majority, "broker": broker}
 
 
+@pytest.mark.slow
 def test_a_node_of_the_ring_that_returns_coordinates_requests_again():
     session = started()
     session.do("kill n5")

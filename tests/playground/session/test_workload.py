@@ -6,6 +6,7 @@ import pickle
 from collections import Counter
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -69,6 +70,7 @@ def test_a_workload_ends_at_its_time() -> None:
     assert max(each.invoked_at or 0 for each in operations) < 2 * SECOND
 
 
+@pytest.mark.slow
 @given(st.text(max_size=5), st.integers(1, 9))
 def test_every_value_is_written_once(seed: str, keys: int) -> None:
     written = values(commands(WorkloadSpec(keys=keys), 60, seed))

@@ -49,6 +49,7 @@ def assert_told(lines, *patterns):
     assert all(re.fullmatch(pattern, line) for pattern, line in zip(patterns, lines, strict=True)), lines
 
 
+@pytest.mark.slow
 def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     session, monitor = watched(showcase())
     old = session.leader("raft")
@@ -86,6 +87,7 @@ def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit(
     assert f"{old} drops its uncommitted entries from index 3 on, and takes the leader's." in told
 
 
+@pytest.mark.slow
 def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others():
     told = after(*watched(showcase()), "ring: add node n6")
     assert told[""] == ["Added the machine n6."]
@@ -97,6 +99,7 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     assert told["raft"] == ["n6 has no vote: the voters change only when someone asks for it."]
 
 
+@pytest.mark.slow
 def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
     session, monitor = watched(showcase())
     assert after(session, monitor, "consume orders --group billing on c3", 500 * MS)["broker"] == [
@@ -112,6 +115,7 @@ def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
     assert told[0] == "c3 leaves the group billing, which rebalances."
 
 
+@pytest.mark.slow
 def test_a_reassignment_has_a_beginning_and_an_end():
     session, monitor = watched(showcase())
     after(session, monitor, "ring: add node n6", 500 * MS)
@@ -202,6 +206,7 @@ def test_the_next_step_is_the_next_command_with_its_time():
     ]
 
 
+@pytest.mark.slow
 def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     session, monitor = watched(showcase())
     assert "has fallen behind" in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
@@ -211,6 +216,7 @@ def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     assert monitor.lane("broker")[-3][0] < 600 * MS
 
 
+@pytest.mark.slow
 def test_a_group_without_consumers_is_degraded_while_records_pile_up():
     session, monitor = watched(showcase())
     consumers = [each.client for each in groups(session.world, "broker")["billing"].members.values()]

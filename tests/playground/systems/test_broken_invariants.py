@@ -178,6 +178,7 @@ def scenario_for(function: str):
     return load(str(Path(__file__).with_name("broken_invariants") / f"{re.sub(r'[.:_]+', '-', function).lower()}.toml"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("function", CHANGES)
 def test_an_invariant_notices_a_bug_that_is_not_among_the_planted_ones(function: str) -> None:
     scenario, sentence = scenario_for(function), CHANGES[function][2]
@@ -187,6 +188,7 @@ def test_an_invariant_notices_a_bug_that_is_not_among_the_planted_ones(function:
             assert sentence in finding("lemmas", scenario, seed)
 
 
+@pytest.mark.slow
 def test_a_coordinator_that_serves_too_early_is_also_noticed_at_a_fetch() -> None:
     """In its scenario another invariant fails first. No actions are known that reach this one under every seed."""
     with changed("broker.transactions.coordinator:elected"):

@@ -227,6 +227,7 @@ def objections(name, seed):
     return {check.name: check.detail for check in checks if check.verdict != "pass"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, *(pytest.param(each, marks=pytest.mark.long) for each in range(2, 11))])
 @pytest.mark.parametrize("name", sorted(each.stem for each in FOLDER.glob("*.toml")))
 def test_a_correct_run_passes_because_of_its_exemption(name, seed):

@@ -45,6 +45,7 @@ skew c3 864000s --monotonic
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("early", "late"), [(FAR, ""), ("", FAR), (FAR, "skew n1 0s\nskew n3 -864000s --monotonic\nskew c3 0s")]
 )

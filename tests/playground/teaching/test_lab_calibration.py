@@ -28,6 +28,7 @@ def failing(source: str, tests: Sequence[str], seeds: Sequence[int]) -> dict[str
     return {each.name: failure for each in scenarios if (failure := first_failure(each, seeds))}
 
 
+@pytest.mark.slow
 @each_lab
 def test_the_solution_passes_every_test(lab: Lab) -> None:
     assert failing((SOLUTIONS / lab.skeleton.name).read_text(encoding="utf-8"), all_of(lab), [1]) == {}
@@ -39,6 +40,7 @@ def test_the_skeleton_runs_and_fails_the_first_test(lab: Lab) -> None:
     assert complaint.startswith(("availability", "steps"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mistake", WRONG)
 def test_a_wrong_raft_fails_in_its_part_under_a_visible_seed(mistake: str) -> None:
     test, *change = WRONG[mistake]

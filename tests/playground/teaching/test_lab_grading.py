@@ -35,6 +35,7 @@ def in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.slow
 def test_all_reports_have_the_same_marks_and_the_command_repeats_the_failure(capsys) -> None:
     Path("echo.py").write_text(CHATTY, encoding="utf-8")
     assert _main(["grade", "echo-lab", ".", "--json", "--junit", "j.xml", "--gradescope", "results.json"]) == 1
@@ -47,6 +48,7 @@ def test_all_reports_have_the_same_marks_and_the_command_repeats_the_failure(cap
     assert failed["complaint"].removeprefix("targets: ") in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_a_run_in_the_sandbox_has_the_history_that_the_learner_sees() -> None:
     test, path = load("raft-lab/3-persistence/1-restart"), str(SOLUTIONS / "raft.py")
     with hosting().confined(path) as admit:
@@ -54,6 +56,7 @@ def test_a_run_in_the_sandbox_has_the_history_that_the_learner_sees() -> None:
     assert (confined.verdict, confined.digest) == ("pass", run(replace(test, spec=with_node(test.spec, path))).digest)
 
 
+@pytest.mark.slow
 def test_a_submission_that_fits_only_the_visible_seeds_fails_and_does_not_learn_the_others(monkeypatch) -> None:
     monkeypatch.setenv(SECRET, "a secret")
     source = "import random\n" + subclass("Echo", "def on_start(self): assert (luck := random.random()) in %s, luck")
@@ -93,6 +96,7 @@ ATTEMPTS = {
 }
 
 
+@pytest.mark.slow
 def test_a_submission_cannot_reach_out(monkeypatch) -> None:
     monkeypatch.setenv(SECRET, "a secret")
     source = "import os, time, beside\n" + subclass("Node", "def on_start(self): exec(self.init['attempt'])")

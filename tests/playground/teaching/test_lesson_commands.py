@@ -110,6 +110,7 @@ def test_a_learners_commands_are_graded(shell: Shell, name: str, commands: str, 
     assert said in shell(f"grade {name}.md mine.txt", code=code)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="the sandbox needs fork")
 def test_a_learners_class_is_tested_by_the_checks_and_again_in_a_sandbox(shell: Shell) -> None:
     said = shell("learn your-own-server --plain", "\n\n")

@@ -20,6 +20,7 @@ def test_html_in_a_lesson_is_only_text() -> None:
     assert ("<img" in page, "&lt;img src=y&gt;" in page) == (False, True)
 
 
+@pytest.mark.slow
 def test_a_bet_on_a_phone_reveals_its_verdict_and_plays_what_happens(tmp_path: Path) -> None:
     file = tmp_path / "lesson.html"
     file.write_text(web_page(lesson(f"{ELECT}{WRITE.replace('1s', '100ms')}{COUNTER}The moral.\n")), encoding="utf-8")
@@ -46,6 +47,7 @@ def test_a_goal_lists_its_conditions_before_and_after_the_solution() -> None:
     assert found == [("Not met:", "☐", "n2 is down"), up, down, up]
 
 
+@pytest.mark.slow
 def test_a_typed_answer_is_called_right_or_wrong_and_an_empty_one_neither(tmp_path: Path) -> None:
     ask = "```predict\nHow many?\nanswer {count(follower(raft))}\ntolerance 25%\n```\n```run\nkill n1\nwait 1ms\n```\n"
     file = tmp_path / "lesson.html"

@@ -24,6 +24,7 @@ RELEASED = Path(__file__).parents[2] / "released"
 load = cache(library.load)
 
 
+@pytest.mark.slow
 def test_no_solution_uses_a_command_before_the_course_has_introduced_it() -> None:
     course = [load(name) for name in SHIPPED]
     assert [(each.name, *found) for at, each in enumerate(course) for found in unintroduced(each, course[:at])] == []
@@ -67,6 +68,7 @@ def test_the_course_has_one_order_in_which_prerequisites_come_first() -> None:
     assert course.misplaced() == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SHIPPED)
 def test_a_lesson_asks_lets_one_try_and_is_true_as_the_reader_sees_it(name: str) -> None:
     lesson = load(name)

@@ -47,6 +47,7 @@ def drawn(scenario):
     return {each.partition("=")[0] for draw in draws if draw for each in draw.settings}
 
 
+@pytest.mark.slow
 def test_a_race_crashes_servers_only_if_they_keep_something_on_disk(monkeypatch):
     every_seed(monkeypatch, race_runs=1.0)
     for script, may_crash in (("idle.py", False), ("saves.py", True)):
@@ -64,6 +65,7 @@ def test_a_race_restarts_no_program_and_cuts_no_power_of_kafka(monkeypatch):
     assert {node for _, node in crashed} <= {"n1", "n2", "n3"}
 
 
+@pytest.mark.slow
 def test_seeds_vary_the_servers_but_neither_the_clients_nor_what_was_stated():
     setup = Setup(programs=("idle.py",), services=("kafka",))
     varied = drawn(scenario_of(setup, with_faults=True))
@@ -78,6 +80,7 @@ def test_seeds_vary_the_servers_but_neither_the_clients_nor_what_was_stated():
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "names_them"), [(0.004, True), (0, False)])
 def test_a_report_names_drawn_settings_only_if_the_failure_needs_them(command, monkeypatch, limit, names_them):
     every_seed(monkeypatch, varied_runs=1.0)

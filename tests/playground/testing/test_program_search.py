@@ -44,6 +44,7 @@ def faults_in(report):
     return int(re.search(r"It takes (\d+) fault", report)[1])
 
 
+@pytest.mark.slow
 def test_a_missing_fsync_is_found_and_the_saved_failure_passes_once_it_is_corrected(command, folder):
     code, report = command("outbox.py")
     assert (code, faults_in(report)) == (1, 1)
@@ -54,6 +55,7 @@ def test_a_missing_fsync_is_found_and_the_saved_failure_passes_once_it_is_correc
     assert _main(["run", "outbox-failure.toml"]) == 0
 
 
+@pytest.mark.slow
 def test_a_script_is_played_to_its_last_line_however_late_that_fails(command, folder):
     (folder / "late.py").write_text("import json, time\ntime.sleep(20)\njson.loads('')\n")
     code, report = command("late.py")
@@ -63,6 +65,7 @@ def test_a_script_is_played_to_its_last_line_however_late_that_fails(command, fo
     assert "decoder.py" not in report
 
 
+@pytest.mark.slow
 def test_a_sometimes_that_no_seed_reaches_fails_the_search(command, folder):
     (folder / "ticks.py").write_text(FOREVER)
     code, report = command("ticks.py", "--seeds", 2, "--sometimes", "tick", "--sometimes", "tock")
@@ -79,6 +82,7 @@ def test_a_crash_that_a_restart_has_covered_is_still_told(command, folder):
     assert "A program crashed in 1 run. First: OSError: no route" in report
 
 
+@pytest.mark.slow
 def test_a_program_that_recovers_after_a_long_timeout_of_its_own_is_not_blamed(command, folder):
     source = "import os, time\ntime.sleep(60 * os.path.exists('began'))\nopen('began', 'w').close()\ntime.sleep(1)\n"
     (folder / "slow.py").write_text(source)
@@ -131,6 +135,7 @@ def test_the_last_line_about_a_record_says_that_it_is_processed(lines, processed
     assert not re.search(pattern, only_received)
 
 
+@pytest.mark.slow
 def test_the_faults_of_programs_end_keep_to_one_server_and_spare_whom_they_are_told(folder):
     (folder / "ticks.py").write_text(FOREVER)
     scenario = scenario_of(Setup(programs=("ticks.py",), server="ticks.py", spare=("ticks",)), with_faults=True)
@@ -182,6 +187,7 @@ def test_a_fixture_stays_outside(monkeypatch):
 """
 
 
+@pytest.mark.slow
 def test_plain_tests_run_as_programs(folder):
     (folder / "test_mine.py").write_text(TESTS)
     told = subprocess.run([sys.executable, "-m", "pytest", "test_mine.py"], capture_output=True, text=True).stdout

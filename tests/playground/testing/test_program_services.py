@@ -27,6 +27,7 @@ def command(tmp_path, monkeypatch, capsys):
     return run
 
 
+@pytest.mark.slow
 def test_a_request_that_raft_lacks_is_named_unless_the_test_may_move(command):
     code, report = command("app.py", "--service", "redis", "--restart", app=f"{REDIS}store.hset('k', 'f', 1)")
     assert (code, "fails after sending HSET" in report) == (2, True)
@@ -35,11 +36,13 @@ def test_a_request_that_raft_lacks_is_named_unless_the_test_may_move(command):
     assert "need BRPOP, which raft lacks, so they get redis-server" in command("worker.py", "--seeds", "1")[1]
 
 
+@pytest.mark.slow
 def test_a_crash_loop_is_no_pass(command):
     code, report = command("app.py", "--restart", app="raise OSError('no route')")
     assert (code, "crashes again and again" in report, "no route" in report) == (2, True, True)
 
 
+@pytest.mark.slow
 def test_a_lost_job_is_found_without_patterns_and_blamed_on_the_programs(command):
     sender = f"{REDIS}for n in range(20):\n    store.lpush('jobs', job := os.urandom(3).hex())\n"
     sender += "    print('sent', job)\n    time.sleep(0.1)\n"
@@ -50,6 +53,7 @@ def test_a_lost_job_is_found_without_patterns_and_blamed_on_the_programs(command
     assert "redis-server has lost nothing that it acknowledged" in report
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "keeps_alive", "real", "expected"),
     [

@@ -107,6 +107,7 @@ def pytest_says(folder: Path, source: str, *arguments: str) -> str:
     return ran.stdout + ran.stderr
 
 
+@pytest.mark.slow
 def test_beside_trio_and_xdist_a_failure_is_shrunk_to_its_cause_and_repeats(tmp_path: Path) -> None:
     beside = ("-p", "pytest_trio.plugin", "--chaos-shrink", "600")
     said = pytest_says(tmp_path, FRAGILE, *beside, "-p", "xdist.plugin", "-n", "1", "--junitxml", "out.xml")
@@ -119,6 +120,7 @@ def test_beside_trio_and_xdist_a_failure_is_shrunk_to_its_cause_and_repeats(tmp_
     assert "assert 2 == 1" in again
 
 
+@pytest.mark.slow
 def test_by_itself_it_runs_checks_and_explains_tests(tmp_path: Path) -> None:
     said = pytest_says(tmp_path, MIXED, "--chaos-seeds", "2")
     assert "2 failed, 4 passed, 1 skipped, 3 errors" in said, said
@@ -129,6 +131,7 @@ def test_by_itself_it_runs_checks_and_explains_tests(tmp_path: Path) -> None:
     assert said.count("\npage: ") == 2
 
 
+@pytest.mark.slow
 def test_pytest_rerunfailures_repeats_a_test_and_its_last_failure_is_explained(tmp_path: Path) -> None:
     pytest.importorskip("pytest_rerunfailures")
     said = pytest_says(tmp_path, FLAKY, "-p", "pytest_trio.plugin", "-p", "pytest_rerunfailures", "--reruns", "2")
@@ -136,6 +139,7 @@ def test_pytest_rerunfailures_repeats_a_test_and_its_last_failure_is_explained(t
     assert said.count("\npage: ") == 1
 
 
+@pytest.mark.slow
 def test_a_project_that_does_not_use_it_pays_nothing_and_keeps_its_names(tmp_path: Path) -> None:
     assert "1 passed" in pytest_says(tmp_path, UNRELATED)
 

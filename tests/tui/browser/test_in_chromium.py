@@ -5,6 +5,8 @@ It is one test, since writing the folder and starting Python take most of the ti
 
 import json
 
+import pytest
+
 from playground.debug.stored.saving import origin_of
 from playground.debug.travel.sharing import as_line, named, read_stored, recorded
 
@@ -65,6 +67,7 @@ def download_the_record(page):
     assert json.loads(page.downloaded("mine-record.json").read_text())["done"]
 
 
+@pytest.mark.slow
 def test_the_tour_a_lesson_a_reload_and_a_shared_run(page):
     take_the_tour(page)
     finish_a_lesson(page)

@@ -28,6 +28,7 @@ async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, t
         assert all(words in footer for words in ("x Restart", "p Partition", "H Heal", "n Add node", "m Add consumer"))
 
 
+@pytest.mark.slow
 async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
@@ -56,6 +57,7 @@ async def test_the_tour_takes_one_key_a_step_and_waits_for_each_outcome():
         assert " lessons and scenarios " in shown(app).splitlines()[1]
 
 
+@pytest.mark.slow
 async def test_digits_and_clicks_put_machines_on_sides_and_the_old_letters_still_work():
     app = newcomer()
     async with app.run_test(size=(80, 24)) as pilot:
@@ -69,6 +71,7 @@ async def test_digits_and_clicks_put_machines_on_sides_and_the_old_letters_still
         ]  # fmt: skip
 
 
+@pytest.mark.slow
 async def test_the_user_chooses_tiles_a_consumer_to_kill_the_load_and_a_key():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
@@ -86,6 +89,7 @@ async def test_the_user_chooses_tiles_a_consumer_to_kill_the_load_and_a_key():
         assert " keeper " in shown(app).splitlines()[5]
 
 
+@pytest.mark.slow
 async def test_a_sentence_leads_to_its_moment_and_to_its_cause():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:

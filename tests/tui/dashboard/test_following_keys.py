@@ -1,5 +1,6 @@
 """Following a request on the screen: time stops at each step, and the user may strike in between."""
 
+import pytest
 from helpers.screen.piloting import answer, newcomer, press, shown, texts
 
 from tui.dashboard.layout import TILE
@@ -26,6 +27,7 @@ async def walk(app, pilot, until):
     raise AssertionError(shown(app))
 
 
+@pytest.mark.slow
 async def test_f_follows_a_write_step_by_step_and_g_reads_it_back():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
@@ -43,6 +45,7 @@ async def test_f_follows_a_write_step_by_step_and_g_reads_it_back():
         assert (app.main.run.following, app.main.view.viewpoint.zoom) == (None, "")
 
 
+@pytest.mark.slow
 async def test_the_story_goes_on_after_the_leader_is_killed_and_after_a_step_back():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
@@ -60,6 +63,7 @@ async def test_the_story_goes_on_after_the_leader_is_killed_and_after_a_step_bac
         assert steps[3].text == f"Killed {leader}."
 
 
+@pytest.mark.slow
 async def test_the_console_follows_any_request_and_refuses_anything_else():
     app = newcomer()
     async with app.run_test(size=(80, 24)) as pilot:

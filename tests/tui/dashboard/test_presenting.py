@@ -36,6 +36,7 @@ def outcomes(app, after):
     return [line.at for line in app.main.run.monitor.story if line.is_outcome and line.at > after]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pace", [AUTOMATIC, Pace(UNLIMITED)], ids=["automatic", "full speed"])
 async def test_a_presenter_stops_at_each_outcome_and_steps_between_them(pace):
     app = raft()
@@ -57,6 +58,7 @@ async def test_a_presenter_stops_at_each_outcome_and_steps_between_them(pace):
         assert app.main.run.now == app.main.run.branches.current.interventions[-1].at, "Now it jumps by faults."
 
 
+@pytest.mark.slow
 async def test_r_shows_the_last_episode_again_and_escape_returns():
     app = raft()
     async with app.run_test(size=(120, 36)) as pilot:
@@ -87,6 +89,7 @@ async def test_a_command_in_a_replay_starts_a_branch_that_does_not_stop_where_th
         assert (len(app.main.run.branches.all), app.main.run.stops.instants) == (2, [])
 
 
+@pytest.mark.slow
 async def test_a_scenario_stops_on_its_result_again_after_going_back():
     scenario = load("raft-leader-crash")
     app = without_frames(PlaygroundApp(MainScreen(presented(scenario, 1, Pace(UNLIMITED), from_zero=True), STEADY)))
@@ -101,6 +104,7 @@ async def test_a_scenario_stops_on_its_result_again_after_going_back():
         assert (await to_the_next_stop(app, pilot), app.main.run.is_at_the_end) == (end, True)
 
 
+@pytest.mark.slow
 async def test_time_stands_while_a_dialog_is_open_and_then_is_as_before():
     app = raft()
     async with app.run_test(size=(80, 24)) as pilot:
@@ -113,6 +117,7 @@ async def test_time_stands_while_a_dialog_is_open_and_then_is_as_before():
         assert not app.main.run.standing
 
 
+@pytest.mark.slow
 async def test_going_back_leaves_the_future_on_the_timeline_and_the_footer_offers_it():
     app = without_frames(newcomer())
     async with app.run_test(size=(120, 36)) as pilot:

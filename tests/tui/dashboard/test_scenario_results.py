@@ -54,6 +54,7 @@ def has_whole(part, text):
     return "".join(text.split()) in words(part)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name", [each if each in QUICK else pytest.param(each, marks=pytest.mark.long) for each in built_in()]
 )

@@ -54,6 +54,7 @@ def played(seed, steps):
         return truth, [each.text for each in board.run.session.interventions]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(3, 30))])
 def test_the_screen_agrees_with_the_world_under_random_faults(seed):
     truth, commands = played(seed, 12)
@@ -92,6 +93,7 @@ async def pressed(seed, steps):
     return sum(each.claims.total() for each in truths), [line for each in truths for line in each.wrong], done
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 8))])
 async def test_the_screen_agrees_with_the_world_under_random_keys(seed):
     claims, wrong, keys = await pressed(seed, 10 if seed == 1 else 25)
@@ -118,6 +120,7 @@ def test_a_crown_on_a_broker_that_has_restarted_is_noticed(monkeypatch):
     assert "crown: " in wrong_after("restart all", then=5 * MS)
 
 
+@pytest.mark.slow
 def test_a_wrong_lag_is_noticed(monkeypatch):
     monkeypatch.setattr(GroupState, "lag", 0)
     assert "lag: " in wrong_after("kill c1 c2", then=3_000 * MS)
@@ -126,6 +129,7 @@ def test_a_wrong_lag_is_noticed(monkeypatch):
 THREE_SIDES = "partition n1 n2 | n3 n4 | n5"
 
 
+@pytest.mark.slow
 def test_on_three_sides_partitions_say_what_they_wait_for_and_labels_fit():
     with closing(Watched()) as board:
         truth = Truth(board.run.session)
@@ -144,6 +148,7 @@ def test_a_crown_on_a_leader_that_cannot_commit_is_noticed(monkeypatch):
     assert "stuck: " in wrong_after(THREE_SIDES, then=20 * MS)
 
 
+@pytest.mark.slow
 def test_a_count_that_is_cut_short_is_noticed(monkeypatch):
     monkeypatch.setattr(graph, "fitting", clip)
     with closing(Watched()) as board:
@@ -179,6 +184,7 @@ def test_a_trigger_is_blamed_for_its_fault_and_the_cause_of_the_election_stays_i
     assert "Killed" not in story
 
 
+@pytest.mark.slow
 def test_the_picture_and_the_sentence_of_a_join_have_one_count():
     with closing(Watched()) as board:
         truth, session = Truth(board.run.session), board.run.session

@@ -39,6 +39,7 @@ def row(text, start):
     return next(line for line in text.splitlines() if line[1:].lstrip().startswith(start))
 
 
+@pytest.mark.slow
 def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_move(board):
     assert "240 keys" in board.text("ring")
     board.do(*add_machine(board.run.session).commands, then=400 * MS)
@@ -53,6 +54,7 @@ def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_
     assert "161 of 720 copies moved" in board.text("ring", (27, 14)), "A figure is never cut short."
 
 
+@pytest.mark.slow
 def test_keys_that_are_written_after_a_join_do_not_count_as_moved(board):
     board.do(*add_machine(board.run.session).commands, then=3_000 * MS)
     board.do(*(f"ring: put later{number} 1" for number in range(20)), then=200 * MS)
@@ -70,6 +72,7 @@ def test_an_old_picture_that_is_painted_after_a_join_does_not_hide_the_new_node_
     assert "n6" in paint_part(tile_id(board.view.tiles.index("ring")), new, Size(40, 20), LOOK).page.plain()
 
 
+@pytest.mark.slow
 def test_an_election_shows_the_tally_and_then_the_new_term_in_the_logs(board):
     old = board.run.session.leader("raft")
     board.do(f"kill {old}")
@@ -88,6 +91,7 @@ def test_an_election_shows_the_tally_and_then_the_new_term_in_the_logs(board):
     assert "t2" not in row(text, f"{old} t1")
 
 
+@pytest.mark.slow
 def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_are_dropped(board):
     board.do(f"partition {board.run.session.leader('raft')} app1 app2 | rest", then=900 * MS)
     assert "committed ┃ uncommitted" in board.text("raft")
@@ -96,6 +100,7 @@ def test_entries_of_a_leader_in_the_minority_are_called_uncommitted_until_they_a
     assert "uncommitted" not in board.text("raft")
 
 
+@pytest.mark.slow
 def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board):
     def readers():
         return re.findall(r"^.p\d.*?(c\d|\?)\s*.$", board.text("broker", (27, 14)), re.MULTILINE)
@@ -110,6 +115,7 @@ def test_a_rebalance_takes_wires_away_and_gives_each_partition_one_reader(board)
     assert seen[-1] == ["c1", "c1", "c2", "c2", "c3", "c3"]
 
 
+@pytest.mark.slow
 def test_a_dead_consumer_keeps_its_wires_while_its_lag_grows(board):
     board.do(then=400 * MS)
     board.do("kill c2", then=900 * MS)
@@ -158,6 +164,7 @@ def test_one_way_and_partial_cuts_look_different_from_each_other_and_from_a_part
     assert "minority" not in one_way + bridge
 
 
+@pytest.mark.slow
 def test_what_happened_keeps_the_fault_and_each_systems_latest_reaction(board):
     board.do("kill n3", then=1_500 * MS)
     who = [line.split()[3] for line in board.text("story", (120, 6)).splitlines()[1:-1]]

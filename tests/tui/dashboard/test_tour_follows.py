@@ -58,16 +58,19 @@ def test_a_term_is_explained_before_its_first_use_and_only_then(board):
         assert read.index(TERMS[term]) <= first.start()
 
 
+@pytest.mark.slow
 def test_a_consumer_concerns_only_the_broker(board):
     assert board.user("kill c2").startswith("Only the broker misses c2.")
     assert board.wait(3 * SECOND) == "c2 is still down. Press KEY to restart it."
 
 
+@pytest.mark.slow
 def test_a_step_is_left_out_if_there_is_nothing_to_undo(board):
     board.user(f"kill {board.leader}", 3 * SECOND)
     assert "network partition" in board.user("calm")
 
 
+@pytest.mark.slow
 def test_the_proposed_partition_leaves_a_majority_that_runs(board):
     board.user(f"kill {board.leader}", 3 * SECOND)
     leader = board.session.leader("raft")
@@ -80,6 +83,7 @@ def test_the_proposed_partition_leaves_a_majority_that_runs(board):
     assert board.session.state("raft").leader not in ("", leader)
 
 
+@pytest.mark.slow
 def test_a_side_with_a_dead_voter_is_no_majority(board):
     dead, one, other, _ = board.followers
     board.user(f"kill {dead}", 3 * SECOND)
@@ -92,6 +96,7 @@ def test_a_side_with_a_dead_voter_is_no_majority(board):
     )
 
 
+@pytest.mark.slow
 def test_machines_without_a_vote_do_not_count(board):
     for _ in range(2):
         board.do(*add_machine(board.session).commands, then=1_500 * MS)

@@ -25,6 +25,7 @@ def filled(base, settings=(), **values):
     return form
 
 
+@pytest.mark.slow
 def test_the_form_writes_the_fewest_settings():
     form = filled(showcase(), nodes=12, raft__members=3, ring__w=2, broker__client__acks=1)
     assert form.result.settings == ("nodes=12", 'raft.members=["n1","n2","n3"]', "broker.client.acks=1")
@@ -72,6 +73,7 @@ async def another_screen(app, pilot, *keys):
         await pilot.pause()
 
 
+@pytest.mark.slow
 async def test_a_restart_keeps_the_run_before_with_its_future(monkeypatch):
     monkeypatch.setattr(Waiting, "after", 600.0)
     app = without_frames(newcomer(working(Spec())))

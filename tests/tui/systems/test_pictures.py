@@ -223,6 +223,7 @@ def test_a_partition_in_full_has_each_replica_the_watermark_and_its_reader(board
         assert "controller" in text
 
 
+@pytest.mark.slow
 def test_the_lag_is_that_of_the_state_even_without_a_consumer(board):
     board.do("kill c1 c2", then=3_000 * MS)
     lag = board.run.session.state("broker").groups["billing"].lag
@@ -232,6 +233,7 @@ def test_the_lag_is_that_of_the_state_even_without_a_consumer(board):
     assert sum(map(int, re.findall(r"(\d+) ╌\?", text))) == lag
 
 
+@pytest.mark.slow
 def test_consumers_that_the_group_has_expelled_have_no_wires(board):
     board.do("partition c1 c2 | n1 n2 n3 n4 n5 app1 app2", then=3_000 * MS)
     text = text_of(board, "broker", TILE)
@@ -249,6 +251,7 @@ def test_a_topic_is_still_shown_while_the_brokers_restart(board):
     assert " served" not in board.text("broker")
 
 
+@pytest.mark.slow
 def test_a_seventh_consumer_stands_idle(board):
     board.do(*["add consumer"] * 5, then=2_000 * MS)
     for size in SIZES:
@@ -264,6 +267,7 @@ def test_records_that_a_new_leader_lacks_are_marked_on_the_old_leaders_disk():
 # ---------------------------------------------------------------- the ring
 
 
+@pytest.mark.slow
 def test_a_store_that_uses_hash_mod_n_shows_its_figure_and_the_ring_beside_it_does_not():
     with played("two-designs-ring-and-modulo") as board:
         board.do(then=6_000 * MS)

@@ -304,6 +304,7 @@ def rounds(members: tuple[JoinedMember, ...], counts: dict[str, int]) -> int:
     raise AssertionError("it never ends")
 
 
+@pytest.mark.slow
 @given(wanted=GROUPS, counts=COUNTS, data=st.data())
 def test_cooperative_never_assigns_an_owned_partition_and_terminates(
     wanted: dict[str, list[str]], counts: dict[str, int], data: st.DataObject

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -128,6 +129,7 @@ def test_retention_never_passes_the_high_watermark_nor_the_active_segment() -> N
 KEYS = st.lists(st.tuples(st.sampled_from("abc"), st.one_of(st.none(), st.text("xyz", max_size=2))), max_size=20)
 
 
+@pytest.mark.slow
 @given(KEYS, st.integers(1, 5))
 def test_a_compacted_log_has_the_same_last_values(written: list[tuple[str, str | None]], a_segment: int) -> None:
     log = log_of(written, a_segment)

@@ -33,6 +33,7 @@ def complaint(seeds: int = 6) -> str:
     return ""
 
 
+@pytest.mark.slow
 def test_conditions_decided_against_the_tree_alone_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     def expected(self: RequestProcessor, path: str) -> Expected:
         znode = self._tree.get(path)
@@ -68,6 +69,7 @@ def test_ephemerals_created_after_the_end_of_their_session_are_caught(monkeypatc
     assert "has ephemerals of" in complaint()
 
 
+@pytest.mark.slow
 def test_watches_that_fire_after_the_replies_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     real = delivery.deliver
 
@@ -104,10 +106,12 @@ def test_reads_that_overtake_writes_are_caught(monkeypatch: pytest.MonkeyPatch) 
     assert "before the reply to" in complaint()
 
 
+@pytest.mark.slow
 def test_sessions_that_never_expire_are_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(leader, "expire_sessions", lambda _: None)
     assert "sessions without a client" in complaint()
 
 
+@pytest.mark.slow
 def test_without_a_planted_bug_nothing_is_caught() -> None:
     assert complaint(2) == ""

@@ -220,6 +220,7 @@ def test_an_idle_ensemble_commits_nothing() -> None:
     assert found.server("n1").state.tree.last_zxid == before > Zxid(1, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(8))
 def test_the_laws_hold_whatever_goes_wrong(seed: int) -> None:
     found = Keepers(seed, (3, 5, 3, 4)[seed % 4], 3, observers=seed % 3 == 0)
@@ -229,6 +230,7 @@ def test_the_laws_hold_whatever_goes_wrong(seed: int) -> None:
     found.calm_down()
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_history() -> None:
     ends = []
     for _ in range(2):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -66,6 +67,7 @@ def ran(steps: list[Step], at_once: bool | None = None) -> Primary:
     return primary
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(STEPS)
 def test_applying_a_transaction_twice_changes_nothing_more(steps: list[Step]) -> None:
@@ -79,12 +81,14 @@ def test_applying_a_transaction_twice_changes_nothing_more(steps: list[Step]) ->
     assert again.contents() == primary.tree.contents()
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(STEPS)
 def test_equal_sequences_make_equal_trees_with_equal_digests(steps: list[Step]) -> None:
     assert ran(steps).tree.digest == ran(steps).tree.digest
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(STEPS)
 def test_transactions_do_not_depend_on_how_far_the_leader_has_delivered(steps: list[Step]) -> None:
@@ -107,6 +111,7 @@ def test_a_snapshot_with_the_rest_of_the_log_equals_the_whole_log(steps: list[St
     assert later.unused(100) == primary.tree.unused(100)
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(STEPS, st.lists(st.one_of(PARTS, CHECKS), min_size=1, max_size=4))
 def test_a_multi_is_applied_as_a_whole_or_not_at_all(
@@ -128,6 +133,7 @@ def test_a_multi_is_applied_as_a_whole_or_not_at_all(
     assert not refused or primary.tree.contents().znodes == before
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(STEPS, st.sampled_from(SESSIONS))
 def test_the_end_of_a_session_deletes_ephemerals_that_are_still_outstanding(steps: list[Step], ends: int) -> None:
@@ -146,6 +152,7 @@ def test_the_end_of_a_session_deletes_ephemerals_that_are_still_outstanding(step
     assert ends not in owners
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(STEPS)
 def test_every_transaction_of_a_leader_takes_effect(steps: list[Step]) -> None:

@@ -166,6 +166,7 @@ def test_a_server_that_can_only_send_or_only_receive_does_not_prevent_an_electio
     assert len(story.laws.established) == 2
 
 
+@pytest.mark.slow
 def test_a_leader_stays_though_every_tenth_packet_is_lost() -> None:
     story = Story(5)
     for source in story.names:
@@ -177,6 +178,7 @@ def test_a_leader_stays_though_every_tenth_packet_is_lost() -> None:
     assert len(story.laws.order) > 600
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_history() -> None:
     one, other = (Chaos(3, 5, 1) for _ in range(2))
     for chaos in (one, other):

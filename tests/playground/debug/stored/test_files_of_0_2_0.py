@@ -39,6 +39,7 @@ def test_the_readme_has_the_digest_of_every_recording():
     assert {each.name for pattern in ("recording-*", "served-*") for each in FOLDER.glob(pattern)} < set(DIGESTS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", DIGESTS)
 def test_a_recording_is_the_saved_run(file, monkeypatch):
     monkeypatch.setenv("PLAYGROUND_RUN_PROGRAMS", "1")
@@ -47,6 +48,7 @@ def test_a_recording_is_the_saved_run(file, monkeypatch):
     assert f"\ndigest {DIGESTS[file]}" in ran.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "code", "words"),
     [

@@ -30,6 +30,7 @@ def test_the_readme_has_a_row_for_every_file():
     assert [each.name for each in FOLDER.iterdir() if each.name not in README] == ["README.md"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", DIGESTS)
 def test_a_recording_is_the_saved_run(file):
     ran = playground("replay", file)
@@ -49,6 +50,7 @@ def shape_of(file):
     return set(fields(json.loads(Path(file).read_bytes()), ""))
 
 
+@pytest.mark.slow
 def test_the_reports_of_a_lab_keep_their_fields_and_the_mark():
     ran = playground(
         "grade", "echo-lab", "echo-lab", "--json", "--junit", "junit.xml", "--gradescope", "gradescope.json"

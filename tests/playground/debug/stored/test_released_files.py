@@ -75,12 +75,14 @@ def test_a_recording_replays_to_its_digest(second, file):
     assert "Commit 0be8155 shows the run as it was." in ran.out.splitlines()[0]
 
 
+@pytest.mark.slow
 def test_a_run_that_meets_a_corrected_bug_without_a_change_is_no_divergence(second):
     ran = playground("replay", "diverging/old-broker-false-divergence.json")
     assert (ran.code, "\ndigest 7831cb60723d563c" in ran.out) == (0, True)
     assert "Bugs have since been corrected in broker (duplicates of requests; " in ran.out.splitlines()[0]
 
 
+@pytest.mark.slow
 def test_a_command_that_no_longer_applies_ends_the_run(second):
     file = "diverging/old-ring-cannot-open.json"
     ran = playground("replay", file)

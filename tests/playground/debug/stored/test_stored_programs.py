@@ -42,6 +42,7 @@ def saved(tmp_path, monkeypatch):
     return Path("run.json")
 
 
+@pytest.mark.slow
 def test_it_holds_hashes_and_versions_but_no_absolute_path(saved, tmp_path):
     origin = json.loads(saved.read_text())["origin"]
     assert (sorted(origin["files"]), origin["libraries"]["trio"]) == (["pauses.py", "worker.py"], version("trio"))
@@ -60,6 +61,7 @@ def test_it_shows_its_verdict_and_output_without_running_the_program(saved, comm
     assert "Today's run" not in ran.both
 
 
+@pytest.mark.slow
 def test_a_divergence_names_the_file_and_the_library_that_have_changed(saved, monkeypatch):
     monkeypatch.setenv(RUN_PROGRAMS, "1")
     saved.write_text(saved.read_text().replace(f'"trio": "{version("trio")}"', '"trio": "0.1"'))

@@ -81,6 +81,7 @@ def test_how_a_command_was_typed_does_not_make_another_run():
     assert replay(load(save(session.recording()), "")).interventions[0].typed == "kill leader(raft)"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("form", ["file", "line"])
 def test_a_stored_run_plants_its_own_bug(form):
     digest = saved("raft-deposed-leader-read-index", "--plant", BUG)
@@ -160,6 +161,7 @@ def test_every_command_says_that_it_has_another_run(stale, form, command):
     assert ("c2/0: get x 1 (ok)" in ran.both) == (form == "file")
 
 
+@pytest.mark.slow
 @patches_the_simulator
 def test_what_outlasts_the_terminal_says_so_too(stale):
     with other_random_numbers():
@@ -174,6 +176,7 @@ def test_what_outlasts_the_terminal_says_so_too(stale):
     assert playground("replay", line).code == 0
 
 
+@pytest.mark.slow
 def test_a_page_holds_the_origin_of_its_run(stale):
     playground("export", STALE, "--html", "page.html")
     found = json.loads(html.unescape(re.search(r'data-origin="([^"]*)"', Path("page.html").read_text("utf-8"))[1]))

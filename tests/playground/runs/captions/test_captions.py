@@ -92,6 +92,7 @@ def test_a_delay_after_a_request_counts_from_its_sending():
     ]
 
 
+@pytest.mark.slow
 def test_no_caption_of_a_built_in_scenario_is_code():
     for scenario in map(load, built_in()):
         found = captions([each.step for each in scenario.lines], [each.name for each in scenario.spec.services])

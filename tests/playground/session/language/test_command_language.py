@@ -204,16 +204,19 @@ steps: st.SearchStrategy[Step] = (
 )
 
 
+@pytest.mark.slow
 @given(commands)
 def test_a_command_that_was_written_reads_as_the_same_command(command: Command) -> None:
     assert parse(write(command)) == command
 
 
+@pytest.mark.slow
 @given(conditions)
 def test_a_condition_that_was_written_reads_as_the_same_condition(condition: Condition) -> None:
     assert parse_condition(write_condition(condition)) == condition
 
 
+@pytest.mark.slow
 @given(steps)
 def test_a_step_that_was_written_reads_as_the_same_step(step: Step) -> None:
     assert parse_step(write_step(step)) == step

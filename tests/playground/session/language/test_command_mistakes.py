@@ -97,6 +97,7 @@ def test_the_message_for_an_unknown_question_suggests_the_nearest() -> None:
         parse_condition("comit(raft) > 3")
 
 
+@pytest.mark.slow
 @given(st.text() | st.sampled_from([each.example for each in COMMANDS]).map(lambda text: text[: len(text) * 2 // 3]))
 def test_whatever_is_typed_is_a_command_or_a_mistake_in_one_sentence(text: str) -> None:
     mistake = mistake_in(text)

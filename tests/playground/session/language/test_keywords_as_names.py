@@ -55,6 +55,7 @@ def test_every_keyword_that_is_not_reserved_is_a_value_a_node_and_a_service(line
         assert_reads_as_a_name(line, word)
 
 
+@pytest.mark.slow
 def test_no_keyword_can_be_mistaken_for_a_name_in_any_example():
     """A name is put in the place of each word, and behind it. The keywords that fit in that place are tried there."""
     tried = 0
@@ -81,6 +82,7 @@ def is_sentence(line):
     return PLAIN in line
 
 
+@pytest.mark.slow
 def test_a_new_verb_takes_no_name_away():
     later = make_parser(
         grammar().replace("?client_request: ", '?client_request: "scan" key | "get" "range" key key | ')
@@ -118,6 +120,7 @@ def test_a_mistake_behind_a_keyword_that_is_a_name_is_the_one_reported():
         parse("put start 1 on c9", names=Names(("c1",), ("raft",)))
 
 
+@pytest.mark.slow
 def test_a_long_line_of_words_with_two_readings_is_refused_without_trying_every_combination():
     with pytest.raises(BadInput, match="does not fit here"):
         parse("disk " + "ok slow " * 2_000 + "|")

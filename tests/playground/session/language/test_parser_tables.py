@@ -18,6 +18,7 @@ def test_the_shipped_tables_are_of_the_shipped_grammar() -> None:
     assert of == fingerprint(grammar()), "the grammar has changed: run `make tables`"
 
 
+@pytest.mark.slow
 def test_shipped_tables_read_as_new_ones_do() -> None:
     shipped, new = load_parser(), make_parser(grammar())
     for example in dict.fromkeys(each.example for each in (*COMMANDS, *STEPS)):

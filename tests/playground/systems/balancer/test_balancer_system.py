@@ -53,6 +53,7 @@ def test_what_a_balancer_cannot_do_is_refused(command: str, words: str) -> None:
         after(command)
 
 
+@pytest.mark.slow
 def test_the_fault_schedule_catches_a_request_that_is_answered_twice() -> None:
     assert hunt(planted_bug("answered-request-forgotten"), Method(range(1, 6), "balancer-random-chaos")).checks == (
         "answered-once",

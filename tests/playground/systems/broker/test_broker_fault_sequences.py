@@ -58,6 +58,7 @@ def draws_sequences(without: str = "", fixed: tuple[str, ...] = (), stated: tupl
     return any("drills=" in each for seed in range(4) for each in draw(chaos, scenario.spec, "", seed)[0].settings)
 
 
+@pytest.mark.slow
 def test_fault_sequences_are_drawn_only_if_the_scenario_permits_their_faults() -> None:
     assert draws_sequences()
     assert draws_sequences(without="skew")

@@ -59,6 +59,7 @@ WRITTEN_REQUESTS: st.SearchStrategy[Record] = st.one_of(
 )
 
 
+@pytest.mark.slow
 @settings(deadline=None)  # The first sentence builds the parser.
 @given(WRITTEN_REQUESTS, st.none() | st.just("c1"), st.none() | st.just("broker"))
 def test_what_is_written_is_read_as_the_same(request: Record, client: str | None, service: str | None) -> None:

@@ -210,6 +210,7 @@ def test_one_client_can_have_its_own_settings() -> None:
     assert (first.session.settings.acks, second.session.settings.acks) == ("all", "1")
 
 
+@pytest.mark.slow
 def test_the_same_seed_and_commands_give_the_same_history() -> None:
     def digest() -> str:
         watching = Digest()

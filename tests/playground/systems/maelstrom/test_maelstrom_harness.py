@@ -245,6 +245,7 @@ def test_a_marker_with_a_node_gets_its_service_and_the_workload_of_the_class(sta
     assert (spec.services[0].settings.workload, len(spec.clients)) == (workload, 3)
 
 
+@pytest.mark.slow
 def test_a_dask_worker_runs_a_node_and_its_package_as_they_are_now(here) -> None:
     dask_workers = pytest.importorskip("playground.search.sweeps.dask_workers")
     from playground.systems.maelstrom.guests.guest import ADMITTED

@@ -56,6 +56,7 @@ def program(tmp_path: Path):
     return command
 
 
+@pytest.mark.slow
 def test_a_program_in_lockstep_has_the_same_digest_twenty_times(program) -> None:
     short, results = scenario("unique-ids", changes="nodes=1,time=200ms", command=program(ON_A_THREAD)), []
     for _ in range(20):
@@ -109,6 +110,7 @@ def test_a_program_that_is_never_idle_leaves_lockstep(program) -> None:
     assert (output.end, output.real_time) == ("", True)
 
 
+@pytest.mark.slow
 def test_a_restart_is_a_new_process_and_the_failure_shrinks_to_it(program) -> None:
     steps = "wait 150ms; pause n0; wait 10ms; resume n0; restart n0; wait 10ms"
     running = played(scenario("unique-ids", None, "nodes=1,availability=0", steps, program("reply(m, id=count)")))

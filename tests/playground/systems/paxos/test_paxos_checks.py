@@ -62,6 +62,7 @@ def checked(seed: int) -> tuple[CheckResult, ...]:
     return tuple(each for each in result.checks if each.name in NAMES)
 
 
+@pytest.mark.slow
 def test_nothing_is_found_where_nothing_is_planted() -> None:
     checks = checked(1)
     assert tuple(each.name for each in checks) == NAMES

@@ -1,5 +1,6 @@
 """The shorter ways through asyncio's loop do what asyncio's own code does, which a subclass of the loop still gets."""
 
+import pytest
 from helpers.programs import printed
 
 ON_BOTH_LOOPS = """
@@ -15,6 +16,7 @@ print(usual == own, len(own))
 """
 
 
+@pytest.mark.slow
 def test_callbacks_timers_and_sockets_come_in_the_order_of_asyncio():
     main = """
 import asyncio, contextvars, random, socket

@@ -91,6 +91,7 @@ def test_the_events_and_queues_of_multiprocessing_work_between_threads():
     assert printed(server) == ["True item 2"]
 
 
+@pytest.mark.slow
 def test_a_thread_beside_trio_runs_in_virtual_time():
     server = """
     import threading, time, trio

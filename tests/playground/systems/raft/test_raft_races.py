@@ -51,6 +51,7 @@ def stage(monkeypatch, *names):
     return permitted
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [3, 5])
 @pytest.mark.parametrize(
     ("race", "bug", "check"),

@@ -120,6 +120,7 @@ def test_a_result_runs_no_code_and_cannot_be_endless(redis):
     assert "stack limit" in redis("EVAL", "local t = {('x'):rep(2 ^ 20)} for i = 1, 60 do t = {t, t} end return t", 0)
 
 
+@pytest.mark.slow
 def test_a_script_is_stopped_at_the_same_step_in_every_process():
     script = "while true do for i = 1, 50000 do local t = {i} end redis.call('INCR', 'rounds') end"
     rounds = []
@@ -131,6 +132,7 @@ def test_a_script_is_stopped_at_the_same_step_in_every_process():
     assert int(rounds[0][0]) > 1
 
 
+@pytest.mark.slow
 def test_a_pattern_that_backtracks_ends_the_run_with_a_sentence(monkeypatch):
     monkeypatch.setattr(process, "PATIENCE", 0.3)
     with pytest.raises(BadInput, match=r"Redis on n1 has spent 0\.3 s on one command"):

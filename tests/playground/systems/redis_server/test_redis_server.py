@@ -171,6 +171,7 @@ def test_min_replicas_to_write_stops_a_primary_that_is_cut_off():
     assert redis("SET k w").startswith("-NOREPLICAS")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("settings", ["", "failover = true\nappendfsync = 'everysec'"])
 def test_under_random_faults_the_servers_agree_in_the_end_and_the_default_loses_nothing(settings):
     text = f"""title = "T"

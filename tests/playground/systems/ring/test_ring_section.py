@@ -31,6 +31,7 @@ def written(ring: Session) -> Session:
     return ring
 
 
+@pytest.mark.slow
 def test_it_adds_up_what_the_views_say(written: Session) -> None:
     found = facts(written)
     views = [written.world.view(name, "ring") for name in written.world.names if name not in written.spec.clients]

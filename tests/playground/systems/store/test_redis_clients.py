@@ -81,6 +81,7 @@ def test_a_lease_of_redis_py_outlives_the_leader_and_ends_with_its_deadline() ->
     assert replayed_digest(served.run) == result.digest
 
 
+@pytest.mark.slow
 def test_redis_cli_and_redis_benchmark_work() -> None:
     with serving(cluster_of("raft")) as served:
         _, port = served.addresses("raft")["n1"]

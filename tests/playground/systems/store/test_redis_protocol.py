@@ -114,6 +114,7 @@ def test_the_ring_names_siblings_and_refuses_what_needs_consensus() -> None:
     assert settled(run) == {}
 
 
+@pytest.mark.slow
 @given(st.lists(st.lists(st.binary(), min_size=1), max_size=4), st.integers(1, 20))
 def test_requests_are_read_however_they_are_cut(requests: list[list[bytes]], size: int) -> None:
     data, buffer, found = b"".join(hiredis.pack_command(tuple(each)) for each in requests), bytearray(), []
@@ -124,12 +125,14 @@ def test_requests_are_read_however_they_are_cut(requests: list[list[bytes]], siz
     assert (found, buffer) == (requests, b"")
 
 
+@pytest.mark.slow
 @given(st.lists(st.binary() | st.text(f"aé{NULL}\U0010ff80\U0010ffff").map(str.encode)).map(b"".join))
 def test_any_bytes_survive_as_a_text_that_can_be_encoded(data: bytes) -> None:
     assert as_bytes(as_text(data).encode().decode()) == data
     assert NULL not in as_text(data)
 
 
+@pytest.mark.slow
 @given(st.sets(st.text() | st.sampled_from(["plumless", "buckeroo"])), st.integers(1, 3))
 def test_pages_list_every_key_once_even_those_of_equal_rank(keys: set[str], size: int) -> None:
     found: list[str] = []

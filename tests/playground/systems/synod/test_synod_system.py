@@ -161,6 +161,7 @@ def test_a_report_says_what_was_chosen_by_which_ballot_and_when(story) -> None:
     assert "messages: 5 Prepare, 5 Promise, 5 Accept, 25 Accepted" in section.lines
 
 
+@pytest.mark.slow
 def test_a_duel_is_reported_with_the_ballots_it_climbed(story) -> None:
     result = story("paxos-dueling-proposers")
     facts = result.sections[0].facts

@@ -80,6 +80,7 @@ def printed(story: Scenario) -> list[str]:
 # ---------------------------------------------------------------- the network
 
 
+@pytest.mark.slow
 def test_a_large_stream_survives_loss_disorder_and_a_cut() -> None:
     client = """
     stream, content = await trio.open_tcp_stream("n1", 7), random.randbytes(200_000)
@@ -133,6 +134,7 @@ def test_other_nodes_reach_the_ports_of_the_loopback() -> None:
     assert printed(scenario(server, client)) == [*([] if RUNTIME["setting"] else [hint]), "b'hello'"]
 
 
+@pytest.mark.slow
 def test_anyio_listens_connects_and_sends_datagrams() -> None:
     server = """
     import anyio
@@ -214,6 +216,7 @@ def test_a_client_that_only_ever_fails_does_not_pass() -> None:
     assert failed == ["5s after everything healed no get has succeeded: NameError"]
 
 
+@pytest.mark.slow
 def test_the_threads_of_past_lives_end() -> None:
     story, before = scenario(ECHO, steps="every 10ms for 300ms restart n1"), threading.active_count()
     run(story)

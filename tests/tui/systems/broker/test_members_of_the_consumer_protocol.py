@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+import pytest
 from helpers.screen.pictures import LESSON, SMALL_TILE, SMALL_ZOOM, TILE, ZOOM, played, step_until, text_of
 
 from playground.runs.predicates import look_up
@@ -11,6 +12,7 @@ from playground.session.language import parse_step
 from playground.systems.broker import lookup
 
 
+@pytest.mark.slow
 def test_a_partition_that_changes_hands_shows_both_owners_and_counts_as_unread_meanwhile() -> None:
     with played("broker-partition-changes-hands") as board:
         session = board.run.session
@@ -35,6 +37,7 @@ def test_a_partition_that_changes_hands_shows_both_owners_and_counts_as_unread_m
         assert look_up(parse_step("show unread-each(g, 50ms)").what, session) == "0 0 50 50 ms"
 
 
+@pytest.mark.slow
 def test_the_earlier_life_of_a_restarted_member_is_shown_until_its_session_ends() -> None:
     with played("broker-partition-changes-hands") as board:
         session = board.run.session
@@ -47,6 +50,7 @@ def test_the_earlier_life_of_a_restarted_member_is_shown_until_its_session_ends(
         assert re.search(r"old c2 +epoch 2 +has p2 p3 +target p2 +will lose p3", text), text
 
 
+@pytest.mark.slow
 def test_the_other_groups_say_how_many_partitions_they_have_stopped() -> None:
     with played("broker-rebalance-three-protocols") as board:
         session = board.run.session

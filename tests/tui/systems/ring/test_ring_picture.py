@@ -84,6 +84,7 @@ def test_equal_shares_are_equally_long_on_a_stretched_ring():
     assert max(chords) < 1.08 * min(chords)
 
 
+@pytest.mark.slow
 def test_hundreds_of_tokens_are_all_drawn_with_each_nodes_share_and_keys():
     with played("ring-join") as board:
         board.do(then=2_500 * MS)
@@ -120,6 +121,7 @@ def test_every_token_of_the_dashboard_has_its_name_and_no_label_covers_another(b
         assert look.glyphs.braille or "?" not in map(in_ascii, canvas.page.plain())
 
 
+@pytest.mark.slow
 def test_the_numbers_of_the_walk_are_the_preference_list(board):
     for number in range(1, 25):
         board.view.chosen = {"ring": f"k{number}"}
@@ -128,6 +130,7 @@ def test_the_numbers_of_the_walk_are_the_preference_list(board):
             assert on_ring(drawn(board, "ring", size))[1] == dict(zip("123", homes, strict=True))
 
 
+@pytest.mark.slow
 def test_the_walk_passes_a_dead_node_and_ends_where_the_hint_really_goes(board):
     first, dead, third = states(board)["n1"].preference_list("k7")
     board.view.chosen = {"ring": "k7"}
@@ -141,6 +144,7 @@ def test_the_walk_passes_a_dead_node_and_ends_where_the_hint_really_goes(board):
     assert f"{first}✓ {dead}✕ {third}✓ {keeper}◪" in text_of(board, "ring", TILE)
 
 
+@pytest.mark.slow
 def test_keys_label_each_bar_and_hints_have_their_own_mark(board):
     board.do("kill n5", then=2_000 * MS)
     hints = {name: sum(count for _, count in each.hints.counts()) for name, each in states(board).items()}

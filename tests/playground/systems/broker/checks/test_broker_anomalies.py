@@ -167,6 +167,7 @@ def test_a_finding_says_what_and_where() -> None:
     )
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 2), st.sampled_from(("c1", "c2", "c3"))), max_size=40), st.data())
 def test_a_serial_history_has_none(writes: list[tuple[int, str]], data: st.DataObject) -> None:
     """Sequential writes, read from any offset, have no anomaly."""

@@ -67,6 +67,7 @@ expect lost(orders) == 0
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steps", [RETENTION, COMPACTION, DELETION], ids=["retention", "compaction", "deletion"])
 def test_records_deleted_on_purpose_are_not_reported(steps: str) -> None:
     text = f"title = 'T'\nsteps = '''\nwait 500ms\n{steps}'''\n{CLUSTER}{WORK}"

@@ -1,10 +1,13 @@
 """A hanging transaction is explained by what its coordinator knows. No check can see whether a marker was lost."""
 
+import pytest
+
 from playground.runs.run import run
 from playground.runs.scenario import read_scenario
 from playground.runs.titles import source_of
 
 
+@pytest.mark.slow
 def test_the_cause_of_a_hanging_transaction_is_the_state_of_its_coordinator() -> None:
     never_aborted = source_of("broker-hanging-transaction").replace("transaction abort orders/0 on c3\n", "")
     text = never_aborted.replace("wait until consumed(c2) == 2 within 5s\n", "")

@@ -50,6 +50,7 @@ because = "the new leader lacks what the old one had committed alone"
 '''
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [2, 4])
 def test_an_unclean_election_loses_records_and_nothing_else(seed: int) -> None:
     result = run(read_scenario(STORY, "unclean", "unclean.toml"), seed)

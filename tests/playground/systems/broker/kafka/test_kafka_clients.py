@@ -74,6 +74,7 @@ def on_the_screen(session: Session) -> list[tuple[str, list[int], int]]:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_a_library_reads_what_it_has_produced_and_committed_but_not_what_was_aborted(library, served: Served) -> None:
     hosts, seen = served.hosts("broker"), []
@@ -87,6 +88,7 @@ def test_a_library_reads_what_it_has_produced_and_committed_but_not_what_was_abo
     assert served.look(acknowledged) == 150
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("library", LIBRARIES)
 def test_nothing_is_lost_or_doubled_when_a_leader_dies_with_records_under_way(library, served: Served) -> None:
     values, seen = numbered("v", 150), []
@@ -137,6 +139,7 @@ def acknowledged_by_n1(session: Session) -> int:
     return sum(replicas[each.partition].leader == "n1" for each in session.ledgers["broker"].acknowledged)
 
 
+@pytest.mark.slow
 def test_members_of_all_libraries_share_a_group_and_take_over_when_one_leaves(served: Served) -> None:
     shares, seen, sent = {4: [1, 1, 1, 1], 3: [1, 1, 2], 2: [2, 2], 1: [4]}, [], []
     with ExitStack() as stack:
@@ -156,6 +159,7 @@ def test_members_of_all_libraries_share_a_group_and_take_over_when_one_leaves(se
         assert sum(end - consumer.committed(partition) for partition, end in ends.items()) == 17
 
 
+@pytest.mark.slow
 def test_a_program_creates_a_topic_copies_records_to_it_in_a_transaction_and_deletes_it(served: Served) -> None:
     cluster = {"bootstrap.servers": served.hosts("broker")}
     admin, producer = AdminClient(cluster), confluent_kafka.Producer({**cluster, "transactional.id": "copier"})
@@ -184,6 +188,7 @@ def fail_over(served: Served, broker: str) -> None:
     served.until(lambda it: not lookup.newest_image(it.world, "broker").is_active(broker))
 
 
+@pytest.mark.slow
 def test_an_admin_client_works_on_while_a_broker_is_down(served: Served) -> None:
     Aiokafka().produce(served.hosts("broker"), numbered("v"), idempotent=True)
     fail_over(served, "n1")
@@ -259,6 +264,7 @@ def test_the_port_of_a_broker_that_was_shut_down_refuses(served: Served) -> None
         socket.create_connection(served.addresses("broker")["n1"])
 
 
+@pytest.mark.slow
 def test_the_program_of_the_guide_sees_all_its_records() -> None:
     (program,) = re.findall(r"`orders.py`:\n\n```python\n(.*?)```", GUIDE, re.DOTALL)
     with serving(cluster_of("broker", auto_create_topics_enable=True)) as served:

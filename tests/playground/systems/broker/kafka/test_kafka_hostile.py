@@ -66,6 +66,7 @@ def beside_a_bystander() -> Iterator[Brokers]:
     assert [each.name for each in brokers.run.result().checks if each.verdict == "fail"] == []
 
 
+@pytest.mark.slow
 def test_requests_that_are_cut_or_changed_anywhere_harm_nobody() -> None:
     with beside_a_bystander() as brokers:
         talk = brokers.dial("n1")
@@ -143,6 +144,7 @@ ABSURD = st.one_of(
 )
 
 
+@pytest.mark.slow
 @settings(
     max_examples=15, phases=[Phase.generate], deadline=None, derandomize=True, suppress_health_check=list(HealthCheck)
 )
@@ -170,6 +172,7 @@ def test_a_changed_batch_with_a_good_crc_is_refused_or_can_be_consumed(codec: in
             assert [summary(it.value) for it in records_in(write_batch(read))] == [it.value for it in read.records]
 
 
+@pytest.mark.slow
 def test_batches_that_are_damaged_or_too_large_are_refused_one_by_one() -> None:
     talk, good = Brokers(nodes=1, max_message_bytes=5000).dial(), batch(b"v")
     cases = good[:-1] + b"?", good + good, batch(bytes(70 << 20), codec=4), batch(bytes(3000), bytes(3000)), good

@@ -44,6 +44,7 @@ def broken(scenario: Scenario, seed: int) -> list[str]:
     return [each.name for each in run.result().checks if each.verdict != "pass"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2])
 def test_a_fault_schedule_without_planted_bugs_passes(seed: int) -> None:
     assert broken(schedule(), seed) == []
@@ -101,6 +102,7 @@ def watches_do_not_move(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(ClientWatches, "to_set", nothing)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("plant", "check"),
     [
@@ -117,6 +119,7 @@ def test_a_fault_schedule_finds_each_planted_bug(
     assert first_finding(check, schedule(), range(1, 5))
 
 
+@pytest.mark.slow
 def test_a_fault_schedule_finds_a_server_that_keeps_uncommitted_transactions() -> None:
     """ZOOKEEPER-1154: the leader sends DIFF instead of TRUNC."""
     settings = WHOLE.spec.services[0].settings

@@ -116,6 +116,7 @@ def change(play: Play) -> None:
         play.ask((AddNode(node), RemoveNode(node), SetWeight(node, 2.0))[kind])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_an_honest_ring_passes_every_check_whatever_befalls_it(seed: int) -> None:
     play = Play(seed, transfer_chunk=1_000)

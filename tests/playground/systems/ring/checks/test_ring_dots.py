@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -28,6 +29,7 @@ def replicas(draw: st.DrawFn) -> list[Versions]:
     return draw(st.lists(st.sampled_from(writes), min_size=1, max_size=6))
 
 
+@pytest.mark.slow
 @given(st.lists(dots), dots)
 def test_a_clock_knows_the_dots_that_are_in_it(known: list[Dot], dot: Dot) -> None:
     assert knows(clock(*known), dot) == (dot in known)
@@ -42,6 +44,7 @@ def test_an_interval_knows_all_between_its_ends() -> None:
     assert not within(VectorClock((Interval("a", 3, 5),)), wide)
 
 
+@pytest.mark.slow
 @given(replicas())
 def test_what_copies_hold_together_does_not_depend_on_their_order(held: list[Versions]) -> None:
     assert together(held, False) == together(reversed(held), False)
@@ -49,6 +52,7 @@ def test_what_copies_hold_together_does_not_depend_on_their_order(held: list[Ver
     assert together(held, True) == together(reversed(held), True)
 
 
+@pytest.mark.slow
 @given(replicas())
 def test_a_version_is_there_unless_a_copy_knows_that_it_was_replaced(held: list[Versions]) -> None:
     there = {each.dot for each in together(held, False)}
@@ -58,6 +62,7 @@ def test_a_version_is_there_unless_a_copy_knows_that_it_was_replaced(held: list[
         assert (dot in there) != replaced
 
 
+@pytest.mark.slow
 @given(replicas())
 def test_the_last_write_is_the_one_with_the_latest_clock(held: list[Versions]) -> None:
     [last] = together(held, True)

@@ -120,6 +120,7 @@ def test_a_key_without_a_fault_has_ten_seconds_from_its_write(stage) -> None:
     assert play.verdict(CONVERGE).verdict == "fail"
 
 
+@pytest.mark.slow
 def test_a_key_that_is_written_all_the_time_needs_no_moment_of_rest(stage) -> None:
     """Each look finds one replica behind, but everything found by the previous look is on all of them."""
     play = stage()
