@@ -62,7 +62,8 @@ def draw_result(canvas: Canvas, picture: Picture, finale: Finale) -> None:
 def _blocks(conclusion: Conclusion, width: int) -> list[range]:
     """The places of the services, in as few tables of equal width as fit."""
     count, labels = len(conclusion.services), max((len(each.label) for each in conclusion.table), default=0)
-    size = ceil(count / ceil(count / max(1, (width - labels) // NARROWEST)))
+    column = min(WIDEST, max(NARROWEST, *(len(name) + 1 for name in conclusion.services)))
+    size = ceil(count / ceil(count / max(1, (width - labels) // column)))
     return [range(first, min(count, first + size)) for first in range(0, count, size)]
 
 
