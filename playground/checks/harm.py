@@ -23,10 +23,16 @@ class Harm:
     """The client of the latest stale read."""
     counts_reads: bool = False
     """Whether the watcher finds the stale reads itself. Otherwise they are looked for in what the clients get."""
+    regained: int = 0
+    """Writes that were counted as lost, until a server that still had them took over."""
 
     def lose(self, count: int, cause: str, *nodes: str) -> None:
         """So many more writes are lost."""
         self.lost, self.cause, self.nodes = self.lost + count, cause, nodes
+
+    def regain(self, count: int) -> None:
+        """So many of the lost writes are back."""
+        self.lost, self.regained = self.lost - count, self.regained + count
 
     def read_stale(self, client: str) -> None:
         """This client has just got a stale answer."""

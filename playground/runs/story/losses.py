@@ -22,22 +22,27 @@ class Losses:
         self.marks: deque[int] = deque(maxlen=MOST_MARKS)
         """The latest instants at which the harm has grown."""
         self._marked = 0
-        self._lost = self._stale = 0
+        self._lost = self._stale = self._regained = 0
         self._lost_at = self._stale_at = -GAP
 
     def tell(self, now: int) -> None:
         """Say what is new. The first line of each kind is an outcome, so that time stands on it."""
         harm, say = self._harm, self._narrator.say
-        if harm.lost + harm.stale > self._marked:
-            self._marked = harm.lost + harm.stale
+        ever_lost = harm.lost + harm.regained
+        if ever_lost + harm.stale > self._marked:
+            self._marked = ever_lost + harm.stale
             self.marks.append(now)
-        if harm.lost > self._lost and now >= self._lost_at + GAP:
-            count = harm.lost - self._lost
+        if ever_lost > self._lost and (now >= self._lost_at + GAP or harm.regained > self._regained):
+            count = ever_lost - self._lost
             writes = counted(count, "more acknowledged write" if self._lost else "acknowledged write")
             say(
                 f"{writes} {'is' if count == 1 else 'are'} lost: {harm.cause}.", harm.nodes, Health.DOWN, not self._lost
             )
-            self._lost, self._lost_at = harm.lost, now
+            self._lost, self._lost_at = ever_lost, now
+        if count := harm.regained - self._regained:
+            them = "it" if count == 1 else "them"
+            say(f"{counted(count, 'lost write')} came back with a leader that had kept {them}.")
+            self._regained = harm.regained
         if harm.stale > self._stale and now >= self._stale_at + GAP:
             text = f"{harm.reader} has read stale data: it missed a write that was already acknowledged."
             if self._stale:

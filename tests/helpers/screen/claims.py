@@ -100,6 +100,7 @@ COMMON = {
     "Requests of <ns> have just failed": anything,
     "Clients are served again, after <t>": anything,
     "<#> (more )?acknowledged writes? {is} lost: <*>": anything,  # These come from the checkers.
+    "<#> lost writes? came back with a leader that had kept (it|them)": anything,
     "<n> has read stale data: <*>|That makes <#> stale reads|<n> got the latest": anything,
 }
 

@@ -223,3 +223,13 @@ def test_a_shared_run_opens_on_its_result_although_a_client_still_waits():
         assert "degraded" not in texts[layout.HEADER]
         assert " result " in texts[layout.STORY]
         assert layout.ABOUT not in texts
+
+
+def test_a_write_that_a_later_leader_brings_back_is_not_counted_as_lost():
+    """The second leader lacks x1. The first one then returns with x1, and lacks y1."""
+    scenario = load("broker-fast-double-failover")
+    with closing(Watched(run=presented(scenario, scenario.seed, Pace(UNLIMITED)))) as board:
+        play(board.run)
+        told = [line.text for line in board.run.monitor.story]
+        assert "1 lost write came back with a leader that had kept it." in told
+        assert conclude(board.run.finale.ending).harm == {"broker": "1 acknowledged write lost"}

@@ -45,6 +45,7 @@ class _Receipts:
     def __init__(self) -> None:
         self.new: list[_Receipt] = []
         self.found: deque[_Receipt] = deque(maxlen=KEPT)
+        self.missing: deque[_Receipt] = deque(maxlen=KEPT)
         self.leadership = (NO_TOPIC_ID, -1)
         """The topic's id and the epoch of the leader that had those that were `found`."""
 
@@ -97,25 +98,32 @@ class LostRecords:
             asked = [*receipts.found, *asked]
             receipts.found.clear()
             receipts.leadership = leadership
-        found = [each for each in asked if not _lacks(replica, each)]
-        receipts.found.extend(found)
-        if lost := len(asked) - len(found):
+            back = [each for each in receipts.missing if _has(replica, each)]
+            receipts.missing = deque((each for each in receipts.missing if not _has(replica, each)), KEPT)
+            receipts.found.extend(back)
+            self._harm.regain(len(back))
+        lost = 0
+        for each in asked:
+            is_lost = _has(replica, each) is False
+            (receipts.missing if is_lost else receipts.found).append(each)
+            lost += is_lost
+        if lost:
             topic, number = replica.partition.topic, replica.partition.partition
             cause = f"the new leader of {topic}/{number}, {replica.leader}, lacks {'it' if lost == 1 else 'them'}"
             self._harm.lose(lost, cause, replica.leader)
 
 
-def _lacks(replica: Replica, receipt: _Receipt) -> bool:
-    """What was deleted on purpose, by retention, by compaction or with its topic, is not missed."""
+def _has(replica: Replica, receipt: _Receipt) -> bool | None:
+    """None for what was deleted on purpose: by retention, by compaction or with its topic."""
     log = replica.log
     if receipt.topic_id not in (NO_TOPIC_ID, replica.topic_id) or receipt.offset < log.start_offset:
-        return False
+        return None
     if receipt.offset >= log.end_offset:
-        return True
+        return False
     place = log.place_of(receipt.offset)
     if place >= len(log.batches):
-        return False
+        return None
     batch = log.batches[place]
     if batch.base_offset > receipt.offset or len(batch.records) != batch.next_offset - batch.base_offset:
-        return False
-    return batch.records[receipt.offset - batch.base_offset].value != receipt.value
+        return None
+    return batch.records[receipt.offset - batch.base_offset].value == receipt.value
