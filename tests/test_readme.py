@@ -3,7 +3,8 @@
 Their commands run, their scenarios pass, their Python works, their generated tables are up to date.
 
 - A ```console block is a transcript: lines after `$ ` are run, in one folder for each page; `$ echo $?` is the exit
-  code of the command before. Other lines must occur in the output, in this order; `...` stands for anything.
+  code of the command before. Other lines are whole lines of the output, in this order. `...` stands for anything, and
+  what `VARYING` matches may differ.
 - A ```steps block is typed into the console of the default cluster; those of one page follow each other.
 - A block that follows "`NAME.EXTENSION`:" is a file, which the page's commands find.
 - What needs a network or a terminal is a ```sh block, and is not run here; `test_install.py` runs the README's.
@@ -98,23 +99,39 @@ def dialogues(block: str) -> list[tuple[str, list[str]]]:
     return found
 
 
+VARYING = re.compile(
+    r"(?<=\d\+)[0-9a-f]{8}\b|\b(in|after|using) [\d.]+ ?s\b|on \d+ process(es)?|(?<=127\.0\.0\.1:)\d+|\d+ kB|show \d+$"
+)
+"""What depends on the computer or the commit: the code's hash, real time, cores, ports, a file's size, a sweep's id."""
+
+
+def steady(line: str) -> str:
+    return " ".join(VARYING.sub("#", line).split())
+
+
 def assert_in_order(shown: list[str], output: str, command: str) -> None:
-    """Each line that the page shows occurs in the output, after the one before."""
+    """Each line that the page shows is a line of the output, after the one before."""
     rest = output.splitlines()
     for line in shown:
-        places = [i for i, each in enumerate(rest) if line.strip() in each]
+        pattern = re.compile(".*".join(map(re.escape, steady(line).split("..."))))
+        places = [i for i, each in enumerate(rest) if pattern.fullmatch(steady(each))]
         assert places, f"{command!r} does not say {line!r} (any more), but:\n{output}"
         rest = rest[places[0] + 1 :]
 
 
-SEARCHING = "docs/guide/python-services.md"
-"""Its commands search for failures and shrink them, which takes a minute."""
+def test_a_fragment_of_a_line_is_no_transcript() -> None:
+    assert_in_order(["5 of 5 seeds passed in 0.2 s", "digest 6516..."], "5 of 5 seeds passed in 3 s\ndigest 6516a8", "")
+    with pytest.raises(AssertionError):
+        assert_in_order(["5 seeds"], "5 of 5 seeds passed", "")
+
+
+MARKS = {"README.md": (), "docs/guide/python-services.md": pytest.mark.long}
+"""The commands of the second search for failures and shrink them, which takes a minute."""
 
 
 @pytest.mark.parametrize("warm", [True, pytest.param(False, marks=pytest.mark.long)], ids=["warm", "cold"])
 @pytest.mark.parametrize(
-    "page",
-    [pytest.param(each, marks=[pytest.mark.long] if each == SEARCHING else []) for each in pages_with("console")],
+    "page", [pytest.param(each, marks=MARKS.get(each, pytest.mark.slow)) for each in pages_with("console")]
 )
 def test_every_transcript_is_true(page: str, warm: bool, tmp_path: Path) -> None:
     for name, _, content in re.findall(
@@ -124,6 +141,7 @@ def test_every_transcript_is_true(page: str, warm: bool, tmp_path: Path) -> None
     assert_transcripts(PAGES[page], tmp_path, warm)
 
 
+@pytest.mark.slow
 def test_the_examples_run_in_an_empty_project_as_their_readme_says(tmp_path: Path) -> None:
     shutil.copytree(ROOT / "examples", tmp_path, dirs_exist_ok=True)
     assert_transcripts((tmp_path / "README.md").read_text(encoding="utf-8"), tmp_path)
