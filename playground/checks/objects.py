@@ -22,7 +22,7 @@ from playground.checks.model import IMPOSSIBLE, NEVER, end_of
 from playground.checks.search import LOOK_AT_THE_CLOCK, LOOK_BACK
 from playground.checks.witness import PATIENCE, as_of
 
-UNDECIDED = "The search reached its limit; --timeout SECONDS sets another."
+UNDECIDED = "The search reached its limit; --time sets another, as in --time 10min."
 
 
 class Specification(ABC):

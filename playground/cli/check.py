@@ -6,6 +6,8 @@ from typing import Any
 
 import click
 
+from playground.cli.habits import former_name, time_option
+
 MODELS = """\b
 Models:
   registers     kv, register, cas-register, append, multi-register,
@@ -47,7 +49,9 @@ Your own model is a Python file with init() and step(state, op)."""
     type=click.Choice(["file", "time", "index"]),
     help="Sort the events by their time or index, or take them as they are in the file even if these run backwards.",
 )
-@click.option("--timeout", type=float, metavar="SECONDS", help="Give up after this time, not after a number of steps.")
+@time_option(
+    "timeout", "Give up after this time, such as 90s, not after so many steps.", former_name("--timeout", float)
+)
 @click.option("--fail-fast", is_flag=True, help="Stop at the first key and the first file with a violation.")
 @click.option("--quiet", "-q", is_flag=True, help="Print only the verdict, as soon as it is certain.")
 @click.option("--json", is_flag=True, help="Print JSON, one line for each file.")

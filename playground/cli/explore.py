@@ -8,6 +8,7 @@ import click
 from click.core import ParameterSource
 
 from playground.cli.commands import PLANT, a_seed
+from playground.cli.habits import former_name, time_option
 from playground.cli.node_options import node_options
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
@@ -27,10 +28,10 @@ OF_CLASSES = ("steps", "seed", "jobs", "verbose", "varied")
 @click.option(
     "--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="For a class: processes, not one per core."
 )
-@click.option("-v", "--verbose", is_flag=True, help="For a class: tell every step of a long story.")
+@click.option("-v", "--verbose", is_flag=True, help="For a class: tell every step of a long run.")
 @click.option("--states", type=click.IntRange(1), default=100_000_000, help="Stop after this many states.")
 @click.option("--memory", type=click.IntRange(1), default=2_000, show_default=True, help="Stop at this many megabytes.")
-@click.option("--limit", type=click.IntRange(1), help="Stop after this many seconds of processor time.")
+@time_option("limit", "Stop after this much processor time, such as 90s.", former_name("--limit", click.IntRange(1)))
 @click.option("--crashes", type=click.IntRange(0, 100), help="The most crashes; by default the model's.")
 @click.option("--timeouts", type=click.IntRange(0, 100), help="The most timeouts; by default the model's.")
 @click.option("--tick", metavar="TIME", help='Let time advance in steps such as "50ms"; "0s" ignores time.')

@@ -8,6 +8,7 @@ from typing import Any, TypeVar
 import click
 
 from playground.cli.commands import Commands, a_seed
+from playground.cli.habits import json_option
 from playground.io.ranges import NODES
 from playground.io.terminal import say
 from playground.session.plugin.catalogue import OWN_CODE
@@ -82,7 +83,7 @@ def _number(name: str, default: float | None, least: float, most: float, help: s
 @click.option("--seed", type=a_seed, default=1, metavar="NUMBER", help="Decides requests, latencies and partitions.")
 @click.option("--lockstep", is_flag=True, help="Pause simulated time while your program works, so that runs repeat.")
 @click.option("--with", "varied", multiple=True, metavar="KEY=VALUE,...", help="Further changes, such as cas=0.")
-@click.option("--json", metavar="FILE", help="Write the report as JSON; - is standard output.")
+@json_option("the report")
 @click.option("--junit", metavar="FILE", help="Write JUnit XML, with a test for each check.")
 @click.option("--html", metavar="FILE", help="Write the report as one page, with diagrams.")
 @click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")

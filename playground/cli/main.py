@@ -30,6 +30,7 @@ from playground.cli.control import ask, do
 from playground.cli.events import events as list_events
 from playground.cli.explore import explore
 from playground.cli.grade import grade
+from playground.cli.habits import json_option, scenarios_argument
 from playground.cli.harness import harness
 from playground.cli.lab import lab
 from playground.cli.learn import learn
@@ -124,10 +125,10 @@ def app(context: click.Context) -> int:
 
 
 @app.command()
-@click.argument("scenarios", nargs=-1, required=True, metavar="NAME|FILE...")
+@scenarios_argument
 @one_seed
 @settings_option
-@click.option("--json", metavar="FILE", help="Write the report as JSON; - is standard output.")
+@json_option("the report")
 @click.option("--junit", metavar="FILE", help="Write JUnit XML, with a test for each check.")
 @click.option("--html", metavar="FILE", help="Write the report as one page, with diagrams.")
 @click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")

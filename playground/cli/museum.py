@@ -7,6 +7,7 @@ from typing import Any
 import click
 
 from playground.cli.commands import PROFILE, Commands, a_seed
+from playground.cli.habits import json_option
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say
 
@@ -45,7 +46,7 @@ def show(bug: str) -> None:
 @click.option("--from", "first", type=a_seed, metavar="NUMBER", default=1, show_default=True, help="The first seed.")
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use.")
 @click.option("--scenario", metavar="NAME|FILE", help="Run this scenario instead of the usual random faults.")
-@click.option("--json", metavar="FILE", help="Write the results as JSON; - is standard output.")
+@json_option("the result")
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @click.option("--profile", "profiles", multiple=True, metavar="NAME", help=f"{PROFILE} May be repeated.")
 @click.option("--heat-map", "picture", metavar="FILE", help="Draw the results as SVG.")

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import click
 
+from playground.cli.habits import json_option
+
 MOST_NODES = 1_000
 MOST_KEYS = 10_000_000
 
@@ -35,7 +37,7 @@ MOST_KEYS = 10_000_000
     help="The largest load in bounded-ring, C times the mean.",
 )
 @click.option("--plot", is_flag=True, help="Draw the keys that moved and the load of each node.")
-@click.option("--json", metavar="FILE", help="Write the table as JSON; - is standard output.")
+@json_option("the table")
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 def placement(
     nodes: int,

@@ -39,13 +39,14 @@ class WithProgram(click.Command):
     type=click.IntRange(0, 65_535),
     help="The first port; 0 for any. By default each protocol's usual one, or any with a COMMAND.",
 )
-@click.option("--for", "duration", metavar="TIME", help='End after this time, such as "30s". Implies --headless.')
+@click.option("--time", metavar="TIME", help="End after this time, such as 30s. Implies --headless.")
+@click.option("--for", "duration", hidden=True, help="What a release called --time.")
 @click.option("--json", is_flag=True, help="Print the ports and the report as a JSON line each. Implies --headless.")
 @click.option("--save", metavar="FILE", help="Save the run, for `playground replay`.")
 @click.option("--history", metavar="FILE", help="Write the clients' operations as JSON lines.")
 @click.option("--force", is_flag=True, help="Overwrite files that this command did not write.")
 @click.option("--verbose", "-v", is_flag=True, help="Report every check and all statistics.")
-def serve(what: tuple[str, ...], **options: Any) -> int:
+def serve(what: tuple[str, ...], time: str | None = None, **options: Any) -> int:
     """Run a cluster for real Kafka, ZooKeeper and Redis clients.
 
     Every simulated server gets a port. SYSTEM is kafka (or broker), zookeeper (or keeper), redis, or a system that
@@ -58,4 +59,6 @@ def serve(what: tuple[str, ...], **options: Any) -> int:
     """
     from playground.cli.handlers.serve import Options, serve_cluster
 
+    if time is not None:
+        options["duration"] = time
     return serve_cluster(what, Options(**options))

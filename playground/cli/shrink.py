@@ -9,13 +9,14 @@ import click
 
 from playground.cli.causes import another_seed
 from playground.cli.commands import PLANT, RUN, a_seed, profile_of
+from playground.cli.habits import former_name, time_option
 from playground.cli.node_options import node_options
 from playground.cli.repeat_line import EPILOG, Seconds, TakesRepeatLine, run_options
 from playground.io.errors import BadInput
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say
 
-a_limit = partial(click.option, "--limit", type=Seconds(), default="2min", show_default=True)
+a_limit = partial(time_option, "limit", former=former_name("--limit", Seconds()), default=120)
 
 
 @click.command(cls=TakesRepeatLine, epilog=f"{RUN} {EPILOG} For FILE.py::TEST, pytest shrinks the faults of that test.")
@@ -23,7 +24,7 @@ a_limit = partial(click.option, "--limit", type=Seconds(), default="2min", show_
 @another_seed
 @click.option("--check", default="", metavar="NAME", help="The check to keep failing; by default what failed the run.")
 @click.option("--plant", metavar="BUG", help=PLANT)
-@a_limit(help="Stop after this time, such as 90s.")
+@a_limit(help="Stop after this time, such as 90s; by default 2min.")
 @click.option("--to", metavar="FILE", help="Write the scenario instead of printing it.")
 @click.option("--force", is_flag=True, help="Overwrite a file that this command did not write.")
 @click.option("--chaos-schedule", "schedule", hidden=True, help="As in the repeat line of a test.")
@@ -57,7 +58,7 @@ def shrink(
 
     if ".py::" in run:
         if check or plant or to or profile or unfair or given or settings:
-            raise BadInput("a test is shrunk to a schedule, not to a scenario; it takes only --seed and --limit")
+            raise BadInput("a test is shrunk to a schedule, not to a scenario; it takes only --seed and --time")
         return _shrink_test(run, seed, limit, schedule)
     if schedule is not None:
         raise BadInput("--chaos-schedule is for a test, as in FILE.py::TEST")
@@ -77,7 +78,7 @@ def _shrink_test(test: str, seed: int | None, limit: float, schedule: str | None
 
     if find_spec("pytest") is None:
         raise BadInput("shrinking a test needs pytest, which is not installed")
-    options = [f"--chaos-shrink={round(limit)}", *([] if seed is None else [f"--chaos-seed={seed}"])]
+    options = [f"--chaos-shrink={max(1, round(limit))}", *([] if seed is None else [f"--chaos-seed={seed}"])]
     options += [] if schedule is None else [f"--chaos-schedule={schedule}"]
     code = subprocess.call([sys.executable, "-m", "pytest", "-q", *options, test])
     if code != 1:
@@ -89,7 +90,7 @@ def _shrink_test(test: str, seed: int | None, limit: float, schedule: str | None
 @click.argument("bugs", nargs=-1, metavar="[BUG...]")
 @click.option("--seeds", type=click.IntRange(1), default=20, show_default=True, help="The most seeds for each bug.")
 @click.option("--from", "first", type=a_seed, default=1, show_default=True, metavar="NUMBER", help="The first seed.")
-@a_limit(help="Processor time for each bug, such as 60s.")
+@a_limit(help="Processor time for each bug, such as 60s; by default 2min.")
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, show_default=True, help="Processes to use.")
 def shrink_museum(bugs: tuple[str, ...], seeds: int, limit: float, jobs: int, first: int = 1) -> None:
     """Measure how small the failures of planted bugs become.

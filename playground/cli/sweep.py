@@ -6,7 +6,8 @@ from typing import Any
 
 import click
 
-from playground.cli.commands import KNOWN, PROFILE, Commands, a_seed, profile_of, unfair_option
+from playground.cli.commands import KNOWN, PROFILE, Commands, a_seed, profile_of, settings_option, unfair_option
+from playground.cli.habits import json_option, scenarios_argument
 from playground.cli.node_options import node_options
 from playground.io.ranges import MOST_JOBS
 
@@ -21,17 +22,18 @@ a_count = click.IntRange(1, 10**9)
 
 
 @click.command()
-@click.argument("scenarios", nargs=-1, required=True, metavar="NAME|FILE...")
+@scenarios_argument
 @click.option("--seeds", metavar="N|A..B", help="A number of seeds, or a range such as 0..9999.")
 @click.option("--from", "first", type=a_seed, metavar="NUMBER", help="The first of N seeds; 1 by default.")
+@settings_option
 @click.option("--profile", metavar="NAME", help=PROFILE)
 @unfair_option
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), metavar="N", help="Processes; by default one for each core.")
 @click.option("--dask", metavar="ADDRESS", help="Use a Dask cluster: tcp://host:8786, or local for a new one here.")
 @click.option("--until-failure", is_flag=True, help="Stop at the first failure.")
 @click.option("--known", multiple=True, metavar="TEXT", help=KNOWN)
-@click.option("--time", metavar="TIME", help="Stop after this much real time, such as 10m.")
-@click.option("--json", metavar="FILE", help="Write every run's result as JSON; - is standard output.")
+@click.option("--time", metavar="TIME", help="Stop after this much real time, such as 10min.")
+@json_option("every run's result")
 @click.option("--junit", metavar="FILE", help="Write JUnit XML, with a test for each seed.")
 @click.option("--html", metavar="FILE", help="Write a page with the failures, the first one in full.")
 @click.option("--shrink", metavar="FILE", help="Write the first failure as a small scenario.")
@@ -45,8 +47,8 @@ def sweep(scenarios: tuple[str, ...], store: str | None, no_store: bool, force: 
     Without --profile, the seeds of a scenario with random faults are shared among several profiles, and those that
     reach new behaviour get more of them.
 
-    A single Python class is first searched as by `playground explore`, unless --seeds, --from, --profile, --known or
-    --dask is given. If that finds a failure, it is the only run of the sweep.
+    A single Python class is first searched as by `playground explore`, unless --seeds, --from, --set, --profile,
+    --known or --dask is given. If that finds a failure, it is the only run of the sweep.
 
     Prints each failure at once, with the command that repeats it, and groups the failures by cause in the end. It
     tries 100 seeds by default, and has no limit with --time or --until-failure. Ctrl-C keeps the results so far.

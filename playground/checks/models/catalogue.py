@@ -215,7 +215,7 @@ def _apply(model: Model, operations: list[Operation], terms: Terms) -> HistoryRe
     try:
         result = _key_by_key(model, operations, terms) if model.by_key else model.check(operations, terms)
     except OutOfTime:
-        return HistoryResult(None, notes=["The time ran out; --timeout SECONDS sets another limit."])
+        return HistoryResult(None, notes=["The time ran out; --time sets another limit."])
     if result.holds is False:
         return result
     done = [each for each in operations if each.outcome in ("ok", "refused")]

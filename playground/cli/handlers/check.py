@@ -1,6 +1,6 @@
 """The command `playground check`: reads a history and words the verdict.
 
-The checkers never read the wall clock. This module does, and only for --timeout.
+The checkers never read the wall clock. This module does, and only for --time.
 """
 
 from __future__ import annotations

@@ -35,7 +35,7 @@ class Options(msgspec.Struct, frozen=True):
 
     states: int
     memory: int
-    limit: int | None
+    limit: float | None
     crashes: int | None
     timeouts: int | None
     tick: str | None
@@ -115,7 +115,7 @@ def _run(search: Search, options: Options) -> str:
             if peak_memory() - memory > options.memory * 1_000_000:
                 return "--memory"
             if options.limit and seconds > options.limit:
-                return "--limit"
+                return "--time"
     return "--states"
 
 

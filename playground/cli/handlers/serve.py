@@ -140,7 +140,7 @@ def _address(host: str) -> str:
 def _serve_headless(scenario: Scenario, binding: Binding, options: Options, drivers: Drivers) -> Run:
     duration = read_duration(options.duration) if options.duration is not None else sys.maxsize
     if duration < 0:
-        raise BadInput(f"--for takes a time such as 30s, not {options.duration}")
+        raise BadInput(f"--time takes a time such as 30s, not {options.duration}")
     signals: list[int] = []
     with handled(signals.append, signal.SIGINT, signal.SIGTERM), Run.guarded(scenario) as run:
         warm_up(run)

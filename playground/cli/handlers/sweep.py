@@ -11,6 +11,8 @@ from contextlib import contextmanager, nullcontext
 from importlib.util import find_spec
 from typing import Any, NamedTuple
 
+from playground.cli.habits import UNITS as UNITS  # A release offers it here.
+from playground.cli.habits import read_seconds
 from playground.cli.handlers.node_search import NodeSearch, with_all_faults
 from playground.cli.handlers.sweep_files import Files, as_case
 from playground.debug.reports.cases import annotate
@@ -22,6 +24,7 @@ from playground.io.signals import interrupts_noted
 from playground.io.terminal import tell
 from playground.runs.run import refuse_unknown_checks
 from playground.runs.scenario import Scenario, load
+from playground.runs.what_if import edited
 from playground.search.causes import refuse_empty
 from playground.search.own_nodes import can_search
 from playground.search.sweeps.batch import SeedResult
@@ -33,7 +36,6 @@ from playground.search.sweeps.sweep import Sweep
 from playground.session.own_code import OPTIONS, SECRET, NodeOptions
 
 USUAL_SEEDS = 100
-UNITS = {"ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3_600, "d": 86_400}
 MOST_ANNOTATIONS = 10
 """GitHub shows no more errors of one step."""
 INTERRUPTED = "interrupted"
@@ -51,11 +53,12 @@ class Options(NamedTuple):
     until_failure: bool
     time: str | None
     known: tuple[str, ...] = ()
+    settings: tuple[str, ...] = ()
 
     @property
     def is_default(self) -> bool:
         """Whether the user has left it to the sweep which runs to make."""
-        return (self.seeds, self.first, self.profile, self.dask) == (None,) * 4 and not self.known
+        return (self.seeds, self.first, self.profile, self.dask) == (None,) * 4 and not (self.known or self.settings)
 
     @property
     def is_endless(self) -> bool:
@@ -79,15 +82,6 @@ def read_seeds(text: str, first: int | None = None) -> range:
     return seeds
 
 
-def read_seconds(text: str) -> float:
-    """A length of wall time such as `90s`, `10m` or `1h30m`. Raises BadInput."""
-    part = r"([0-9]{1,9}(?:\.[0-9]{1,9})?) ?(ms|s|min|m|h|d) ?"
-    seconds: float = sum(float(number) * UNITS[unit] for number, unit in re.findall(part, text))
-    if not seconds or not re.fullmatch(f"(?:{part})+", text):
-        raise BadInput(f'--time takes a time above 0 with its unit, such as 90s, 10m or 2h, not "{brief(text)}"')
-    return seconds
-
-
 def sweep_as_typed(
     scenarios: Sequence[str], store: str | None, no_store: bool, force: bool, options: dict[str, Any]
 ) -> int:
@@ -105,7 +99,9 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     seeds = range(seeds.start, int(WHOLE.most) + 1) if options.is_endless else seeds
     limit = math.inf if options.time is None else read_seconds(options.time)
     refuse_empty(options.known)
-    scenarios = [with_all_faults(name, options.profile, files.speak) for name in dict.fromkeys(names)]
+    scenarios = [
+        edited(with_all_faults(name, options.profile, files.speak), options.settings) for name in dict.fromkeys(names)
+    ]
     for each in scenarios:
         refuse_unknown_checks(each)
     is_endless, failing = options.is_endless, None

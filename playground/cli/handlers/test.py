@@ -11,7 +11,7 @@ from typing import Any
 from rich.text import Text
 
 from algorithms.machine import counted
-from algorithms.units import SECOND
+from playground.cli.habits import read_seconds
 from playground.io.console import Report
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument, brief, visible
@@ -43,7 +43,7 @@ def test_programs(options: dict[str, Any]) -> int:
     setup = _setup(options)
     stem = stem_of((*setup.programs, setup.server)[0])
     output = Output("--to", options["to"] or f"{stem}-failure.toml", options["force"], (setup.scenario,))
-    limit = _time("--time", options["time"]) / SECOND if options["time"] else math.inf
+    limit = read_seconds(options["time"]) if options["time"] else math.inf
     count = options["seeds"] or (ENDLESS if options["time"] else SEEDS if options["seed"] is None else 1)
     first = 1 if options["seed"] is None else options["seed"]
     progress = SweepProgress(math.inf if options["time"] and not options["seeds"] else count, limit)

@@ -1,0 +1,72 @@
+"""The options that are spelled alike in every command: `--json` prints JSON, and `--time` limits the work."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from functools import wraps
+from typing import Any
+
+import click
+
+from playground.io.errors import BadInput
+from playground.io.escaping import brief
+
+Decorator = Callable[[Callable[..., Any]], Callable[..., Any]]
+
+STANDARD_OUTPUT = "-"
+UNITS = {"us": 0.000_001, "ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3_600, "d": 86_400}
+
+
+def json_option(what: str) -> Decorator:
+    """`--json` for a command that can also write the JSON to a file. Without a file, the command gets `-`."""
+    text = f"Print {what} as JSON, or write it to FILE."
+    return click.option("--json", is_flag=False, flag_value=STANDARD_OUTPUT, metavar="[FILE]", help=text)
+
+
+def _scenarios(context: click.Context, argument: click.Parameter, names: tuple[str, ...]) -> tuple[str, ...]:
+    if names or context.resilient_parsing:
+        return names
+    # In `run --json NAME`, Click has taken the only scenario for the option's file.
+    taken = context.params.get("json")
+    if not isinstance(taken, str) or taken == STANDARD_OUTPUT or taken.endswith(".json"):
+        raise click.MissingParameter(ctx=context, param=argument)
+    context.params["json"] = STANDARD_OUTPUT
+    return (taken,)
+
+
+scenarios_argument = click.argument("scenarios", nargs=-1, callback=_scenarios, metavar="NAME|FILE...")
+"""One scenario or more, for a command with `json_option`."""
+
+
+def read_seconds(text: str) -> float:
+    """A length of wall time such as `90s`, `10m` or `1h30m`. Raises BadInput."""
+    part = r"([0-9]{1,9}(?:\.[0-9]{1,9})?) ?(us|ms|s|min|m|h|d) ?"
+    seconds: float = sum(float(number) * UNITS[unit] for number, unit in re.findall(part, text))
+    if not seconds or not re.fullmatch(f"(?:{part})+", text):
+        raise BadInput(f'--time takes a time above 0 with its unit, such as 90s, 10min or 2h, not "{brief(text)}"')
+    return seconds
+
+
+def time_option(parameter: str, help: str, former: Decorator, default: float | None = None) -> Decorator:
+    """`--time`, which the command gets in seconds as `parameter`. `former` is from `former_name`."""
+
+    def add(command: Callable[..., Any]) -> Callable[..., Any]:
+        @click.option("--time", metavar="TIME", help=help)
+        @former
+        @wraps(command)
+        def with_time(*arguments: Any, time: str | None = None, formerly: float | None = None, **others: Any) -> Any:
+            if time is not None and formerly is not None:
+                raise BadInput("there are two time limits; give only --time")
+            seconds = formerly if time is None else read_seconds(time)
+            others.setdefault(parameter, default if seconds is None else seconds)
+            return command(*arguments, **others)
+
+        return with_time
+
+    return add
+
+
+def former_name(name: str, kind: Any) -> Decorator:
+    """What a release called a command's `--time`. It takes the same values as then, and no help shows it."""
+    return click.option(name, "formerly", type=kind, hidden=True)
