@@ -1,0 +1,31 @@
+"""The packages that each entry point may load. Imports are most of a start, so a new one here must be needed there."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).parents[1]
+COMMAND_LINE = {"playground.cli", "playground.io", "playground.session"}
+RUN = COMMAND_LINE | {f"playground.{name}" for name in ("checks", "debug", "runs", "status", "systems")}
+OF_A_RUN = {"lark", "msgspec", "rich"}
+SLOW_LIBRARIES = OF_A_RUN | {"asyncio", "markdown_it", "multiprocessing", "pygments", "sqlite3", "textual", "trio"}
+OF_LATER_KEYS = {f"tui.screens.{name}" for name in ("causes", "comparison", "help", "lesson", "library", "palette")}
+
+
+@pytest.mark.parametrize(
+    ("program", "allowed"),
+    [
+        ("import playground", set()),
+        ("import playground.cli.main", COMMAND_LINE),
+        ("from playground.cli.main import _main; assert not _main(['run', 'raft-leader-crash'])", RUN | OF_A_RUN),
+        ("import playground.cli.handlers.screen, tui.app", RUN | OF_A_RUN | {"asyncio", "textual"}),
+    ],
+    ids=["the API", "the command line", "run", "the screen"],
+)
+def test_an_entry_point_loads_only_its_own_packages(program: str, allowed: set[str]) -> None:
+    command = [sys.executable, "-c", f"{program}; import sys; print(*sys.modules, file=sys.stderr)"]
+    loaded = set(subprocess.run(command, cwd=ROOT, capture_output=True, check=True).stderr.decode().split())
+    layers = {name for name in loaded if name.startswith("playground.") and name.count(".") == 1}
+    assert layers | (loaded & (SLOW_LIBRARIES | OF_LATER_KEYS)) == allowed
