@@ -102,7 +102,7 @@ def _open(path: str | os.PathLike[str], name: str) -> BinaryIO:
 
 def _open_pipe(path: str | os.PathLike[str], name: str) -> BinaryIO:
     """Open a pipe that has a writer or unread data. A plain `open` would wait for a writer for ever."""
-    if sys.platform == "win32":  # There it does not wait.
+    if sys.platform == "win32" or not hasattr(os, "O_NONBLOCK"):  # There it does not wait.
         return open(path, "rb")
     pipe = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
     if not select.select([pipe], [], [], PATIENCE)[0] and _has_no_writer(pipe):

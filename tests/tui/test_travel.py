@@ -138,3 +138,16 @@ def test_the_previous_fault_is_found_however_many_keyframes_ago_it_was() -> None
     assert len(run.branches.keyframes.kept) > 4
     found = [landmark(run.branches, 1, now, "fault", False, "raft") for now in (9 * SECOND, 4 * SECOND, 3 * SECOND)]
     assert found == [3 * SECOND, 3 * SECOND, SECOND // 2]
+
+
+async def test_a_line_typed_during_a_jump_acts_at_its_end_and_undoes_nothing() -> None:
+    main = main_screen(fresh(Spec(), 1, Pace(1.0), paused=True), Config())
+    async with PlaygroundApp(main).run_test(size=(120, 36)):
+        main.console.enter("go 300ms")
+        main.console.enter("kill n1")
+        main.run.patience = 0
+        main.console.enter("go +500ms")
+        assert main.run.rushing_to == 800_000
+        main.console.enter("kill n2")
+        done = [(each.at, each.text) for each in main.run.session.interventions]
+        assert (done, main.run.branches.names) == ([(300_000, "kill n1"), (800_000, "kill n2")], ["main"])

@@ -25,6 +25,9 @@ if TYPE_CHECKING:
 Reader = Callable[[str], str | None]
 """Carries out a typed line and returns the answer; None if the line is not meant for it. Raises BadInput."""
 
+AWAITED = 10_000_000
+"""A typed line waits for a jump in time that has at most this far to go (us)."""
+
 
 class ConsoleControl:
     """A line that none of the `readers` takes is a command for the cluster.
@@ -118,6 +121,7 @@ class ConsoleControl:
         """Carry out a line, and return the answer. Raises BadInput."""
         from playground.runs.console.answers import carry_out
 
+        self._playback.run.arrive(within=AWAITED)
         for read in self.readers:
             if (answer := read(text)) is not None:
                 return answer

@@ -441,12 +441,22 @@ class LiveRun:
         if self.failure is not None:
             raise self.failure
 
+    def arrive(self, within: int = 0) -> None:
+        """End a rush with at most `within` (us) to go. A longer one leaves the past, where a command would branch."""
+        if (goal := self.rushing_to) is not None and goal - self.now <= within:
+            self.run_to(goal)
+            self.rushing_to, self.paused = None, True
+        elif goal is not None and self.is_past:
+            self.run_to(min(goal, self.end))
+            self.rush_to(goal)
+
     # ------------------------------------------------------------ what a person does
 
     def do(self, command: str | Command, where: str = "console") -> Done:
         """Carry out a command now. Raises BadInput if that is impossible. The result of a request comes through
         `answers`.
         """
+        self.arrive()
         self.settle()
         done = self.session.do(command, where)
         if done.request_id is not None:
