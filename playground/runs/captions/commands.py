@@ -11,6 +11,7 @@ from playground.io.escaping import brief
 from playground.runs.captions.naming import Naming
 from playground.session.events.faults import latency_words
 from playground.session.language import Command, write
+from playground.session.language.faults import description_of
 from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.values import (
     Argument,
@@ -27,47 +28,6 @@ from playground.session.language.values import (
     Some,
 )
 from playground.status.words import lasting
-
-OF_NODES = {
-    "kill": "kill {nodes}",
-    "power-loss": "cut the power of {nodes}",
-    "restart": "restart {nodes}",
-    "pause": "pause {nodes}",
-    "resume": "resume {nodes}",
-    "stop": "stop {0} on {nodes}",
-    "start": "start {0} on {nodes}",
-    "fire": "make the {0} timer of {nodes} run out",
-    "postpone": "postpone the {0} timer of {nodes} by {time}",
-    "mute": "drop everything that {nodes} would send",
-    "deafen": "drop everything that is sent to {nodes}",
-    "isolate": "cut {nodes} off from the other servers",
-    "heal": "restore the links of {nodes}",
-    "slow-node": "make {nodes} take {time} for each event",
-    "skew": "set the clock of {nodes} {time} {ahead}",
-    "drift": "let the clock of {nodes} run {fast}",
-    "disk slow": "make the disk of {nodes} take {time} for each sync",
-    "disk fail": "make the next write to the disk of {nodes} fail",
-    "disk lie": "make the disk of {nodes} lie about syncs",
-    "disk honest": "make the disk of {nodes} honest again",
-    "disk corrupt": "flip a bit on the disk of {nodes}",
-    "disk full": "fill the disk of {nodes}",
-    "disk unreadable": "make the disk of {nodes} unreadable",
-    "disk wipe": "erase the disk of {nodes}",
-    "disk ok": "repair the disk of {nodes}",
-}
-OF_LINKS = {
-    "cut": "drop all {messages}",
-    "heal": "deliver {messages} normally again",
-    "slow": "delay {messages} by {time}",
-    "delay": "let {messages} take {latency}",
-    "lose": "lose {share} of the {messages}",
-    "duplicate": "duplicate {share} of the {messages}",
-    "reorder": "reorder {share} of the {messages}",
-    "limit": "limit {messages} to {rate} a second",
-    "hold": "hold back all {messages}",
-    "release": "release the {messages}",
-}
-OF_MESSAGES = {"hold": "hold back", "double": "duplicate"}
 
 REQUESTS = {
     "put": "writes {1} = {2}",
@@ -159,8 +119,8 @@ def command_clause(command: Command, naming: Naming) -> str:
             return _on_nodes(command, naming)
         case OnLinks():
             return _on_links(command, naming)
-        case OnMessage(fault, number, times):
-            return f"{OF_MESSAGES.get(fault, fault)} message #{number}{f' by {lasting(times[0])}' if times else ''}"
+        case OnMessage(_, number, times):
+            return _described(command, times, number=str(number))
         case OnPoint(who, action, what, fault, always):
             moment = f"{'whenever' if always else 'as soon as'} {naming.who(who)} {action} {what}"
             return f"{moment}, {command_clause(fault, naming)}"
@@ -182,30 +142,28 @@ def command_clause(command: Command, naming: Naming) -> str:
             assert_never(command)
 
 
-def _amount(arguments: tuple[Argument, ...]) -> float:
-    """The first number among the arguments; 0 if there is none, which switches a fault off."""
-    return next((each for each in arguments if isinstance(each, int | float)), 0)
+def _described(command: OnNodes | OnLinks | OnMessage, arguments: tuple[Argument, ...], **subject: str) -> str:
+    amount = next((each for each in arguments if isinstance(each, int | float)), 0)
+    latency = next((each for each in arguments if isinstance(each, Latency)), None)
+    template = description_of(command).instruction(*arguments)
+    return template.format(
+        *arguments,
+        **subject,
+        time=lasting(abs(int(amount))),
+        latency=latency_words(latency) if latency else "",
+        share=f"{amount * 100:g}%",
+        bytes=write_bytes(abs(int(amount))),
+    )
 
 
 def _on_nodes(command: OnNodes, naming: Naming) -> str:
-    nodes, amount = naming.group(command.nodes), _amount(command.arguments)
-    if command.fault == "slow-node" and not amount:
-        return f"restore the speed of {nodes}"
-    if command.fault not in OF_NODES:
-        return write(command)
-    clause = OF_NODES[command.fault].format(
-        *command.arguments,
-        nodes=nodes,
-        time=lasting(abs(int(amount))),
-        ahead="ahead" if amount >= 0 else "back",
-        fast=f"{abs(amount) / 10_000:g}% {'fast' if amount >= 0 else 'slow'}",
-    )
+    clause = _described(command, command.arguments, nodes=naming.group(command.nodes))
     service = command.arguments[1] if command.fault in ("fire", "postpone") else None
     return clause + naming.of_service(service if isinstance(service, str) else None, "in")
 
 
 def _on_links(command: OnLinks, naming: Naming) -> str:
-    sources, targets, amount = naming.group(command.sources), naming.group(command.targets), _amount(command.arguments)
+    sources, targets = naming.group(command.sources), naming.group(command.targets)
     way = f"between {sources} and {targets}" if command.both else f"from {sources} to {targets}"
     if command.both and command.sources == command.targets == (Some(Choice.EVERYONE),):
         way = "on all links"
@@ -213,16 +171,7 @@ def _on_links(command: OnLinks, naming: Naming) -> str:
         way = f"from {sources} to {targets}, and back"
     if command.fault == "cut" and command.both and not command.message:
         return f"cut {sources} off from {targets}"
-    messages = f"{command.message} messages {way}".lstrip()
-    latency = next((each for each in command.arguments if isinstance(each, Latency)), None)
-    is_off = command.fault in ("slow", "delay", "limit") and not amount and latency is None
-    return OF_LINKS["heal" if is_off else command.fault].format(
-        messages=messages,
-        time=lasting(int(amount)),
-        latency=latency_words(latency) if latency else "",
-        share=f"{amount * 100:g}%",
-        rate=write_bytes(int(amount)),
-    )
+    return _described(command, command.arguments, messages=f"{command.message} messages {way}".lstrip())
 
 
 def _request(ask: Ask, naming: Naming) -> str:

@@ -8,8 +8,9 @@ from msgspec.structs import replace
 
 from nodes import faults
 from nodes.faults import Fault, LinkFault
-from playground.session.events.faults import fault_line, latency_words
+from playground.session.events.faults import fault_line, values_of
 from playground.session.events.happening import Sort
+from playground.session.language.faults import wording_of
 from playground.status.values import Health, Line
 from playground.status.words import lasting, listed
 
@@ -18,47 +19,16 @@ LONGEST_SIDE = 6
 
 TRIGGERS = {"receives": "received", "sends": "sent", "saves": "saved", "syncs": "synced"}
 
-OF_A_NODE: dict[type, str] = {
-    faults.Kill: "Killed {node}.",
-    faults.PowerLoss: "Cut the power of {node}, which loses what it had not synced.",
-    faults.Restart: "Restarted {node}.",
-    faults.Pause: "Paused {node}.",
-    faults.Resume: "Resumed {node}.",
-    faults.StopService: "Stopped {service} on {node}.",
-    faults.StartService: "Started {service} on {node}.",
-    faults.Mute: "Cut all links from {node}: it hears the others, but nobody hears it.",
-    faults.Deafen: "Cut all links to {node}: the others hear it, but it hears nobody.",
-    faults.FailDisk: "Made the next write to {node}'s disk fail.",
-    faults.CorruptDisk: "Flipped a bit on {node}'s disk.",
-    faults.UnreadableDisk: "Made {node}'s disk unreadable.",
-    faults.FullDisk: "Filled {node}'s disk.",
-    faults.MendDisk: "Repaired {node}'s disk.",
-    faults.WipeDisk: "Erased {node}'s disk.",
-    faults.FireTimer: "Made the {timer} timer of {service} on {node} run out early.",
-    faults.PostponeTimer: "Postponed the {timer} timer of {service} on {node}.",
-    faults.Skew: "Changed the time on {node}'s clock.",
-    faults.Drift: "Changed the speed of {node}'s clock.",
-    faults.When: "Set a fault for the moment when {node} {trigger} {what}.",
-    faults.Heal: "Healed the network.",
-    faults.Calm: "Ended all faults: every machine runs, and every link works.",
-    faults.DeliverMessage: "Delivered message #{number}.",
-    faults.HoldMessage: "Held back message #{number}.",
-    faults.DropMessage: "Dropped message #{number}.",
-    faults.DoubleMessage: "Duplicated message #{number}.",
-    faults.DelayMessage: "Delayed message #{number}.",
-}
-"""Sentences with the names of the fault's fields in braces."""
-
 
 def continues(earlier: Fault, fault: Fault) -> bool:
     """Whether two faults of one instant belong into one sentence."""
     if isinstance(earlier, LinkFault) and isinstance(fault, LinkFault):
-        return _link_sentence(earlier) == _link_sentence(fault)
+        return _link_sentence(earlier, "") == _link_sentence(fault, "")
     return type(earlier) is type(fault) and type(fault).__struct_fields__ == ("node",) and _is_plain(fault)
 
 
 def _is_plain(fault: Fault) -> bool:
-    return OF_A_NODE[type(fault)].endswith("{node}.")
+    return wording_of(fault).story.endswith("{node}.")
 
 
 def fired(line: Line, trigger: faults.When | None) -> Line:
@@ -86,25 +56,18 @@ def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
     tone = Health.OK if fault_line(first)[0] in (Sort.UP, Sort.HEALED) else Health.DEGRADED
     if isinstance(first, LinkFault):
         ways = [(each.source, each.target) for each in done if isinstance(each, LinkFault)]
-        text = _cut(ways, servers) if isinstance(first, faults.Cut) else _link_sentence(first).format(_links(ways))
+        text = _cut(ways, servers) if isinstance(first, faults.Cut) else _link_sentence(first, _links(ways))
         return Line(at, "", text, (), tone)
     if isinstance(first, faults.Partition):
         return Line(at, "", _partition(first.groups, servers), (), tone)
     nodes = tuple(dict.fromkeys(node for each in done if (node := getattr(each, "node", ""))))
-    fields = {name: getattr(first, name) for name in first.__struct_fields__} | {"node": listed(nodes, 6)}
-    return Line(at, "", _sentence(first).format_map(fields), nodes, tone)
+    if isinstance(first, faults.When):
+        return Line(at, "", f"Set a fault for the moment when {first.node} {first.trigger} {first.what}.", nodes, tone)
+    return Line(at, "", _sentence(first, node=listed(nodes, 6)), nodes, tone)
 
 
-def _sentence(fault: Fault) -> str:
-    match fault:
-        case faults.SlowNode(_, time):
-            return "Restored the speed of {node}." if time is None else "Slowed {node} down."
-        case faults.SlowDisk(_, time):
-            return "Restored the speed of {node}'s disk." if time is None else "Slowed {node}'s disk down."
-        case faults.LyingDisk(_, lying):
-            return "Made {node}'s disk lie about syncs." if lying else "Made {node}'s disk honest again."
-        case _:
-            return OF_A_NODE[type(fault)]
+def _sentence(fault: Fault, **subject: str) -> str:
+    return wording_of(fault).story.format_map(values_of(fault, lasting) | subject)
 
 
 def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
@@ -132,31 +95,10 @@ def _side(names: Sequence[str], servers: Sequence[str]) -> str:
     return listed([*named, "their clients" if own[1:] else "its clients"], LONGEST_SIDE + 1)
 
 
-def _link_sentence(fault: LinkFault) -> str:
-    """A sentence with `{}` in place of the links."""
-    match fault:
-        case faults.Cut():
-            return "Cut {}."
-        case faults.Delay(latency=latency):
-            return f"Set the latency of {{}} to {latency_words(latency) if latency else 'the usual one'}."
-        case faults.Slow(extra=extra) if extra:
-            return f"Slowed {{}} by {lasting(extra)}."
-        case faults.Lose(probability=share):
-            return f"Made {{}} lose {share:.0%} of the messages."
-        case faults.Duplicate(probability=share):
-            return f"Made {{}} duplicate {share:.0%} of the messages."
-        case faults.Reorder(probability=share):
-            return f"Made {{}} reorder {share:.0%} of the messages."
-        case faults.Limit(bytes_per_second=rate) if rate:
-            return f"Limited {{}} to {rate:,} bytes a second."
-        case faults.Hold():
-            return "Held back the messages on {}."
-        case faults.Release():
-            return "Released the messages on {}."
-        case faults.OfKind(kind, of_kind):
-            return f"{_link_sentence(of_kind)[:-1]}, for {kind.replace('{', '{{').replace('}', '}}')} only."
-        case _:
-            return "Restored {}."
+def _link_sentence(fault: LinkFault, links: str) -> str:
+    if isinstance(fault, faults.OfKind):
+        return f"{_sentence(fault.fault, links=links)[:-1]}, for {fault.kind} only."
+    return _sentence(fault, links=links)
 
 
 def _cut(ways: Sequence[tuple[str, str]], servers: Sequence[str]) -> str:

@@ -13,6 +13,7 @@ from playground.session.events.common_sentences import BOOTED, COMMAND, CRASHED,
 from playground.session.events.fault_sentences import fault_words
 from playground.session.events.faults import fault_line
 from playground.session.events.sentences import log_of
+from playground.session.language.faults import DESCRIPTIONS
 
 INTRODUCTION = (
     "Each line is an example of one kind of event. n1, n2 and so on are servers; c1, c2 and so on are clients."
@@ -44,23 +45,10 @@ COMMANDS = Chapter(
     {"command": "status", "service": "raft", "failure": "reading the disk failed"},
 )
 
-_LINK, _TIME = ("n1", "n2"), 20_000
 FAULTS: tuple[faults.Fault, ...] = (
-    faults.Kill("n5"), faults.Restart("n5"), faults.PowerLoss("n5"), faults.Pause("n5"), faults.Resume("n5"),
-    faults.StopService("n5", "raft"), faults.StartService("n5", "raft"), faults.SlowNode("n5", _TIME),
-    faults.SlowNode("n5", None), faults.When("n5", "sends", "AppendEntries", (faults.Kill("n1"),)), faults.Calm(),
-    faults.Skew("n5", _TIME), faults.Skew("n5", -_TIME, True), faults.Drift("n5", 200), faults.Drift("n5", 0),
-    faults.FireTimer("n5", "raft", "election"), faults.PostponeTimer("n5", "raft", "election", _TIME),
-    faults.SlowDisk("n5", _TIME), faults.SlowDisk("n5", None), faults.FailDisk("n5"), faults.LyingDisk("n5"),
-    faults.LyingDisk("n5", False), faults.CorruptDisk("n5"), faults.UnreadableDisk("n5"), faults.FullDisk("n5"),
-    faults.MendDisk("n5"), faults.WipeDisk("n5"), faults.Partition((_LINK, ("n3", "n4"))), faults.Heal(),
-    faults.Mute("n5"), faults.Deafen("n5"), faults.Cut(*_LINK), faults.OfKind("Prepare", faults.Cut(*_LINK)),
-    faults.HealLink(*_LINK), faults.Delay(*_LINK, faults.Constant(_TIME)), faults.Delay(*_LINK, None),
-    faults.Slow(*_LINK, _TIME), faults.Slow(*_LINK, 0), faults.Lose(*_LINK, 0.3), faults.Duplicate(*_LINK, 0.3),
-    faults.Reorder(*_LINK, 0.3, _TIME), faults.Limit(*_LINK, 8_000), faults.Limit(*_LINK, 0), faults.Hold(*_LINK),
-    faults.Release(*_LINK), faults.DeliverMessage(48), faults.HoldMessage(48), faults.DropMessage(48),
-    faults.DoubleMessage(48), faults.DelayMessage(48, _TIME),
-)  # fmt: skip
+    *(sample for each in DESCRIPTIONS for sample in each.samples),
+    faults.OfKind("Prepare", faults.Cut("n1", "n2")),
+)
 
 
 def common_lines(in_full: bool = False) -> Iterator[str]:

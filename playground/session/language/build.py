@@ -17,6 +17,8 @@ from nodes import faults
 from playground.io.amounts import write_duration, write_size
 from playground.io.ranges import PERIOD, Range
 from playground.session.language import conditions, steps, values
+from playground.session.language.faults import BY_RULE
+from playground.session.language.faults.description import Description
 from playground.session.language.keywords import RESERVED
 from playground.session.language.names import IT, Names, no_such
 from playground.session.language.parser_tables import owners
@@ -35,8 +37,6 @@ QUEUE = 65_536
 LOAD = Range(0.01, 100)
 """The factors that `load` accepts."""
 
-_Links = tuple[values.Group, values.Group, bool]
-
 
 @v_args(inline=True)
 class Builder(Words):
@@ -50,7 +50,9 @@ class Builder(Words):
     # ------------------------------------------------------------ requests
 
     def __default__(self, data: Token | str, children: list[Any], meta: Meta) -> Any:
-        """Delegate the rules of a system to that system's verbs."""
+        """Build a fault by its description, and delegate the rules of a system to that system's verbs."""
+        if data in BY_RULE:
+            return self._fault(BY_RULE[data], children)
         verbs = self._verbs(owners()[str(data)])
         verbs.meta = meta
         return getattr(verbs, str(data))(*children)
@@ -86,60 +88,22 @@ class Builder(Words):
         request, reach = asked if isinstance(asked, tuple) else (asked, values.Reach())
         return values.Ask(request, client and self._node(client), service, reach)
 
-    # ------------------------------------------------------------ faults of nodes
+    # ------------------------------------------------------------ described faults
 
-    def verb(self, word: Token) -> str:
-        return str(word)
-
-    def disk_state(self, word: Token) -> str:
-        return f"disk {word}"
-
-    def plain(self, fault: str, nodes: values.Group) -> values.Command:
-        return values.OnNodes(fault, nodes)
-
-    def disk(self, nodes: values.Group, fault: str) -> values.Command:
-        return values.OnNodes(fault, nodes)
-
-    def heal_nodes(self, nodes: values.Group) -> values.Command:
-        return values.OnNodes("heal", nodes)
-
-    def stop(self, service: Token, nodes: values.Group) -> values.Command:
-        return values.OnNodes("stop", nodes, (self._service(service),))
-
-    def start(self, service: Token, nodes: values.Group) -> values.Command:
-        return values.OnNodes("start", nodes, (self._service(service),))
-
-    def slow_node(self, nodes: values.Group, service_time: int | None) -> values.Command:
-        return values.OnNodes("slow-node", nodes, (service_time,))
-
-    def skew(self, nodes: values.Group, offset: int, monotonic: Token | None) -> values.Command:
-        return values.OnNodes("skew", nodes, (offset, True) if monotonic else (offset,))
-
-    def corrupt(self, nodes: values.Group, place: str | None) -> values.Command:
-        return values.OnNodes("disk corrupt", nodes, (place,) if place else ())
-
-    def drift(self, nodes: values.Group, ppm: int) -> values.Command:
-        return values.OnNodes("drift", nodes, (ppm,))
-
-    def slow_disk(self, nodes: values.Group, latency: int) -> values.Command:
-        return values.OnNodes("disk slow", nodes, (latency,))
-
-    def fire(self, service: Token | None, timer: str, nodes: values.Group) -> values.Command:
-        return values.OnNodes("fire", nodes, (timer, service and self._service(service)))
-
-    def postpone(self, service: Token | None, timer: str, nodes: values.Group, extra: int) -> values.Command:
-        return values.OnNodes("postpone", nodes, (timer, service and self._service(service), extra))
-
-    # ------------------------------------------------------------ faults of single messages
-
-    def message_verb(self, word: Token) -> str:
-        return str(word)
-
-    def on_message(self, verb: str, number: int) -> values.Command:
-        return values.OnMessage(verb, number)
-
-    def delay_message(self, number: int, extra: int) -> values.Command:
-        return values.OnMessage("delay", number, (extra,))
+    def _fault(self, described: Description, children: list[Any]) -> values.Command:
+        # Only nodes can come after an argument, as in `stop raft on n1`; they are the first tuple among the values.
+        place = next(
+            place for place, each in enumerate(children) if isinstance(each, tuple) or described.subject != "nodes"
+        )
+        subject, rest = children[place], children[:place] + children[place + 1 :]
+        rest = [self._service(each) if isinstance(each, Token) and each.type == "NAME" else each for each in rest]
+        arguments = described.read(*rest)
+        if described.subject == "nodes":
+            return values.OnNodes(described.name, subject, arguments)
+        if described.subject == "links":
+            sources, targets, both = subject
+            return values.OnLinks(described.name, sources, targets, both, arguments)
+        return values.OnMessage(described.name, subject, arguments)
 
     # ------------------------------------------------------------ faults at a point
 
@@ -163,42 +127,12 @@ class Builder(Words):
         known = self._names.messages if self._names else None
         return replace(command, message=self._known(kind, "message", known or None, known or ()))
 
-    def hold(self, links: _Links) -> values.Command:
-        return values.OnLinks("hold", *links)
-
-    def release(self, links: _Links) -> values.Command:
-        return values.OnLinks("release", *links)
-
-    def cut(self, links: _Links) -> values.Command:
-        return values.OnLinks("cut", *links)
-
     @v_args(inline=True, meta=True)
     def cut_between(self, meta: Meta, nodes: values.Group) -> values.Command:
         if len(nodes) != 2:
             how = '"cut n1 n2" or "cut n1 -- n2 n3"; "isolate n1" cuts one node off'
             raise GrammarError(meta, f"a cut needs two ends, as in {how}")
         return values.OnLinks("cut", nodes[:1], nodes[1:], True)
-
-    def heal_links(self, links: _Links) -> values.Command:
-        return values.OnLinks("heal", *links)
-
-    def slow(self, links: _Links, extra: int | None) -> values.Command:
-        return values.OnLinks("slow", *links, (extra or 0,))
-
-    def delay(self, links: _Links, latency: faults.Latency | int | None) -> values.Command:
-        return values.OnLinks("delay", *links, (faults.Constant(latency) if isinstance(latency, int) else latency,))
-
-    def lose(self, links: _Links, share: float) -> values.Command:
-        return values.OnLinks("lose", *links, (share,))
-
-    def duplicate(self, links: _Links, share: float) -> values.Command:
-        return values.OnLinks("duplicate", *links, (share,))
-
-    def reorder(self, links: _Links, share: float, window: int) -> values.Command:
-        return values.OnLinks("reorder", *links, (share, window))
-
-    def limit(self, links: _Links, bandwidth: tuple[int, int]) -> values.Command:
-        return values.OnLinks("limit", *links, bandwidth)
 
     def constant(self, latency: int) -> faults.Latency:
         return faults.Constant(latency)

@@ -1,8 +1,8 @@
 """The grammar of the command language, and the parser's tables, which are made from it in advance.
 
-`language.lark` has what is common; the systems add their sentences (`forms.py`). Making the tables takes a
-fifth of a second, so they are shipped as text, and nothing is ever read from a folder that others may write to. Tables
-of another grammar, or of another version of Lark, are not used. `make tables` writes them.
+`language.lark` has what is common; the faults (`faults`) and the systems (`forms.py`) add their sentences. Making the
+tables takes a fifth of a second, so they are shipped as text, and nothing is ever read from a folder that others may
+write to. Tables of another grammar, or of another version of Lark, are not used. `make tables` writes them.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from lark.grammar import Rule
 from lark.lexer import TerminalDef
 
 from playground.io.errors import BadInput
+from playground.session.language.faults import BY_RULE
 from playground.session.language.table import Language
 from playground.session.plugin.catalogue import all_forms, cached_per_language, forget_plugins, forms
 from playground.session.plugin.forms import Forms
@@ -52,7 +53,11 @@ def _rules(source: str) -> list[str]:
 
 
 def _common() -> str:
-    return files(__package__).joinpath(GRAMMAR).read_text(encoding="utf-8")
+    source = files(__package__).joinpath(GRAMMAR).read_text(encoding="utf-8")
+    for subject in dict.fromkeys(each.subject for each in BY_RULE.values()):
+        alternatives = (f"{each.grammar} -> {rule}" for rule, each in BY_RULE.items() if each.subject == subject)
+        source = source.replace(f"%{subject}%", "\n     | ".join(alternatives))
+    return source
 
 
 def load_parser() -> Lark:

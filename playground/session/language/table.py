@@ -1,7 +1,7 @@
 """Every command, selector, step and question with its form, one line of help and an example.
 
-Each system declares its own in a `Forms`; faults and steps are here. Help texts, the reference and tests all
-use this table. Each verb of the grammar has a form, and each example can be parsed.
+Each system declares its own in a `Forms`, and those of faults come from `faults`. Help, the reference and tests
+all use this table. Each verb of the grammar has a form, and each example can be parsed.
 """
 
 from __future__ import annotations
@@ -9,127 +9,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from playground.session.language import wire
+from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.names import no_such
 from playground.session.plugin.catalogue import all_forms, cached_per_language, forms, plugins
 from playground.session.plugin.forms import NUMBER, TRUTH, Form, Forms, Gives, Question
 
 _FAULTS: tuple[Form, ...] = (
-    Form("kill", "kill NODES", "end the process; its disk keeps what was written", "kill leader(raft)"),
-    Form("restart", "restart NODES", "start the node from its disk; kill it first if it is up", "restart n3"),
-    Form("power-loss", "power-loss NODES", "cut the power: unsynced data may be lost or torn", "power-loss n2"),
-    Form("pause", "pause NODES", "stop the process without ending it; its messages wait", "pause n2"),
-    Form("resume", "resume NODES", "let a paused process continue", "resume n2"),
-    Form("stop", "stop SERVICE on NODES", "end one service of a node; the others continue", "stop raft on n1"),
-    Form("start", "start SERVICE on NODES", "start a service that was stopped, from its disk", "start raft on n1"),
-    Form(
-        "slow-node", "slow-node NODES TIME|off", "make the node take this long to handle each event", "slow-node n2 5ms"
-    ),
-    Form(
-        "skew",
-        "skew NODES TIME [--monotonic]",
-        "set the wall clock ahead by TIME (negative: back); with the flag, the monotonic clock jumps too",
-        "skew n2 +150ms",
-    ),
-    Form("drift", "drift NODES RATE", "let the clock run fast (negative: slow)", "drift n2 +500ppm"),
-    Form("disk", "disk NODES slow TIME", "let each sync take this long", "disk n2 slow 50ms"),
-    Form("disk", "disk NODES fail", "let the next write fail, which crashes the node", "disk n2 fail"),
-    Form("disk", "disk NODES lie", "let syncs return at once without making data durable", "disk n2 lie"),
-    Form("disk", "disk NODES honest", "let syncs make data durable again", "disk n2 honest"),
-    Form(
-        "disk",
-        "disk NODES corrupt [NAME]",
-        "flip a bit in a record, of the `log` or the `snapshot` for example; the node does not start with it",
-        "disk n2 corrupt",
-    ),
-    Form("disk", "disk NODES unreadable", "let reads fail; the node does not start", "disk n2 unreadable"),
-    Form("disk", "disk NODES full", "fill the disk: the process keeps running, and its writes wait", "disk n2 full"),
-    Form("disk", "disk NODES wipe", "erase the disk of a node that is down", "disk n2 wipe"),
-    Form("disk", "disk NODES ok", "end all faults of the disk", "disk n2 ok"),
-    Form(
-        "partition",
-        "partition NODES | NODES ...",
-        "cut all links between groups; a node in two groups is a bridge, a node in none keeps its links",
-        "partition n1 n2 | n3 n4 n5",
-    ),
-    Form("partition", "partition NODES", "cut these nodes off from the other servers", "partition n1 n2"),
-    Form(
-        "isolate",
-        "isolate NODES",
-        "cut all links to other servers, both ways; clients keep theirs, unlike with `cut NODES -- *`",
-        "isolate n1",
-    ),
-    Form("mute", "mute NODES", "cut all links from these nodes: they hear and cannot send", "mute n1"),
-    Form("deafen", "deafen NODES", "cut all links to these nodes: they send and cannot hear", "deafen n1"),
-    Form("cut", "cut LINKS [of MESSAGE]", "drop all packets: one way with ->, both ways with --", "cut n1 -> n2"),
-    Form("cut", "cut NODE NODE", "drop all packets between two nodes, both ways", "cut n1 n4"),
-    Form("heal", "heal", "restore every link", "heal"),
-    Form("heal", "heal NODES", "restore every link of these nodes", "heal n1"),
-    Form("heal", "heal LINKS [of MESSAGE]", "restore these links", "heal n1 -- n2"),
-    Form(
-        "hold",
-        "hold LINKS [of MESSAGE]",
-        "keep packets back, also those under way, until they are released",
-        "hold n1 -> * of TimeoutNow",
-    ),
-    Form("release", "release LINKS [of MESSAGE]", "deliver what was held, and hold nothing more", "release n1 -> *"),
-    Form("slow", "slow LINKS TIME|off [of MESSAGE]", "add TIME to the latency", "slow n1 -> n2 200ms"),
-    Form(
-        "delay",
-        "delay LINKS TIME | TIME..TIME | exponential TIME [from TIME] | off [of MESSAGE]",
-        "replace the latency of the links",
-        "delay n1 -- n2 5ms..20ms",
-    ),
-    Form(
-        "lose",
-        "lose LINKS SHARE [of MESSAGE]",
-        "lose this share of the packets; with `of`, only of messages of this type",
-        "lose n1 -> n2 30% of AppendEntries",
-    ),
-    Form(
-        "duplicate",
-        "duplicate LINKS SHARE [of MESSAGE]",
-        "deliver this share of the packets twice",
-        "duplicate n1 -- * 10%",
-    ),
-    Form(
-        "reorder",
-        "reorder LINKS SHARE within TIME [of MESSAGE]",
-        "delay this share of the packets, so that later ones overtake them",
-        "reorder n1 -> n2 20% within 30ms",
-    ),
-    Form(
-        "limit",
-        "limit LINKS BANDWIDTH [queue SIZE] | off [of MESSAGE]",
-        "limit the bandwidth; packets are lost while the queue is full",
-        "limit n1 -> n2 10kB/s queue 64kB",
-    ),
-    Form("deliver", "deliver #N", "let message number N arrive now; it must be under way", "deliver #48"),
-    Form("hold", "hold #N", "keep message number N back until it is released", "hold #48"),
-    Form("release", "release #N", "deliver message number N, which was held", "release #48"),
-    Form("drop", "drop #N", "lose message number N", "drop #48"),
-    Form("double", "double #N", "deliver message number N twice", "double #48"),
-    Form("delay", "delay #N TIME", "deliver message number N later by TIME; others overtake it", "delay #48 20ms"),
-    Form("fire", "fire [SERVICE:] TIMER on NODES", "let a timer run out now", "fire election on n2"),
-    Form(
-        "postpone",
-        "postpone [SERVICE:] TIMER on NODES by TIME",
-        "let a timer run out later by TIME",
-        "postpone election on n2 by 200ms",
-    ),
-    Form(
-        "when",
-        "when NODE receives|sends MESSAGE FAULT",
-        "run the fault right after this message has been handled or sent; `it` is the node; fail if that never happens",
-        "when n2 receives AppendEntries kill it",
-    ),
-    Form(
-        "when",
-        "when NODE saves|syncs NAME FAULT",
-        "run the fault when the node has written this: before the disk has synced it, or right after that",
-        "when n1 saves snapshot power-loss n1",
-    ),
-    Form("whenever", "whenever ...", "like `when`, but every time", "whenever n1 sends TimeoutNow isolate n1"),
-    Form("calm", "calm", "end all faults: heal links, disks and clocks, and start every node", "calm"),
+    *(each.form for each in DESCRIPTIONS),
     Form("load", "load FACTOR", "let all workloads send this many times their usual requests", "load 3"),
 )
 _SELECTORS: tuple[Form, ...] = (

@@ -9,7 +9,7 @@ from typing import assert_never
 
 from playground.io.amounts import write_duration
 from playground.session.language import conditions, steps, values
-from playground.session.language.faults import OF_LINKS, OF_NODES
+from playground.session.language.faults import OF_LINKS, OF_NODES, description_of
 from playground.session.language.keywords import RESERVED
 from playground.session.language.quoting import quote, write_key, write_number, write_place, write_value
 from playground.session.language.requests import request_of
@@ -20,10 +20,10 @@ def write(command: values.Command) -> str:
     """The command as one line."""
     match command:
         case values.OnNodes(fault, nodes, arguments):
-            return OF_NODES[fault].write(write_group(nodes), *arguments)
+            return OF_NODES[fault].write(write_group(nodes), *_quoted(command, arguments))
         case values.OnLinks(fault, sources, targets, both, arguments, message):
             links = f"{write_group(sources)} {'--' if both else '->'} {write_group(targets)}"
-            return f"{OF_LINKS[fault].write(links, *arguments)}{f' of {message}' if message else ''}"
+            return f"{OF_LINKS[fault].write(links, *_quoted(command, arguments))}{f' of {message}' if message else ''}"
         case values.OnMessage(fault, number, times):
             return " ".join((fault, f"#{number}", *map(write_duration, times)))
         case values.OnPoint(who, trigger, what, inner, always):
@@ -40,6 +40,13 @@ def write(command: values.Command) -> str:
             return f"{f'{command.service}: ' if command.service else ''}{_request(command)}"
         case _:
             assert_never(command)
+
+
+def _quoted(command: values.OnNodes | values.OnLinks, arguments: tuple[values.Argument, ...]) -> tuple[object, ...]:
+    """A description cannot quote its own key: that takes the parser, which is made from the descriptions."""
+    if arguments and "key" in description_of(command).grammar.replace("[key]", "key").split():
+        return write_key(str(arguments[0])), *arguments[1:]
+    return arguments
 
 
 def _request(ask: values.Ask) -> str:

@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import re
-from typing import get_args
 
 import pytest
 
-from nodes import faults
 from playground.debug.causes.graph import Graph
 from playground.debug.causes.why import of_event
 from playground.runs.scenario import read_scenario
 from playground.runs.script import Script
 from playground.runs.story import monitor as limits
-from playground.runs.story.actions import OF_A_NODE
 from playground.runs.story.monitor import Monitor
 from playground.runs.story.steps import NextStep, coming_step
 from playground.session.default_cluster import showcase
@@ -150,11 +147,6 @@ def test_why_explains_the_very_turn_that_a_line_tells_of():
 )
 def test_a_command_is_one_sentence(command, sentence):
     assert after(*watched(showcase(), MS), command, 0)[""] == [sentence]
-
-
-def test_every_fault_of_a_node_has_a_sentence():
-    worded_elsewhere = (*get_args(faults.LinkFault), faults.Partition, faults.SlowNode, faults.SlowDisk)
-    assert set(get_args(faults.Fault)) == {*OF_A_NODE, *worded_elsewhere, faults.LyingDisk}
 
 
 def test_a_system_without_a_state_of_its_own_still_has_a_health(monkeypatch):

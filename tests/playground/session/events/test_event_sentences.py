@@ -6,7 +6,6 @@ import re
 from importlib import import_module
 from itertools import pairwise
 from pathlib import Path
-from typing import get_args
 
 import pytest
 from msgspec.structs import replace
@@ -25,7 +24,7 @@ from nodes import faults
 from nodes.observation import Injected, Lost, Turn
 from playground.runs.run import Run
 from playground.runs.scenario import load
-from playground.session.events.catalogue import FAULTS, chapter_lines, common_lines, system_lines
+from playground.session.events.catalogue import chapter_lines, common_lines, system_lines
 from playground.session.events.chapter import Chapter, rules_in
 from playground.session.events.common_sentences import command_words
 from playground.session.events.happening import Happening, Sort
@@ -240,10 +239,6 @@ def test_the_log_of_the_controllers_is_routine_and_that_of_raft_is_not():
 )
 def test_a_fault_is_a_sentence(fault, expected):
     assert fault_sentence(fault) == expected
-
-
-def test_every_kind_of_fault_has_an_example():
-    assert {type(each) for each in FAULTS} == set(get_args(faults.Fault))
 
 
 # ---------------------------------------------------------------- all sentences

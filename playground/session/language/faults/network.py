@@ -1,0 +1,250 @@
+"""The faults of the network: of all links, of those of a node, and of single ones."""
+
+from __future__ import annotations
+
+from nodes import faults
+from playground.io.amounts import write_duration, write_latency, write_share, write_size
+from playground.session.events.happening import Sort
+from playground.session.language.faults.description import Description, Wording
+
+_LINK = ("n1", "n2")
+_NORMALLY = "deliver {messages} normally again"
+
+
+def _slow(fault: faults.Slow) -> Wording:
+    if not fault.extra:
+        event = "Traffic {links} no longer has an extra delay."
+        return Wording(Sort.TROUBLE, "no longer slow", event, "Restored {links}.")
+    event = "Traffic {links} gets an extra delay of {time}."
+    return Wording(Sort.TROUBLE, "slower by {time}", event, "Slowed {links} by {time}.", time="extra")
+
+
+def _delay(fault: faults.Delay) -> Wording:
+    if fault.latency is None:
+        event = "Traffic {links} has its usual latency again."
+        return Wording(Sort.TROUBLE, "takes its usual time", event, "Set the latency of {links} to the usual one.")
+    event = "Traffic {links} now has a latency of {time}."
+    return Wording(Sort.TROUBLE, "takes {time}", event, "Set the latency of {links} to {time}.", time="latency")
+
+
+def _limit(fault: faults.Limit) -> Wording:
+    if not fault.bytes_per_second:
+        event = "Traffic {links} has its full bandwidth again."
+        return Wording(Sort.TROUBLE, "no longer limited", event, "Restored {links}.")
+    event = "Traffic {links} is limited to {bytes_per_second:,} bytes per second."
+    story = "Limited {links} to {bytes_per_second:,} bytes a second."
+    return Wording(Sort.TROUBLE, "limited to {bytes_per_second:,} B/s", event, story)
+
+
+def _write_limit(links: str, rate: int, queue: int) -> str:
+    return f"limit {links} {write_size(rate)}/s queue {write_size(queue)}" if rate else f"limit {links} off"
+
+
+NETWORK = (
+    Description(
+        "partition",
+        "partition NODES | NODES ...",
+        "cut all links between groups; a node in two groups is a bridge, a node in none keeps its links",
+        "partition n1 n2 | n3 n4 n5",
+        samples=(faults.Partition((_LINK, ("n3", "n4"))),),
+    ),
+    Description("partition", "partition NODES", "cut these nodes off from the other servers", "partition n1 n2"),
+    Description(
+        "isolate",
+        "isolate NODES",
+        "cut all links to other servers, both ways; clients keep theirs, unlike with `cut NODES -- *`",
+        "isolate n1",
+        grammar='"isolate" nodes',
+        caption="cut {nodes} off from the other servers",
+    ),
+    Description(
+        "mute",
+        "mute NODES",
+        "cut all links from these nodes: they hear and cannot send",
+        "mute n1",
+        grammar='"mute" nodes',
+        caption="drop everything that {nodes} would send",
+        fault=faults.Mute,
+        wording=Wording(
+            Sort.TROUBLE,
+            "mute: it hears, and nothing that it sends arrives",
+            "@ can receive messages but no longer send any.",
+            "Cut all links from {node}: it hears the others, but nobody hears it.",
+        ),
+        samples=(faults.Mute("n5"),),
+    ),
+    Description(
+        "deafen",
+        "deafen NODES",
+        "cut all links to these nodes: they send and cannot hear",
+        "deafen n1",
+        grammar='"deafen" nodes',
+        caption="drop everything that is sent to {nodes}",
+        fault=faults.Deafen,
+        wording=Wording(
+            Sort.TROUBLE,
+            "deaf: it sends, and nothing arrives",
+            "@ can send messages but no longer receive any.",
+            "Cut all links to {node}: the others hear it, but it hears nobody.",
+        ),
+        samples=(faults.Deafen("n5"),),
+    ),
+    Description(
+        "cut",
+        "cut LINKS [of MESSAGE]",
+        "drop all packets: one way with ->, both ways with --",
+        "cut n1 -> n2",
+        grammar='"cut" links',
+        caption="drop all {messages}",
+        fault=faults.Cut,
+        wording=Wording(Sort.TROUBLE, "cut", "The network blocks all messages {links}.", "Cut {links}."),
+        samples=(faults.Cut(*_LINK),),
+    ),
+    Description("cut", "cut NODE NODE", "drop all packets between two nodes, both ways", "cut n1 n4"),
+    Description(
+        "heal",
+        "heal",
+        "restore every link",
+        "heal",
+        wording=Wording(Sort.HEALED, "every link is healed", "All links are healed.", "Healed the network."),
+        samples=(faults.Heal(),),
+    ),
+    Description(
+        "heal",
+        "heal NODES",
+        "restore every link of these nodes",
+        "heal n1",
+        grammar='"heal" nodes',
+        caption="restore the links of {nodes}",
+    ),
+    Description(
+        "heal",
+        "heal LINKS [of MESSAGE]",
+        "restore these links",
+        "heal n1 -- n2",
+        grammar='"heal" links',
+        caption=_NORMALLY,
+        fault=faults.HealLink,
+        wording=Wording(Sort.HEALED, "healed", "Traffic {links} flows normally again.", "Restored {links}."),
+        samples=(faults.HealLink(*_LINK),),
+    ),
+    Description(
+        "hold",
+        "hold LINKS [of MESSAGE]",
+        "keep packets back, also those under way, until they are released",
+        "hold n1 -> * of TimeoutNow",
+        grammar='"hold" links',
+        caption="hold back all {messages}",
+        fault=faults.Hold,
+        wording=Wording(
+            Sort.TROUBLE,
+            "holds what is sent",
+            "Traffic {links} is held back until a command releases it.",
+            "Held back the messages on {links}.",
+        ),
+        samples=(faults.Hold(*_LINK),),
+    ),
+    Description(
+        "release",
+        "release LINKS [of MESSAGE]",
+        "deliver what was held, and hold nothing more",
+        "release n1 -> *",
+        grammar='"release" links',
+        caption="release the {messages}",
+        fault=faults.Release,
+        wording=Wording(
+            Sort.HEALED, "released", "Traffic {links} is no longer held back.", "Released the messages on {links}."
+        ),
+        samples=(faults.Release(*_LINK),),
+    ),
+    Description(
+        "slow",
+        "slow LINKS TIME|off [of MESSAGE]",
+        "add TIME to the latency",
+        "slow n1 -> n2 200ms",
+        grammar='"slow" links duration_or_off',
+        caption=lambda extra: "delay {messages} by {time}" if extra else _NORMALLY,
+        fault=faults.Slow,
+        wording=_slow,
+        samples=(faults.Slow(*_LINK, 20_000), faults.Slow(*_LINK, 0)),
+        write=lambda links, extra: f"slow {links} {write_duration(extra) if extra else 'off'}",
+        read=lambda extra: (extra or 0,),
+    ),
+    Description(
+        "delay",
+        "delay LINKS TIME | TIME..TIME | exponential TIME [from TIME] | off [of MESSAGE]",
+        "replace the latency of the links",
+        "delay n1 -- n2 5ms..20ms",
+        grammar='"delay" links latency',
+        caption=lambda latency: "let {messages} take {latency}" if latency else _NORMALLY,
+        fault=faults.Delay,
+        wording=_delay,
+        samples=(faults.Delay(*_LINK, faults.Constant(20_000)), faults.Delay(*_LINK, None)),
+        write=lambda links, latency: f"delay {links} {write_latency(latency) if latency else 'off'}",
+    ),
+    Description(
+        "lose",
+        "lose LINKS SHARE [of MESSAGE]",
+        "lose this share of the packets; with `of`, only of messages of this type",
+        "lose n1 -> n2 30% of AppendEntries",
+        grammar='"lose" links PERCENT',
+        caption="lose {share} of the {messages}",
+        fault=faults.Lose,
+        wording=Wording(
+            Sort.TROUBLE,
+            "loses {probability:.0%}",
+            "The network drops {probability:.0%} of the messages {links}.",
+            "Made {links} lose {probability:.0%} of the messages.",
+        ),
+        samples=(faults.Lose(*_LINK, 0.3),),
+        write=lambda links, share: f"lose {links} {write_share(share)}",
+    ),
+    Description(
+        "duplicate",
+        "duplicate LINKS SHARE [of MESSAGE]",
+        "deliver this share of the packets twice",
+        "duplicate n1 -- * 10%",
+        grammar='"duplicate" links PERCENT',
+        caption="duplicate {share} of the {messages}",
+        fault=faults.Duplicate,
+        wording=Wording(
+            Sort.TROUBLE,
+            "duplicates {probability:.0%}",
+            "The network duplicates {probability:.0%} of the messages {links}.",
+            "Made {links} duplicate {probability:.0%} of the messages.",
+        ),
+        samples=(faults.Duplicate(*_LINK, 0.3),),
+        write=lambda links, share: f"duplicate {links} {write_share(share)}",
+    ),
+    Description(
+        "reorder",
+        "reorder LINKS SHARE within TIME [of MESSAGE]",
+        "delay this share of the packets, so that later ones overtake them",
+        "reorder n1 -> n2 20% within 30ms",
+        grammar='"reorder" links PERCENT "within" duration',
+        caption="reorder {share} of the {messages}",
+        fault=faults.Reorder,
+        wording=Wording(
+            Sort.TROUBLE,
+            "reorders {probability:.0%} within {time}",
+            "The network reorders {probability:.0%} of the messages {links}, by up to {time}.",
+            "Made {links} reorder {probability:.0%} of the messages.",
+            time="window",
+        ),
+        samples=(faults.Reorder(*_LINK, 0.3, 20_000),),
+        write=lambda links, share, window: f"reorder {links} {write_share(share)} within {write_duration(window)}",
+    ),
+    Description(
+        "limit",
+        "limit LINKS BANDWIDTH [queue SIZE] | off [of MESSAGE]",
+        "limit the bandwidth; packets are lost while the queue is full",
+        "limit n1 -> n2 10kB/s queue 64kB",
+        grammar='"limit" links bandwidth',
+        caption=lambda rate, queue: "limit {messages} to {bytes} a second" if rate else _NORMALLY,
+        fault=faults.Limit,
+        wording=_limit,
+        samples=(faults.Limit(*_LINK, 8_000), faults.Limit(*_LINK, 0)),
+        write=_write_limit,
+        read=lambda bandwidth: bandwidth,
+    ),
+)

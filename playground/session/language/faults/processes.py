@@ -1,0 +1,170 @@
+"""The faults of a node's process, its services and its clock."""
+
+from __future__ import annotations
+
+from nodes import faults
+from playground.io.amounts import write_duration
+from playground.session.events.happening import Sort
+from playground.session.language.faults.description import Description, Wording, is_down
+
+
+def _slow_node(fault: faults.SlowNode) -> Wording:
+    if fault.service_time is None:
+        return Wording(
+            Sort.HEALED, "as quick as usual", "@ run[s] at normal speed again.", "Restored the speed of {node}."
+        )
+    event = "@ slow[s] down and now need[s] {time} to handle each message or timer."
+    return Wording(Sort.TROUBLE, "slow: {time} a turn", event, "Slowed {node} down.", time="service_time")
+
+
+def _skew(fault: faults.Skew) -> Wording:
+    how = f"{{time}} {'ahead' if fault.offset > 0 else 'behind'}" if fault.offset else "to the right time"
+    clocks = "The wall and monotonic clocks of @ are" if fault.monotonic else "The wall clock[|s] of @ [is|are]"
+    short = f"{'both clocks' if fault.monotonic else 'clock'} set {'+' if fault.offset >= 0 else '-'}{{time}} off"
+    return Wording(Sort.TROUBLE, short, f"{clocks} set {how}.", "Changed the time on {node}'s clock.", time="offset")
+
+
+def _write_skew(nodes: str, offset: int, monotonic: bool = False) -> str:
+    return f"skew {nodes} {'+' if offset >= 0 else ''}{write_duration(offset)}{' --monotonic' if monotonic else ''}"
+
+
+def _drift(fault: faults.Drift) -> Wording:
+    how = f"run[s] {'fast' if fault.ppm > 0 else 'slow'} by {abs(fault.ppm)} parts per million"
+    event = f"The clock[|s] of @ {how if fault.ppm else 'stop[s] drifting'}."
+    return Wording(Sort.TROUBLE, "clock drifts by {ppm:+} ppm", event, "Changed the speed of {node}'s clock.")
+
+
+def _drift_caption(ppm: int) -> str:
+    return f"let the clock of {{nodes}} run {abs(ppm) / 10_000:g}% {'fast' if ppm >= 0 else 'slow'}"
+
+
+PROCESSES = (
+    Description(
+        "kill",
+        "kill NODES",
+        "end the process; its disk keeps what was written",
+        "kill leader(raft)",
+        grammar='"kill" nodes',
+        caption="kill {nodes}",
+        fault=faults.Kill,
+        wording=Wording(Sort.DOWN, "killed", "@ [is|are] killed.", "Killed {node}."),
+        samples=(faults.Kill("n5"),),
+    ),
+    Description(
+        "restart",
+        "restart NODES",
+        "start the node from its disk; kill it first if it is up",
+        "restart n3",
+        grammar='"restart" nodes',
+        caption="restart {nodes}",
+        fault=faults.Restart,
+        wording=Wording(Sort.UP, "restarted", "@ restart[s].", "Restarted {node}."),
+        samples=(faults.Restart("n5"),),
+        suits=is_down,
+    ),
+    Description(
+        "power-loss",
+        "power-loss NODES",
+        "cut the power: unsynced data may be lost or torn",
+        "power-loss n2",
+        grammar='"power-loss" nodes',
+        caption="cut the power of {nodes}",
+        fault=faults.PowerLoss,
+        wording=Wording(
+            Sort.DOWN,
+            "lost power: what was not synced is gone",
+            "@ lose[s] power. Writes that were not synced are gone.",
+            "Cut the power of {node}, which loses what it had not synced.",
+        ),
+        samples=(faults.PowerLoss("n5"),),
+    ),
+    Description(
+        "pause",
+        "pause NODES",
+        "stop the process without ending it; its messages wait",
+        "pause n2",
+        grammar='"pause" nodes',
+        caption="pause {nodes}",
+        fault=faults.Pause,
+        wording=Wording(Sort.TROUBLE, "process paused", "@ [is|are] paused.", "Paused {node}."),
+        samples=(faults.Pause("n5"),),
+        suits=lambda node: node.up and not node.paused,
+    ),
+    Description(
+        "resume",
+        "resume NODES",
+        "let a paused process continue",
+        "resume n2",
+        grammar='"resume" nodes',
+        caption="resume {nodes}",
+        fault=faults.Resume,
+        wording=Wording(Sort.HEALED, "process resumed", "@ resume[s].", "Resumed {node}."),
+        samples=(faults.Resume("n5"),),
+        suits=lambda node: node.paused,
+    ),
+    Description(
+        "stop",
+        "stop SERVICE on NODES",
+        "end one service of a node; the others continue",
+        "stop raft on n1",
+        grammar='"stop" NAME "on" nodes',
+        caption="stop {0} on {nodes}",
+        fault=faults.StopService,
+        wording=Wording(
+            Sort.DOWN, "{service} stopped", "The {service} service on @ is stopped.", "Stopped {service} on {node}."
+        ),
+        samples=(faults.StopService("n5", "raft"),),
+        write=lambda nodes, service: f"stop {service} on {nodes}",
+    ),
+    Description(
+        "start",
+        "start SERVICE on NODES",
+        "start a service that was stopped, from its disk",
+        "start raft on n1",
+        grammar='"start" NAME "on" nodes',
+        caption="start {0} on {nodes}",
+        fault=faults.StartService,
+        wording=Wording(
+            Sort.UP, "{service} started", "The {service} service on @ is started.", "Started {service} on {node}."
+        ),
+        samples=(faults.StartService("n5", "raft"),),
+        write=lambda nodes, service: f"start {service} on {nodes}",
+    ),
+    Description(
+        "slow-node",
+        "slow-node NODES TIME|off",
+        "make the node take this long to handle each event",
+        "slow-node n2 5ms",
+        grammar='"slow-node" nodes duration_or_off',
+        caption=lambda time: "make {nodes} take {time} for each event" if time else "restore the speed of {nodes}",
+        fault=faults.SlowNode,
+        wording=_slow_node,
+        samples=(faults.SlowNode("n5", 20_000), faults.SlowNode("n5", None)),
+        write=lambda nodes, time: f"slow-node {nodes} {'off' if time is None else write_duration(time)}",
+    ),
+    Description(
+        "skew",
+        "skew NODES TIME [--monotonic]",
+        "set the wall clock ahead by TIME (negative: back); with the flag, the monotonic clock jumps too",
+        "skew n2 +150ms",
+        grammar='"skew" nodes signed_duration [MONOTONIC]',
+        caption=lambda offset, *_: "set the clock of {nodes} {time} " + ("ahead" if offset >= 0 else "back"),
+        fault=faults.Skew,
+        wording=_skew,
+        samples=(faults.Skew("n5", 20_000), faults.Skew("n5", -20_000, True)),
+        write=_write_skew,
+        read=lambda offset, monotonic: (offset, True) if monotonic else (offset,),
+    ),
+    Description(
+        "drift",
+        "drift NODES RATE",
+        "let the clock run fast (negative: slow)",
+        "drift n2 +500ppm",
+        grammar='"drift" nodes PPM',
+        caption=_drift_caption,
+        fault=faults.Drift,
+        wording=_drift,
+        samples=(faults.Drift("n5", 200), faults.Drift("n5", 0)),
+        write=lambda nodes, ppm: f"drift {nodes} {ppm:+}ppm",
+    ),
+)

@@ -1,0 +1,65 @@
+"""Each described fault passes through the console, the screen, captions, export and shrinking."""
+
+import re
+from contextlib import closing
+from typing import get_args
+
+import pytest
+from helpers.screen.boards import Watched
+
+from nodes import faults
+from playground.debug.export.page import embed
+from playground.runs.captions.commands import caption
+from playground.runs.console.answers import carry_out
+from playground.runs.console.situation import Situation
+from playground.runs.story.actions import action_lines
+from playground.search.shrinking import edits
+from playground.session.events.catalogue import FAULTS
+from playground.session.events.faults import fault_line
+from playground.session.events.sentences import fault_sentence
+from playground.session.language import parse, write
+from playground.session.language.faults import DESCRIPTIONS
+from playground.session.spec import Spec
+
+SENTENCE = re.compile(r"([A-Z]|[nc]\d)[^][{}@]*\.")
+
+
+def test_every_kind_of_fault_has_a_sample():
+    assert {type(each) for each in FAULTS} == set(get_args(faults.Fault))
+
+
+def test_every_sample_has_all_its_words():
+    for fault in FAULTS:
+        assert re.fullmatch("[^{}]+", fault_line(fault)[2])
+        assert SENTENCE.fullmatch(fault_sentence(fault))
+        assert SENTENCE.fullmatch(action_lines(0, [fault], ())[0].text)
+
+
+def test_every_example_is_written_back_and_has_a_caption():
+    for command in (parse(each.example) for each in DESCRIPTIONS):
+        assert parse(write(command)) == command
+        assert SENTENCE.fullmatch(caption(command))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("described", DESCRIPTIONS, ids=lambda each: each.example)
+def test_a_fault_is_answered_drawn_exported_and_shrunk(described):
+    with closing(Watched(Spec())) as board:
+        session, line = board.run.session, described.example
+        if described.name == "disk wipe":
+            board.do("kill n2")
+        while "#48" in line and not session.world.in_flight():
+            board.do(then=500)
+        if "#48" in line:
+            line = line.replace("#48", f"#{session.world.in_flight()[0][1].number}")
+        if described.name in ("fire", "postpone"):
+            line = line.replace("n2", "follower(raft)")
+        answer = carry_out(Situation(session, "raft", session.world.names, ("raft",)), line, board.run.do)
+        assert re.fullmatch("[^{}]+", answer)
+        board.do(then=20_000)
+        assert "n1" in board.whole((120, 36))
+        run = session.recording()
+    assert "data-film" in embed(run, since=run.until - 30_000)
+    assert not edits.WHOLE_FAULTS.without(run, edits.WHOLE_FAULTS.of(run)).interventions
+    text = run.interventions[-1].text
+    assert parse(edits.renamed(text, {"n2": "n9"})) == parse(text.replace("n2", "n9"))
