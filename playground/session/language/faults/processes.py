@@ -113,7 +113,7 @@ PROCESSES = (
         wording=Wording(
             Sort.DOWN, "{service} stopped", "The {service} service on @ is stopped.", "Stopped {service} on {node}."
         ),
-        samples=(faults.StopService("n5", "raft"),),
+        samples=(faults.StopService("n5", "store"),),
         write=lambda nodes, service: f"stop {service} on {nodes}",
     ),
     Description(
@@ -127,7 +127,7 @@ PROCESSES = (
         wording=Wording(
             Sort.UP, "{service} started", "The {service} service on @ is started.", "Started {service} on {node}."
         ),
-        samples=(faults.StartService("n5", "raft"),),
+        samples=(faults.StartService("n5", "store"),),
         write=lambda nodes, service: f"start {service} on {nodes}",
     ),
     Description(
