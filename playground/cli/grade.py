@@ -17,6 +17,8 @@ from playground.cli.node_options import node_options
 @click.option("--part", metavar="NAME", help="Grade only this part of a lab.")
 @click.option("--junit", metavar="FILE", help="Write a lab's marks as JUnit XML.")
 @click.option("--gradescope", metavar="FILE", help="Write a lab's marks as Gradescope's results.json.")
+@click.option("--csv", is_flag=True, help="Grade a class's folder or zip, and print a row for each student.")
+@click.option("--reports", metavar="FOLDER", help="With --csv: write the students' reports here, not to NAME-reports.")
 @node_options
 def grade(**options: Any) -> int:
     """Grade a learner's solution to a lesson or a lab.
@@ -26,7 +28,8 @@ def grade(**options: Any) -> int:
     record, and this one cannot repeat its run.
 
     For a lab, SOLUTION is the folder with the learner's Python file, which runs in a sandbox; or give a program with
-    --node. Exit code 1 if a test fails.
+    --node. Exit code 1 if a test fails. With --csv, it is the submissions of a whole class, as Moodle, Canvas or GitHub
+    Classroom deliver them, and the exit code is 0 whatever the marks are.
     """
     from playground.cli.handlers.grade import grade_work
 

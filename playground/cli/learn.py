@@ -23,6 +23,7 @@ import click
 @click.option("--glyphs", metavar="unicode|ascii", help="The characters that the screen uses.")
 @click.option("--progress", is_flag=True, help="Print your points, hints and time in each lesson.")
 @click.option("--record", is_flag=True, help="Print all you did in the lesson, for `playground grade`.")
+@click.option("--name", metavar="NAME", help="With --record: put your name into the record.")
 @click.option("--course", metavar="FOLDER", help="Use the lessons in this folder, not the built-in ones.")
 @click.option("--new", is_flag=True, help="Write a small lesson of this name to start from.")
 @click.option("--watch", is_flag=True, help="Reload the lesson whenever its file changes.")

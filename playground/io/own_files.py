@@ -20,6 +20,9 @@ HEAD = 4_000_000
 
 ROOT = re.compile(rb"(?:\s|<[?!][^>]*>)*+<(\w+)([^>]*)>")
 
+REPORT_HEADING = "Lab report for "
+"""How a student's report begins."""
+
 Format = Callable[[mmap.mmap], bool]
 """Whether the content has a format. It may raise one of the errors of a parser instead of returning False."""
 
@@ -76,6 +79,7 @@ FORMATS: dict[str, tuple[Format, ...]] = {
     # Jepsen numbers its processes, and a history of a real system cannot be made again.
     "--history": (_json(process=str, type=str, f=str, key=_UNREAD, value=_UNREAD),),
     "--gradescope": (_json(score=float, output=str, tests=_UNREAD),),
+    "--reports": (lambda content: content[:HEAD].startswith(REPORT_HEADING.encode()),),
     "--events-to": (_json(at=int, nodes=_UNREAD, what=str, why=_UNREAD),),
     "--svg": (_root("svg", "class", "history"),),
     "--html": (_root("html", "data-made-by", "playground"),),

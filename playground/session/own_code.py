@@ -22,7 +22,7 @@ S = TypeVar("S")
 """A scenario, whose type belongs to a higher layer."""
 
 SECRET = "PLAYGROUND_LAB_SECRET"
-"""The environment variable from which labs derive their hidden seeds. Without it they come from the submission."""
+"""The environment variable from which labs derive their hidden seeds. Without it they are fixed."""
 RUN_PROGRAMS = "PLAYGROUND_RUN_PROGRAMS"
 """The environment variable that lets recordings and lessons start programs without a question."""
 ONLY_READING = ContextVar("ONLY_READING", default=False)

@@ -52,6 +52,42 @@ RIGHT = {
         ('if self.role == "leader" and', 'if "src" in request and self.role == "leader" and'),
     ),
     "entries only with heartbeats": (("itself.\n        self.heartbeat()", "itself."),),
+    "batches": (
+        ("itself.\n        self.heartbeat()", 'itself.\n        self.set_timer("batch", 0.005)'),
+        ("self.log[previous - self.base :],", "self.log[previous - self.base :][:16],"),
+    ),
+    "pre-vote": (
+        (
+            """        elif name == "election":
+""",
+            """        elif name == "election":
+            self.wait()
+            self.willing = {self.name}
+            for peer in self.peers:
+                self.send(peer, "poll", term=self.term, last=[self.term_at(self.last), self.last])
+
+    def on_poll(self, message):
+        granted = self.role != "leader" and message["last"] >= [self.term_at(self.last), self.last]
+        self.reply(message, term=self.term, asked=message["term"], granted=granted)
+
+    def on_poll_ok(self, message):
+        if self.willing and self.role != "leader" and message["granted"] and message["asked"] == self.term:
+            self.willing.add(message["src"])
+            if len(self.willing) <= len(self.nodes) // 2:
+                return
+""",
+        ),
+        ("    def wait(self):\n", "    def wait(self):\n        self.willing = set()\n"),
+    ),
+    "fast backtracking": (
+        (
+            'self.send(message["src"], "progress", term=self.term, ok=False, index=self.last_applied)',
+            """back = min(index, self.last)
+            while index <= self.last and back > self.last_applied and self.term_at(back) == self.term_at(index):
+                back -= 1
+            self.send(message["src"], "progress", term=self.term, ok=False, index=back)""",
+        ),
+    ),
 }
 
 

@@ -2,13 +2,21 @@
 
 from __future__ import annotations
 
+import os
+from contextlib import closing
+from pathlib import Path
+
 import msgspec
 
+from algorithms.machine import counted
 from playground.io.errors import BadInput
-from playground.io.output_file import outputs
-from playground.io.terminal import confirm, say, say_json
+from playground.io.escaping import visible, visible_lines
+from playground.io.output_file import Output, outputs
+from playground.io.processes import cores
+from playground.io.terminal import confirm, say, say_file, say_json, tell
 from playground.session.own_code import OPTIONS
 from playground.teaching.labs import reports
+from playground.teaching.labs.gradebook import Gradebook, Row, as_csv, report_of
 from playground.teaching.labs.grading import Mark, grade
 from playground.teaching.labs.lab import find, is_lab
 from playground.teaching.lessons import grading
@@ -24,8 +32,17 @@ def grade_work(
     part: str | None,
     junit: str | None,
     gradescope: str | None,
+    csv: bool = False,
+    reports: str | None = None,
 ) -> int:
     """Print the marks. Returns the exit code."""
+    if reports is not None and not csv:
+        raise BadInput("--reports goes with --csv")
+    if csv:
+        options = OPTIONS.get()
+        if solution is None or course or json or junit or gradescope or options.node or options.changes:
+            raise BadInput("a class is graded like this: grade LAB FOLDER --csv, with --part and --reports only")
+        return _grade_class(name, solution, part, reports)
     if course is None and is_lab(name):
         return grade_lab(name, solution, part, json, {"--junit": junit, "--gradescope": gradescope})
     if solution is None or part or junit or gradescope:
@@ -42,6 +59,25 @@ def _grade_lesson(name: str, solution: str, course: str | None, as_json: bool) -
     return result.code
 
 
+def _grade_class(name: str, download: str, part: str | None, folder: str | None) -> int:
+    lab, rows = find(name), list[Row]()
+    folder = folder or f"{Path(os.path.abspath(download)).name.removesuffix('.zip')}-reports"
+    with closing(Gradebook(lab, download, part, folder)) as book:
+        try:
+            os.makedirs(folder, exist_ok=True)
+        except OSError as error:
+            raise BadInput(f"{visible(folder)} cannot be made: {error.strerror}; name another with --reports") from None
+        files = {each: Output("--reports", os.path.join(folder, each)) for each in book.report_names}
+        tell(f"Grading {counted(len(files), 'submission')}. The reports go to {visible(folder)}.")
+        for row in book.rows(cores()):
+            rows.append(row)
+            files[row.report].write(visible_lines(report_of(lab, row)).encode())
+            outcome = reports.summary(row.marks) + ("" if row.status == "graded" else f", {row.status}")
+            tell(f"{len(rows)}/{len(files)} {visible(row.submission.student)}: {outcome}")
+    say_file(as_csv(rows))
+    return 0
+
+
 def grade_lab(name: str, submission: str | None, part: str | None, json: bool, files: dict[str, str | None]) -> int:
     """Print the marks, and write the `files`, which are by option. Returns 1 unless every test has passed."""
     found, options = find(name), OPTIONS.get()
@@ -49,9 +85,11 @@ def grade_lab(name: str, submission: str | None, part: str | None, json: bool, f
         raise BadInput("a lab's tests are graded as they are; leave out --with")
     if (submission is None) != bool(options.node):
         raise BadInput(f"name either the folder with your {found.skeleton.name}, or your program with --node")
+    if submission is not None and submission.lower().endswith(".zip") and os.path.isfile(submission):
+        raise BadInput(f"{visible(submission)} is a zip; add --csv if it holds a class, or else unpack it")
     written = outputs({option: path for option, path in files.items() if path is not None})
     marks: list[Mark] = []
-    for mark in grade(found, submission, part):
+    for mark in grade(found, submission, part, cores()):
         if not json:
             say("\n".join(reports.lines(mark, marks)))
         marks.append(mark)

@@ -31,7 +31,7 @@ from playground.teaching.lessons.vocabulary import unintroduced
 
 MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
 """Options that exclude each other."""
-ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",)}
+ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",), "name": ("record",)}
 
 
 def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
@@ -51,6 +51,8 @@ def learn_lessons(lessons: tuple[str, ...], options: dict[str, Any]) -> int:
         raise BadInput(f"--{mode} needs the name of a lesson")
     elif not lessons:
         _list(course)
+    elif mode == "record":
+        _record(course, lessons[0], options.get("name"))
     elif mode in PRINTERS:
         PRINTERS[mode](course, lessons[0])
     else:
@@ -73,7 +75,7 @@ def _mode(options: dict[str, Any]) -> str:
             raise BadInput(f"--{given[0]} and --{given[1]} exclude each other; use one of them")
     mode = next((each for each in MODES if options[each]), "")
     for option, modes in ONLY_WITH.items():
-        if options[option] and mode not in modes:
+        if options.get(option) and mode not in modes:
             raise BadInput(f"--{option} goes with {' or '.join(f'--{each}' for each in modes)}")
     return mode
 
@@ -104,6 +106,8 @@ def _list(course: Course) -> None:
         standings = {}
         tell(f"playground: {error}")
     say(list_text(course, standings))
+    if course.folder == HOME:
+        say('To write the servers yourself, from an echo to Raft, take the labs: "playground lab" lists them.')
 
 
 def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) -> None:
@@ -170,10 +174,11 @@ def _catalogue(course: Course, name: str) -> None:
     say(template(course.original(name), course.catalogue(name)))
 
 
-def _record(course: Course, name: str) -> None:
+def _record(course: Course, name: str, learner: str | None) -> None:
     attempt = ProgressStore().attempt(course.key(name))
     if attempt is None:
         raise BadInput(f"you have not begun {visible(name)}, so there is no record of it")
+    attempt.learner = visible(learner) if learner else msgspec.UNSET
     say_json(msgspec.json.encode(attempt).decode())
 
 
@@ -181,5 +186,4 @@ PRINTERS: dict[str, Callable[[Course, str], None]] = {
     "text": _text,
     "html": _html,
     "catalogue": _catalogue,
-    "record": _record,
 }

@@ -1,1 +1,8 @@
-"""Graded exercises in which people write the servers themselves."""
+"""Graded exercises in which people write the servers themselves.
+
+A lab is a folder of scenarios. Grading plays them with one submission, which runs in a sandbox, and then searches it;
+the reports put the marks into words and formats.
+
+For a whole class, a download is listed as files, the files are sorted by student, and the gradebook grades a copy of
+each student's code. Start with `lab`, then read `grading`.
+"""

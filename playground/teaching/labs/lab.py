@@ -1,6 +1,7 @@
 """A lab is a folder: the handout `README.md`, one Python file as the skeleton, and a folder of scenarios for each part.
 
-Parts and tests are in the order of their names, and every test is worth the same.
+Parts and tests are in the order of their names, and every test is worth the same. `search.toml` may say how each part
+is searched.
 """
 
 from __future__ import annotations
@@ -13,9 +14,20 @@ from playground.io.errors import BadInput, nearest
 from playground.io.escaping import visible
 from playground.io.input_file import read_text
 from playground.io.output_file import Output
+from playground.io.ranges import Range
+from playground.io.tables import Table, read_toml
 from playground.runs.titles import LABS
 
 HANDOUT = "README.md"
+SEARCHES = "search.toml"
+
+
+class PartSearch(NamedTuple):
+    """How a part is searched. Its last test gives the workload, and the `faults` and `servers` that are not stated."""
+
+    steps: int = 5_000
+    faults: str | None = None
+    servers: tuple[int, ...] = ()
 
 
 class Lab(NamedTuple):
@@ -47,6 +59,22 @@ class Lab(NamedTuple):
             found.setdefault(path.parent.name.lstrip("0123456789-") or path.parent.name, []).append(test)
         return found
 
+    def chosen(self, part: str | None) -> list[str]:
+        """The names of all parts, or only this one. Raises BadInput."""
+        parts = list(self.parts())
+        if part is not None and part not in parts:
+            hint = nearest(part, parts) or f"; it has {', '.join(parts)}"
+            raise BadInput(f'{self.name} has no part "{visible(part)}"{hint}')
+        return parts if part is None else [part]
+
+    def search(self, part: str) -> PartSearch:
+        """Raises BadInput if the file is wrong, for whichever part."""
+        path = self.folder / SEARCHES
+        file = read_toml(read_text(path) if path.exists() else "", visible(str(path)))
+        found = {name: _search_in(file.table(name)) for name in self.parts()}
+        file.finish()
+        return found[part]
+
     def hand_out(self, folder: str) -> list[str]:
         """Copy the handout and the skeleton, and return their new paths. Raises BadInput if either exists."""
         copies = {os.path.join(folder, each.name): each for each in (self.folder / HANDOUT, self.skeleton)}
@@ -56,6 +84,13 @@ class Lab(NamedTuple):
         for path, original in copies.items():
             Output("lab", path).write(original.read_bytes())
         return list(copies)
+
+
+def _search_in(table: Table) -> PartSearch:
+    steps, faults = table.whole("steps", PartSearch().steps, Range(0, 10**9)), table.line("faults", "")
+    servers = (table.whole("servers", allowed=Range(1, 9)),) if table.has("servers") else ()
+    table.finish()
+    return PartSearch(steps, faults or None, servers)
 
 
 def built_in() -> list[Lab]:

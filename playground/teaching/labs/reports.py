@@ -5,11 +5,14 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
-from textwrap import fill, indent
+from textwrap import fill, indent, shorten
 
 from playground.debug.reports.cases import Case, Suite, junit
 from playground.teaching.labs.grading import Mark
 from playground.teaching.labs.lab import Lab
+
+WIDTH = 94
+"""Columns of an explanation, which is indented by six."""
 
 
 def _score(marks: Sequence[Mark]) -> dict[str, float]:
@@ -22,18 +25,27 @@ def _by_part(marks: Iterable[Mark]) -> dict[str, list[Mark]]:
 
 
 def _explanation(mark: Mark) -> str:
-    return "\n".join(filter(None, (mark.complaint, fill(mark.hint, 100), mark.command and f"see it: {mark.command}")))
+    if not mark.complaint:
+        return f"It passes, but earns {mark.share:.0%} of its points: this part is unsafe." if mark.share < 1 else ""
+    first, *calls = mark.complaint.split("\n")
+    told = (fill(shorten(first, 3 * WIDTH, placeholder=" ..."), WIDTH), *calls, *mark.story, fill(mark.hint, WIDTH))
+    return "\n".join(filter(None, (*told, mark.command and f"see it: {mark.command}")))
 
 
 def lines(mark: Mark, earlier: Sequence[Mark]) -> Iterator[str]:
-    """What a person reads of one more test. Only the first failure of each part is explained in full."""
+    """What a person reads of one more test. Only a story and the first failure of each part are explained in full."""
     own = [each for each in earlier if each.part == mark.part]
     if not own:
-        yield mark.part
+        yield mark.part + (f" (unsafe, so its tests earn {mark.share:.0%} of their points)" if mark.share < 1 else "")
+        if mark.searched and mark.share == 1:
+            yield f"  {mark.searched}"
     yield f"  {'✗' if mark.complaint else '✓'} {mark.title}"
-    if mark.complaint:
+    if mark.story:
+        yield _explanation(mark)  # A story needs all 100 columns.
+    elif mark.complaint:
         is_first = not any(each.complaint for each in own)
-        yield indent(_explanation(mark) if is_first else mark.complaint.partition("\n")[0], " " * 6)
+        gist = shorten(mark.complaint.partition("\n")[0], WIDTH, placeholder=" ...")
+        yield indent(_explanation(mark) if is_first else gist, " " * 6)
 
 
 def summary(marks: Sequence[Mark]) -> str:
@@ -47,9 +59,13 @@ def as_json(lab: Lab, marks: Sequence[Mark]) -> str:
 
     def test(mark: Mark) -> dict[str, object]:
         failure = {"complaint": mark.complaint, "hint": mark.hint, "command": mark.command} if mark.complaint else {}
-        return {"name": mark.name, "title": mark.title, "passed": not mark.complaint, **_score([mark]), **failure}
+        details = {**failure, "story": mark.story} if mark.story else failure
+        return {"name": mark.name, "title": mark.title, "passed": not mark.complaint, **_score([mark]), **details}
 
-    parts = [{"name": part, **_score(own), "tests": list(map(test, own))} for part, own in _by_part(marks).items()]
+    parts = [
+        {"name": part, **_score(own), "tests": list(map(test, own)), **({"unsafe": True} if own[0].share < 1 else {})}
+        for part, own in _by_part(marks).items()
+    ]
     return json.dumps({"lab": lab.name, **_score(marks), "parts": parts})
 
 
@@ -74,6 +90,11 @@ def as_junit(lab: Lab, marks: Sequence[Mark]) -> str:
     """A suite for each part."""
     suites = []
     for part, own in _by_part(marks).items():
-        cases = [Case(each.name, "fail" if each.complaint else "pass", each.complaint, each.command) for each in own]
+        cases = [
+            Case(
+                each.name, "fail" if each.complaint else "pass", "\n".join((each.complaint, *each.story)), each.command
+            )
+            for each in own
+        ]
         suites.append(Suite(f"{lab.name}.{part}", len(own), sum(bool(each.complaint) for each in own), 0, 0.0, cases))
     return b"".join(junit(suites)).decode().rstrip()

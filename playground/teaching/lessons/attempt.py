@@ -9,7 +9,7 @@ from hashlib import blake2b
 from typing import Annotated, Literal
 
 import msgspec
-from msgspec import Meta, Struct, field
+from msgspec import UNSET, Meta, Struct, UnsetType, field
 
 from nodes.world import World
 from playground.io.errors import BadInput
@@ -95,6 +95,8 @@ class Attempt(Struct):
     """By the place of a move: the `state_digest` just before it."""
     ending: str = ""
     """The `state_digest` at `until`."""
+    learner: str | UnsetType = UNSET
+    """The name that the learner has put on a record."""
 
     def note(self, move: Move, world: World, bug: str) -> None:
         """Add a move that is about to be made in this world, which has the planted `bug`."""

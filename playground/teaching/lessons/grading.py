@@ -63,6 +63,8 @@ class Grade(msgspec.Struct, frozen=True):
     items: list[Item]
     claimed: int | None = None
     diverges: str = ""
+    learner: str | msgspec.UnsetType = msgspec.UNSET
+    """The name on the record. Nothing proves it."""
 
     @property
     def code(self) -> int:
@@ -71,7 +73,7 @@ class Grade(msgspec.Struct, frozen=True):
 
     def report(self) -> str:
         """For people."""
-        lines = []
+        lines = [f"The record of {brief(self.learner)}"] if self.learner else []
         for each in self.items:
             sign = "✓" if each.passed else "-" if each.skipped else "✗"
             lines.append(f"{sign} {each.points}/{each.most}  page {each.page}: {each.text}")
@@ -183,7 +185,9 @@ class _Examiner:
         found = self._grade(self.goals + self.questions, is_earned)
         verified = None if comparison.sentence and not is_earned else is_earned
         points = claimed.score(self.lesson).points
-        return msgspec.structs.replace(found, verified=verified, claimed=points, diverges=comparison.sentence)
+        return msgspec.structs.replace(
+            found, verified=verified, claimed=points, diverges=comparison.sentence, learner=claimed.learner
+        )
 
     def _replay(self, claimed: Attempt, comparison: _Comparison) -> None:
         for place, move in enumerate(claimed.moves):

@@ -16,6 +16,7 @@ from helpers.wrong_rafts import SOLUTIONS
 from msgspec.structs import replace
 
 from playground.cli.main import _main
+from playground.io.errors import BadInput
 from playground.runs.run import run
 from playground.runs.scenario import load
 from playground.session.own_code import hosting, with_node
@@ -23,7 +24,8 @@ from playground.systems.maelstrom.guests.guest import Input
 from playground.systems.maelstrom.guests.python_class import Code
 from playground.systems.maelstrom.guests.sandbox import Sandbox
 from playground.teaching.labs.grading import SECRET, grade, hidden_seeds
-from playground.teaching.labs.lab import find
+from playground.teaching.labs.lab import Lab, find
+from playground.teaching.labs.reports import lines, summary
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the limits differ on other systems")
 
@@ -73,6 +75,44 @@ def test_a_teachers_folder_is_a_lab_and_a_broken_file_earns_nothing() -> None:
     shutil.copytree(find("echo-lab").folder, "own")
     Path("echo.py").write_text("def f(:", encoding="utf-8")
     assert [(each.points, "line 1" in each.complaint) for each in grade(find("own"), ".")] == [(0, True)] * 2
+
+
+def lab_of_ids(search: str) -> Lab:
+    """Its submission forgets its counter in a restart, which no test of the lab has."""
+    shutil.copytree(find("unique-ids-lab").folder, "own", dirs_exist_ok=True)
+    Path("own/search.toml").write_text(search, encoding="utf-8")
+    start, generate = "def on_start(self): self.n = 0", "self.n += 1; self.reply(m, id=[self.name, self.n])"
+    Path("unique_ids.py").write_text(subclass("Node", f"{start}\ndef on_generate(self, m): {generate}"), "utf-8")
+    return find("own")
+
+
+@pytest.mark.slow
+def test_a_failure_that_only_the_search_finds_costs_most_of_its_part_and_is_told_as_a_story() -> None:
+    marks = list(grade(lab_of_ids('[cheap]\nfaults = "crash"\n[correct]\nsteps = 0'), ".", jobs=2))
+    assert [bool(each.complaint) for each in marks] == [False, False, False, True]
+    assert summary(marks) == "80 of 100 points (correct 66.67/66.67, cheap 13.33/33.33)"
+    told = "\n".join(lines(marks[-1], marks[:-1]))
+    assert "restart" in told
+    assert max(map(len, told.splitlines())) <= 100
+
+
+def test_a_search_of_a_part_that_does_not_exist_is_refused() -> None:
+    with pytest.raises(BadInput, match='line 1: there is no setting "chaep"'):
+        list(grade(lab_of_ids("[chaep]"), "."))
+
+
+@pytest.mark.slow
+def test_without_a_secret_a_comment_does_not_change_the_seeds(monkeypatch) -> None:
+    monkeypatch.delenv(SECRET, raising=False)
+    source = "import random\n" + subclass("Echo", "def on_start(self): assert (luck := random.random()) == %s, luck")
+    test = load("echo-lab/1-correct/1-echo")
+    detail = run(replace(test, spec=with_node(test.spec, "echo.py", source % 2)), 1).checks[0].detail
+    found = []
+    for comment in ("", "\n# A comment."):
+        Path("echo.py").write_text(source % detail.split("Error: ")[1].split()[0] + comment, encoding="utf-8")
+        found += grade(find("echo-lab"), ".", "correct")
+    assert found[0] == found[1]
+    assert found[0].command.endswith(f"--seed {hidden_seeds('', 'echo')[-1]}")
 
 
 def test_starting_a_lab_again_keeps_the_work() -> None:

@@ -180,6 +180,12 @@ def record(second, monkeypatch):
     return "mine.json"
 
 
+@pytest.mark.slow
+def test_a_record_can_carry_the_learners_name(record):
+    Path(record).write_text(playground("learn", "first-look", "--record", "--name", "Ada L").out, encoding="utf-8")
+    assert playground("grade", "first-look", record).out.startswith("The record of Ada L")
+
+
 def test_a_record_names_its_release(record):
     found = json.loads(Path(record).read_text())
     assert (found["version"], found["releases"][0]["code"]) == (2, this_release().code)
