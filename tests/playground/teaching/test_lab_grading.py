@@ -92,7 +92,7 @@ def test_a_failure_that_only_the_search_finds_costs_most_of_its_part_and_is_told
     assert [bool(each.complaint) for each in marks] == [False, False, False, True]
     assert summary(marks) == "80 of 100 points (correct 66.67/66.67, cheap 13.33/33.33)"
     told = "\n".join(lines(marks[-1], marks[:-1]))
-    assert "restart" in told
+    assert "RESTARTS" in told
     assert max(map(len, told.splitlines())) <= 100
 
 
