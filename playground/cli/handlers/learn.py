@@ -31,6 +31,7 @@ from playground.teaching.lessons.vocabulary import unintroduced
 
 MODES = ("text", "check", "plain", "watch", "progress", "record", "new", "catalogue", "html")
 """Options that exclude each other."""
+LABS = "To write the servers yourself, from an echo to Raft, see the labs: playground lab"
 ONLY_WITH = {"json": ("check", "progress"), "csv": ("progress",), "seeds": ("check",), "name": ("record",)}
 
 
@@ -105,9 +106,8 @@ def _list(course: Course) -> None:
     except BadInput as error:
         standings = {}
         tell(f"playground: {error}")
-    say(list_text(course, standings))
-    if course.folder == HOME:
-        say('To write the servers yourself, from an echo to Raft, take the labs: "playground lab" lists them.')
+    *lessons, upcoming = list_text(course, standings).split("\n")
+    say("\n".join([*lessons, *([LABS] if course.folder == HOME else []), upcoming]))
 
 
 def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) -> None:
