@@ -354,7 +354,7 @@ class GroupRules:
 
 
 def _is_of_a_zombie(group: Group, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> bool:
-    if request.generation in (NO_GENERATION, group.generation):
+    if request.generation <= NO_GENERATION or request.generation == group.generation:
         return False
     member = group.members[request.member_id].consumer if request.member_id in group.members else None
     return member is None or not member.has_held((each.partition for each in request.offsets), request.generation)

@@ -160,6 +160,13 @@ def test_well_formed_nonsense_gets_well_formed_replies(requests, noise: bytes) -
             talk.close()
 
 
+def test_a_commit_with_any_negative_generation_is_no_zombies_and_may_go_to_minus_one() -> None:
+    with beside_a_bystander() as brokers:
+        brokers.do("topic create t", 0.1)
+        answer = brokers.coordinator().ask("OffsetCommit", 2, generation_id_or_member_epoch=-2, **committing(-1))
+        assert answer.topics[0].partitions[0].error_code.name == "none"
+
+
 @pytest.mark.parametrize("codec", range(5))
 def test_a_changed_batch_with_a_good_crc_is_refused_or_can_be_consumed(codec: int) -> None:
     good = batch(b"a" * 90, None, codec=codec)
