@@ -78,6 +78,7 @@ def test_every_kind_says_what_it_promises_in_a_line(kind: str) -> None:
     assert 20 < len(system_of(kind).guarantee) <= 120
 
 
+@pytest.mark.slow
 def test_one_cut_and_five_reactions(story) -> None:
     """The logs and the keeper elect new leaders; the ring accepts everything; brokers lose no acknowledged record."""
     result = story("one-cut-five-reactions")
