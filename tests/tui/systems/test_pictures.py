@@ -49,6 +49,7 @@ def raft(board, node):
 # ---------------------------------------------------------------- all systems
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("service", SERVICES)
 def test_messages_between_seven_machines_can_be_seen_and_clicked_in_a_small_zoom(board, service):
     board.do("add node n6", "add node n7", then=200 * MS)
@@ -110,6 +111,7 @@ def test_a_followed_write_is_seen_on_its_way_and_where_it_is_stored(board, servi
     assert followed.remark(followed.holders[0]).text in text_of(board, service, ZOOM, followed)
 
 
+@pytest.mark.slow
 def test_a_table_is_painted_again_only_a_few_times_a_second_but_at_once_for_a_selection(board):
     films, logs = Board(), []
 
@@ -151,6 +153,7 @@ def test_the_logs_have_indexes_values_and_terms(board):
     assert {"app1", "app2"} <= set(text.split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("service", "word"), [("raft", "uncommitted"), ("paxos", "not chosen")])
 def test_committed_entries_stay_committed_when_all_servers_are_down(board, service, word):
     board.do(then=1_000 * MS)
@@ -198,6 +201,7 @@ def test_only_a_refused_vote_counts_as_a_refusal_in_an_election():
     assert _refusal(refused, REASONS) == ("n1", "in term 3", "it is in term 3 already")
 
 
+@pytest.mark.slow
 def test_a_candidate_with_a_shorter_log_is_told_so(board):
     leader = board.run.session.leader("raft")
     late, *others = (name for name in board.run.session.spec.nodes if name != leader)
@@ -276,6 +280,7 @@ def test_a_store_that_uses_hash_mod_n_shows_its_figure_and_the_ring_beside_it_do
         assert "hash mod n" not in text_of(board, "ring", TILE)
 
 
+@pytest.mark.slow
 def test_a_file_is_a_strip_of_chunks_that_a_read_collects():
     with played("file-on-three-nodes-slowly") as board:
         step_until(board, lambda: board.run.now > 1_200 * MS)
@@ -312,3 +317,11 @@ def test_a_server_that_is_behind_shows_its_older_data(board):
     board.do("keeper: create /config old", then=100 * MS)
     board.do(f"cut {leader} -> n3", "keeper: set /config new", then=60 * MS)
     assert re.search(r'config +"new" +"old" on n3', text_of(board, "keeper"))
+
+
+@pytest.mark.slow
+def test_a_group_without_a_coordinator_is_not_said_to_rebalance_when_a_consumer_joins(board):
+    board.do("kill n1 n2 n3 n4 n5", then=100 * MS)
+    board.do("broker: add consumer", then=500 * MS)
+    text = text_of(board, "broker", TILE)
+    assert ("no coordinator" in text, "rebalancing" in text) == (True, False), text

@@ -67,7 +67,7 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False) 
     """
     row, colors = flow.canvas.part(0, flow.y, flow.canvas.width, 1), flow.canvas.colors
     is_calm = group.state is not None and not group.is_rebalancing
-    words = "rebalancing" if group.is_rebalancing else "no coordinator"
+    words = "no coordinator" if group.state is None else "rebalancing"
     x = row.fitted(0, 0, f"group {group.name}: " if row.width > 34 + 3 * is_starved else f"{group.name}: ")
     x = row.fitted(
         x, 0, counted(len(group.readers), "consumer") if is_calm else words, colors.text if is_calm else colors.gold
