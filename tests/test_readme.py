@@ -161,6 +161,7 @@ def assert_transcripts(text: str, folder: Path, warm: bool = True) -> None:
         assert_in_order(shown, ran.stdout + ran.stderr, command)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", pages_with("steps"))
 def test_what_is_typed_into_the_console_does_what_the_page_says(page: str) -> None:
     steps = "".join(blocks("steps", PAGES[page]))
@@ -171,6 +172,7 @@ def test_what_is_typed_into_the_console_does_what_the_page_says(page: str) -> No
     assert {each.name: each.detail for each in result.checks if each.verdict != "pass"} == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", re.findall(r"`(playground run [^`]+)`", PAGES["README.md"]))
 def test_a_command_in_a_sentence_of_the_readme_works(command: str, tmp_path: Path) -> None:
     ran = run(command.replace("PATH", __file__), tmp_path)

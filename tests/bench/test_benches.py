@@ -61,6 +61,7 @@ def test_every_benchmark_is_among_them() -> None:
     assert all(name in from_all for name in SMALL)
 
 
+@pytest.mark.slow
 def test_the_table_has_the_figures_of_the_chosen_benchmarks_and_marks_one_that_fails(tmp_path: Path) -> None:
     chosen = ["broker_checker --operations 400", "startup --no-such-option"]
     ran = run_python(HERE / "all.py", *chosen, "--out", tmp_path)

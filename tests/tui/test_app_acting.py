@@ -179,6 +179,7 @@ async def test_in_a_window_without_room_for_a_list_a_page_key_leaves_the_first_l
         assert lines.highlighted == 0
 
 
+@pytest.mark.slow
 async def test_the_palette_knows_the_keys() -> None:
     async with opened() as (app, pilot):
         await pilot.press("ctrl+p", *"heal every", "enter")

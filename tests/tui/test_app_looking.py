@@ -34,6 +34,7 @@ async def test_a_mistake_in_the_console_is_shown_in_the_console() -> None:
         assert app.main.console.widget.prompt.has_focus
 
 
+@pytest.mark.slow
 async def test_a_result_is_shown_when_it_arrives() -> None:
     async with opened() as (app, pilot):
         await pilot.press("colon", *"get x", "enter")
@@ -79,6 +80,7 @@ async def test_tab_completes_and_goes_round() -> None:
         assert app.main.console.widget.prompt.value == first
 
 
+@pytest.mark.slow
 async def test_up_brings_back_what_was_typed_in_an_earlier_run() -> None:
     async with opened() as (_, pilot):
         await pilot.press("colon", *"isolate n2", "enter")
@@ -101,6 +103,7 @@ async def test_the_filter_narrows_the_events_with_every_letter() -> None:
         assert app.main.selection.filter == ""
 
 
+@pytest.mark.slow
 async def test_plain_glyphs_are_plain() -> None:
     async with opened(config=Config(glyphs="ascii")) as (app, pilot):
         for keys in (["colon"], ["escape", "l"], ["escape", "question_mark"]):

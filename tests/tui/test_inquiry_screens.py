@@ -43,6 +43,7 @@ def typed(main: MainScreen, *lines: str) -> None:
         main.console.enter(line)
 
 
+@pytest.mark.slow
 async def test_why_leads_from_a_new_leader_back_to_the_moment_of_the_crash() -> None:
     main = screen()
     async with PlaygroundApp(main).run_test(size=(120, 36)) as pilot:
@@ -56,6 +57,7 @@ async def test_why_leads_from_a_new_leader_back_to_the_moment_of_the_crash() -> 
         assert (pilot.app.screen, main.run.now, main.selection.node) == (main, SECOND, "n3")
 
 
+@pytest.mark.slow
 async def test_going_to_a_message_that_a_node_has_sent_to_itself_selects_no_link() -> None:
     main = screen("paxos-leader-crash")
     async with PlaygroundApp(main).run_test(size=(200, 60)) as pilot:
@@ -69,6 +71,7 @@ async def test_going_to_a_message_that_a_node_has_sent_to_itself_selects_no_link
         assert (pilot.app.screen, main.selection.node, main.selection.link) == (main, own.node, None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(80, 24), (41, 14), (20, 5)])
 async def test_the_diagram_zooms_scrolls_filters_and_selects(size: tuple[int, int]) -> None:
     main = screen()
@@ -148,6 +151,7 @@ async def test_selectors_are_decided_anew_under_another_setting_unless_they_are_
         assert [each.interventions[0].text for each in main.run.branches.all] == ["kill n3", "kill n1", "kill n3"]
 
 
+@pytest.mark.slow
 async def test_jumps_go_by_faults_events_and_marks() -> None:
     main = screen()
     async with PlaygroundApp(main).run_test() as pilot:

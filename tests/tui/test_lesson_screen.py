@@ -115,6 +115,7 @@ async def test_clicks_answer_go_on_go_back_and_ask_for_a_hint(size) -> None:
         assert player.number == page - 1
 
 
+@pytest.mark.slow
 async def test_clicks_type_an_answer_and_close_the_console() -> None:
     body = "```predict\nHow many follow?\nanswer {count(follower(raft))}\n```\n\n```run\nwait 1s\n```\n"
     async with reading(written(body), (48, 44)) as reader:
@@ -133,6 +134,7 @@ async def test_a_run_is_told_in_sentences_and_its_commands_are_a_key_away() -> N
         assert ("Kill n1." in reader.sees, "> kill n1" in reader.sees) == (False, True)
 
 
+@pytest.mark.slow
 async def test_the_first_lesson_follows_its_write_until_the_page_turns() -> None:
     async with reading(Sitting(Course(None, "en"), "first-look")) as reader:
         await reader.press("n")
@@ -214,6 +216,7 @@ async def test_the_panes_follow_the_commands_and_show_what_the_page_names() -> N
         assert "more than half" in reader.pilot.app.screen.entries("")[0].line.plain
 
 
+@pytest.mark.slow
 async def test_another_cluster_and_the_next_lesson_get_their_own_panes() -> None:
     written("The next.\n", name="next")
     async with reading(written(f'{ELECT}```cluster\n[cluster]\nservices = ["ring"]\n```\nA ring.\n')) as reader:
@@ -263,6 +266,7 @@ async def test_what_is_done_on_the_screen_is_saved_at_once_and_replays() -> None
     assert (graded.verified, graded.points) == (True, 4)
 
 
+@pytest.mark.slow
 async def test_a_watched_lesson_is_reloaded_on_its_page_and_survives_a_mistake() -> None:
     async with reading(written(ELECT + "Old.\n")) as reader:
         await reader.press("n")

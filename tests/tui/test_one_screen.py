@@ -24,6 +24,7 @@ def place_of(part, kind, value=None):
     return target.x, target.y
 
 
+@pytest.mark.slow
 async def test_every_key_has_a_controller():
     async with opened() as (app, _):
         own = [key.action for key in KEYS if not key.action.startswith("app.")]
@@ -65,6 +66,7 @@ async def test_each_zoom_keeps_the_header_the_story_and_the_timeline_and_escape_
             assert shown(app) == before
 
 
+@pytest.mark.slow
 async def test_the_enlarged_tile_follows_the_service_and_a_second_enter_gives_it_the_screen():
     app = newcomer()
     async with app.run_test(size=(120, 36)) as pilot:
@@ -114,6 +116,7 @@ async def test_enter_on_a_selected_node_tells_its_role_its_peers_and_its_trouble
         assert f"{leader} in Raft" not in shown(app)
 
 
+@pytest.mark.slow
 async def test_an_upright_phone_shows_one_tile_at_a_time_and_taps_reach_every_service():
     app = newcomer()
     async with app.run_test(size=(48, 44)) as pilot:
@@ -174,6 +177,7 @@ async def test_a_tile_that_is_painted_between_frames_knows_a_consumer_that_has_j
         assert "c3 outside the group" in tile.plain
 
 
+@pytest.mark.slow
 async def test_the_charts_agree_with_the_tiles_about_health_and_scroll_on_a_small_screen():
     async with opened((80, 24), spec=working()) as (app, pilot):
         app.main.playback.act("kill n1 n2 n3")
@@ -226,6 +230,7 @@ async def test_every_part_is_plain_in_ascii():
             assert shown(app).isascii()
 
 
+@pytest.mark.slow
 async def test_keys_that_come_at_once_reach_lines_that_are_not_built_yet():
     async with opened() as (app, pilot):
         keys = ("colon", *"calm", "enter", "escape", "slash", *"wins", "enter")

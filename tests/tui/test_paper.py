@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from rich.cells import cell_len
@@ -45,6 +46,7 @@ def test_a_control_character_does_not_reach_the_terminal() -> None:
     assert page_with((0, 0, "a\x07\x1bb")).plain() == "a··b\n\n"
 
 
+@pytest.mark.slow
 @given(texts, st.integers(-3, 12), st.integers(0, 2))
 def test_a_row_is_always_as_wide_as_the_page(text: str, x: int, y: int) -> None:
     page = page_with((x, y, text))

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from contextlib import closing
 from socket import create_connection
 
+import pytest
 from helpers.dialing import complaints, replayed_digest
 from helpers.screen.boards import LOOK, Watched
 from helpers.zookeeper_frames import hello
@@ -39,6 +40,7 @@ def banner(screen: ServingScreen) -> str:
     return screen.query_one("#banner").content
 
 
+@pytest.mark.slow
 async def test_a_client_is_served_while_the_leader_is_killed_and_the_past_is_changed() -> None:
     screen = screen_of("raft")
     screen.selection.select_leader()

@@ -51,6 +51,7 @@ def made_of(written: list[MetadataRecord]) -> Image:
     return image
 
 
+@pytest.mark.slow
 @given(records())
 def test_a_restored_snapshot_equals_the_image(written: list[MetadataRecord]) -> None:
     image, other = made_of(written), Image()

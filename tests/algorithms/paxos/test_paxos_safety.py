@@ -133,6 +133,7 @@ def test_a_hole_that_is_closed_by_moving_up_is_caught(monkeypatch: pytest.Monkey
     assert breaks(three) == "Agreement"
 
 
+@pytest.mark.slow
 def test_accepting_below_the_promise_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     follow = acceptor._follow
 

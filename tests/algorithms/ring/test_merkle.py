@@ -92,6 +92,7 @@ def test_the_digest_of_a_key_is_never_0(content: Content) -> None:
     assert all((full.digest(path) != 0) == bool(full.under(path)) for path in (ROOT, *children(ROOT)))
 
 
+@pytest.mark.slow
 @given(CONTENTS)
 def test_every_key_is_below_one_leaf_and_every_node_on_the_way_to_it(content: Content) -> None:
     full = tree(content)

@@ -64,6 +64,7 @@ def test_a_workload_without_a_service_is_that_of_the_first() -> None:
     assert with_settings(scenario, ["workload.rate=5"]).spec.workload == replace(scenario.spec.workload, rate=5)
 
 
+@pytest.mark.slow
 def test_a_setting_mends_what_a_scenario_shows() -> None:
     broken = load("raft-lease-on-the-wall-clock")
     assert "linearizable fails" in figures(broken)

@@ -50,6 +50,7 @@ def start(tmp_path_factory):
     fresh.end_all()
 
 
+@pytest.mark.slow
 def test_a_child_has_nothing_from_the_one_before(start):
     assert [start(each).ask("calls") for each in (1, 2)] == [["prepared", 1], ["prepared", 2]]
 
@@ -120,6 +121,7 @@ def test_a_child_ends_when_it_is_dropped(start, tmp_path):
     os.close(pipe)
 
 
+@pytest.mark.slow
 def test_only_known_libraries_are_imported_ahead_of_a_script(tmp_path):
     (tmp_path / "main.py").write_text("import my_service, store, redis\nfrom kazoo.client import KazooClient\n")
     (tmp_path / "store.py").write_text("def connect():\n    import aiokafka, main\n")

@@ -169,6 +169,7 @@ print("interrupted")
 """
 
 
+@pytest.mark.slow
 def test_an_endless_loop_is_interrupted_without_a_timer_of_processor_time():
     assert python(ENDLESS).stdout == "interrupted\n"
 

@@ -54,6 +54,7 @@ def test_no_disk_is_ever_wiped(seed: int) -> None:
     assert not concerned(drawn(RAFT, seed), "disk wipe")
 
 
+@pytest.mark.slow
 def test_a_power_loss_names_its_node() -> None:
     """A selector could choose a node with a lying disk."""
     lines = [each for seed in range(30) for each in commands(drawn(RAFT, seed))]

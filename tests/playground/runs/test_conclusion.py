@@ -45,6 +45,7 @@ def test_the_result_begins_with_one_sentence_and_does_not_repeat_it():
     assert [each for each in others if "11" in each.rstrip(".").split()] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "start"),
     [
@@ -66,6 +67,7 @@ def test_the_sentence_names_the_leaders_of_this_very_run():
     assert conclude(Ending.of(scenario, script)).sentence.text.startswith(f"{new} took over from {old}, ")
 
 
+@pytest.mark.slow
 def test_the_wait_of_one_client_counts_although_another_is_served():
     raft, primary = row(of("two-designs-raft-and-primary-backup"), "longest wait")
     assert (raft[-2:], primary[-3:]) == (" s", " ms")

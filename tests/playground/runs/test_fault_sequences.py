@@ -57,6 +57,7 @@ def test_only_permitted_faults_occur_and_none_outlasts_a_stated_longest(profile)
     assert max(end - begin for _, begin, end in absences(found, "pause", "resume")) <= 100_000
 
 
+@pytest.mark.slow
 def test_recovery_crashes_the_whole_cluster_unless_victims_are_fixed():
     def most_down(profile):
         spans = [*absences(commands(scenario('only = ["kill"]\ngap = "60s"'), profile, 1))]

@@ -40,6 +40,7 @@ def searched(model: Model, limit: int = 1_000_000) -> Search:
     return search
 
 
+@pytest.mark.slow
 def test_a_known_state_space_has_its_known_size() -> None:
     search = searched(REGISTER)
     assert (search.complete, search.progress.states) == (True, 16_668)

@@ -71,6 +71,7 @@ def test_what_moves_is_what_the_new_node_holds(name: str) -> None:
     assert found.moved == found.loads["n11"]
 
 
+@pytest.mark.slow
 def test_jump_moves_twice_as_much_when_the_first_node_goes() -> None:
     question = Question(add=0, remove=1, keys=11_000)
     assert asked("jump", question).moved_share == pytest.approx(0.2, abs=0.02)

@@ -70,6 +70,7 @@ def test_a_mistyped_command_fails_the_run_even_if_its_answer_is_ignored(api: Api
     assert [each.name for each in api.served.finish().checks if each.verdict != "pass"] == ["commands"]
 
 
+@pytest.mark.slow
 def test_requests_that_are_not_admitted_or_make_no_sense_change_nothing(api: Api) -> None:
     kill = {"command": "kill n1"}
     for status, route, body, headers in (
@@ -95,6 +96,7 @@ def test_requests_that_are_not_admitted_or_make_no_sense_change_nothing(api: Api
     assert api.served.finish().verdict == "pass"
 
 
+@pytest.mark.slow
 def test_damaged_requests_and_idle_connections_harm_no_other_client(api: Api, capfd) -> None:
     head = f"POST /ask HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {api.token}\r\n".encode()
     whole, chosen = head + b'Content-Length: 21\r\n\r\n{"question":"up(n1)"}', random.Random(1)

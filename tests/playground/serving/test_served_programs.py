@@ -42,6 +42,7 @@ def failed(report: dict) -> list[str]:
     return [each["name"] for each in report["checks"] if each["verdict"] != "pass"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("program", "failures"), [("ping()", []), ("ping(); sys.exit(7)", ["program"]), ("pass", ["connected"])]
 )
@@ -50,11 +51,13 @@ def test_the_run_fails_if_the_program_does_or_never_connects(program: str, failu
     assert (code, failed(report), "+PONG" in output) == (int(bool(failures)), failures, "ping" in program)
 
 
+@pytest.mark.slow
 def test_a_program_that_outlasts_the_time_is_stopped_and_fails() -> None:
     code, report, _ = serve("raft-leader-crash", "--for", "50ms", "--", sys.executable, "-Sc", PING + "time.sleep(999)")
     assert (code, failed(report)) == (1, ["connected", "program"])
 
 
+@pytest.mark.slow
 def test_the_steps_of_a_scenario_wait_for_a_program_that_starts_slowly(tmp_path: Path) -> None:
     scenario = tmp_path / "late.toml"
     scenario.write_text('title = "t"\nsteps = "at 400ms kill n1"\n[cluster]\nnodes = 3\n')

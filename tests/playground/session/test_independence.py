@@ -57,6 +57,7 @@ def test_a_command_to_one_system_changes_no_turn_of_another(service: str, undist
     assert [name for name in disturbed if disturbed[name] != undisturbed[name]] == [service]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("service", ["raft", "ring"])
 def test_an_operation_of_one_client_changes_nothing_that_another_client_draws(service: str) -> None:
     """The requests meet at the servers, so the answers may be delayed; but their content and times do not depend on

@@ -116,6 +116,7 @@ def ask():
 GAPS = [(ASKS_KAFKA, "kafka", "DescribeAcls"), (ASKS_ZOOKEEPER, "zookeeper", "reconfig")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("source", "service", "name"), GAPS, ids=["kafka", "zookeeper"])
 def test_a_request_that_is_not_served_is_no_verdict_on_the_program(command, source, service, name):
     code, report = command("test", "app.py", "--service", service, "--jobs", "1", app=f"{source}ask()")

@@ -74,6 +74,7 @@ def test_a_sometimes_that_no_seed_reaches_fails_the_search(command, folder):
     assert 'sometimes "tock" was true in no run' in report
 
 
+@pytest.mark.slow
 def test_a_crash_that_a_restart_has_covered_is_still_told(command, folder):
     once = "import os\nif not os.path.exists('began'):\n    open('began', 'w').close()\n    raise OSError('no route')\n"
     (folder / "ticks.py").write_text(once + FOREVER)

@@ -16,6 +16,7 @@ async def click(pilot, part, kind, value=None):
     return target
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "tiles"), [((80, 24), 3), ((120, 36), 3), ((200, 60), 5)])
 async def test_the_first_picture_has_live_tiles_and_the_keys_that_matter(size, tiles):
     app = newcomer()

@@ -225,6 +225,7 @@ def test_a_shared_run_opens_on_its_result_although_a_client_still_waits():
         assert layout.ABOUT not in texts
 
 
+@pytest.mark.slow
 def test_a_write_that_a_later_leader_brings_back_is_not_counted_as_lost():
     """The second leader lacks x1. The first one then returns with x1, and lacks y1."""
     scenario = load("broker-fast-double-failover")

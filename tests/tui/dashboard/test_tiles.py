@@ -225,6 +225,7 @@ def test_a_file_that_takes_long_is_no_outage_unless_its_client_is_cut_off():
         assert "c1 is stuck" in board.text("ring")
 
 
+@pytest.mark.slow
 def test_with_acks_1_the_tile_shows_more_acknowledged_records_than_the_new_leader_has():
     with played("two-designs-acks-all-and-acks-1") as board:
         board.do(then=1_900 * MS)

@@ -41,7 +41,7 @@ BY_RULE = {
     for each in DESCRIPTIONS
     if each.grammar
 }
-"""Those that have a grammar, by the alias that it gets in the parser."""
+"""The descriptions that have a grammar, by the alias that it gets in the parser."""
 _BY_NAME = {(each.subject, each.name): each for each in BY_RULE.values()}
 _WORDINGS = {type(each.samples[0]): each.wording for each in DESCRIPTIONS if each.wording}
 

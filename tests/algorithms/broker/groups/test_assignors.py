@@ -264,6 +264,7 @@ def before(
     return members, owners
 
 
+@pytest.mark.slow
 @given(wanted=GROUPS, counts=COUNTS, data=st.data())
 def test_no_member_has_two_partitions_more_than_one_that_could_take_them(
     wanted: dict[str, list[str]], counts: dict[str, int], data: st.DataObject
@@ -275,6 +276,7 @@ def test_no_member_has_two_partitions_more_than_one_that_could_take_them(
             assert len(other) - len(given[name]) < 2 or not any(part.topic in names for part in other)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["sticky", "cooperative_sticky"])
 @given(wanted=GROUPS, counts=COUNTS, data=st.data())
 def test_a_balanced_assignment_does_not_change(

@@ -202,6 +202,7 @@ def test_an_honest_record_of_another_release_is_not_called_forged(record):
         assert ran.code == (0 if "the record replays" in ran.out else 3)
 
 
+@pytest.mark.slow
 @patches_the_simulator
 def test_a_record_says_where_other_code_plays_it_otherwise(record):
     with other_code():

@@ -33,6 +33,7 @@ def test_a_kill_loses_nothing_that_was_written():
     assert after("kill n1", "save('state', 'abc', False)", seeds=3) == {"'abc'"}
 
 
+@pytest.mark.slow
 def test_a_power_loss_spares_what_was_synced_and_may_tear_the_rest():
     found = after("power-loss n1", "save('state', 'abc', True); save('state', 'defghijk', False)")
     assert all("'abcdefghijk'".startswith(each[:-1]) and each.startswith("'abc") for each in found)
@@ -40,6 +41,7 @@ def test_a_power_loss_spares_what_was_synced_and_may_tear_the_rest():
     assert len(found) > 1
 
 
+@pytest.mark.slow
 def test_syncing_one_file_does_not_save_another():
     assert "''" in after("power-loss n1", "save('state', 'abc', False); save('other', 'x', True)")
 

@@ -208,6 +208,7 @@ def test_an_exception_fails_the_run_with_its_line() -> None:
     )
 
 
+@pytest.mark.slow
 def test_a_client_that_only_ever_fails_does_not_pass() -> None:
     Path("client.py").write_text("async def get(key): return misspelt", encoding="utf-8")
     failed = [

@@ -178,6 +178,7 @@ def test_the_checks_have_the_names_of_their_results() -> None:
     assert tuple(each.name for each in play.checker.results(play.world)) == play.checker.names == NAMES
 
 
+@pytest.mark.slow
 def test_without_agreement_two_sides_make_two_rings_of_one_epoch() -> None:
     play = Play(2, membership="gossip")
     play.run(1)
