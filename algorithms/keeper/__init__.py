@@ -4,4 +4,6 @@
 
 To follow a write: `requests` at the client's server forwards it, `leader` and `request_processor` make a transaction of
 it, `zab` has a quorum agree, and `delivery` applies it on every server, fires the watches and answers the client.
+
+Start with `machine`. Nothing here knows ZooKeeper's bytes, which the playground's gateway translates.
 """

@@ -1,4 +1,8 @@
-"""Nodes that people write themselves, in the protocol of Maelstrom (Kingsbury, github.com/jepsen-io/maelstrom)."""
+"""Nodes that people write themselves, in the protocol of Maelstrom (Kingsbury, github.com/jepsen-io/maelstrom).
+
+Start with `node`, the class that a user extends; `examples` has one for each workload, and `protocol` the messages.
+Nothing here knows how a node is run or checked: that is in `playground.systems.maelstrom`.
+"""
 
 from algorithms.maelstrom.node import Node
 from algorithms.maelstrom.protocol import Body, ErrorCode, Message

@@ -3,6 +3,8 @@
 Start with `algorithms.synod`, which decides a single value. Here, `proposer.py`, `acceptor.py` and `learner.py` do the
 same for a whole log, `leader.py` is a proposer that has completed phase 1, and `reconfiguration.py` changes the
 acceptors.
+
+Clients, sessions and the store come from `algorithms.replicated`. Nothing here knows Raft.
 """
 
 from algorithms.paxos.machine import PaxosMachine

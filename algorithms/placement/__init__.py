@@ -2,6 +2,8 @@
 
 A placement is an immutable value. Two are equal if they were made from the same nodes and settings, and they then give
 the same owners in every process, on every machine. It can be pickled. A mistake is a `ValueError` of one sentence.
+
+Start with `Placement` below, then read `ring`. Nothing here is a machine, or knows a store.
 """
 
 from __future__ import annotations

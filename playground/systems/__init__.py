@@ -1,4 +1,7 @@
 """The systems, each in a package of its own; `playground.session.plugin.registry` finds them by name.
 
-A package contains everything specific to its system: settings, machines, requests, questions, checkers and wording.
+A package joins an algorithm to the playground: its settings, requests, questions, checks, faults and wording. Start
+with `system.py` of `primary_backup`, the smallest. Systems do not import each other. What several need is in
+`replicated` (logs), `store` (keys and values), `servers` (shutting down) and `program` (users' programs, and TCP).
+Nothing here knows the screen.
 """

@@ -1,4 +1,8 @@
-"""The messages between brokers, controllers and clients, under the names of Kafka's protocol."""
+"""The messages between brokers, controllers and clients, under the names of Kafka's protocol.
+
+Start with `header`, which has the fields that requests and responses share, then read `data`. Messages are values, and
+know nothing of a broker's state or of Kafka's bytes. The unions below say who answers which request.
+"""
 
 from __future__ import annotations
 

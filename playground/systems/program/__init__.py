@@ -7,4 +7,6 @@ turns: the machine sends news, the program runs until all its threads wait, and 
     program | runtime  <- calls ->  machine | network -> transport -> a link -> another program
                                             |         -> switchboard -> a gateway -> Kafka, ZooKeeper or Redis
                                             | disk
+
+Start with `calls`, then read `machine`. Nothing here knows another system, except through its gateway.
 """

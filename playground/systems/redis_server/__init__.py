@@ -5,4 +5,6 @@
                                              +-> append-only file, replicas
 
 Only the engine's process imports fakeredis and lupa.
+
+Start with `server`, which joins these parts.
 """

@@ -1,4 +1,9 @@
-"""The checks of brokers. Each one is a guarantee that Kafka gives; a violation names the node that broke it."""
+"""The checks of brokers. Each one is a guarantee that Kafka gives; a violation names the node that broke it.
+
+Start with `checker`. During a run, `replication`, `retained` and `groups` check the guarantees, while `invariants` and
+`coordination` check the rules on which those rest. At the end, the `client_history` is compared with a `final_read` of
+the logs. A check never reads the service's state or story, so a mistake in those cannot hide a bug.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""The checks of a keeper. Each one is a guarantee of ZooKeeper or Zab; a violation names the node that broke it."""
+"""The checks of a keeper. Each one is a guarantee of ZooKeeper or Zab; a violation names the node that broke it.
+
+Start with `names`, which lists the guarantees, and `checker`, which passes each turn to the parts. Most parts compare
+what they see with the `sequence` of committed transactions. `invariants` checks the steps of Zab's proof. A check never
+reads the service's state or story, so a mistake in those cannot hide a bug.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """The checks of users' programs. They read the programs' output, so they need nothing else from the runtime.
 
-`statements` turns a line into what it states, `records` and `locks` keep the books, and `disturbances` says how
-long the programs have had to recover.
+Start with `checker`. `statements` turns a line into what it states, `records` and `locks` keep the books, and
+`disturbances` says how long the programs have had to recover.
 """
 
 GUARANTEES = {

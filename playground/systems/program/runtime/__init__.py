@@ -1,8 +1,8 @@
 """What runs in a program's own process: Python's standard library, with the operating system replaced.
 
-The stand-ins sit as low as Python allows (`_socket`, `_thread`, `os`, `time`, `select`), so asyncio, Trio, `queue` and
-every library on top of them run their own code. They are installed once, before any library is imported, and never
-removed. So nothing outside a program's process may import this package's modules.
+The stand-ins sit as low as Python allows (in the modules _socket, _thread, os, time and select), so asyncio, Trio,
+queues and every library on top of them run their own code. They are installed once, before any library is imported, and
+never removed. So nothing outside a program's process may import this package's modules, and they know no world.
 
 `start` is the entry point, and `scheduler` is the heart: it decides which thread runs, and talks to the machine.
 """

@@ -1,4 +1,9 @@
-"""The checks of a ring store. Each is one guarantee of the paper, and its findings name the nodes that violated it."""
+"""The checks of a ring store. Each is one guarantee of the paper, and its findings name the nodes that violated it.
+
+Start with `checker`, then read the `evidence` that its parts share: the `ledger` of what clients saw, and the
+`holdings` of the disks. `invariants` checks the rules on which the guarantees rest. A check never reads the service's
+state or story, so a mistake in those cannot hide a bug.
+"""
 
 from __future__ import annotations
 
