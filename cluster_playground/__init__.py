@@ -1,13 +1,14 @@
-"""What lets the playground live in other people's projects. The API is in `playground`.
+"""What lets the playground live in other people's projects, and keeps their programs working from release to release.
 
-The names `playground`, `nodes`, `algorithms` and `tui` are common, and a project may have modules of those names. This
-name is ours alone, so it is safe to import anywhere:
+The API is in `playground`. That name, like `nodes`, `algorithms` and `tui`, is common, and a project may have a module
+of the same name. This name is ours alone, so it is safe to import anywhere. That is why it has `pytest_plugin`, which
+pytest loads in every project, `promises`, which users' programs call, and `clashes` and `stable_hashes`, which must
+work before the other packages are imported.
 
-- `pytest_plugin` is the entry point that pytest loads in every project;
-- `clashes` notices a module that hides one of the four packages;
-- `moved` is the table of old import paths, and `aliases` keeps them importable;
-- `renamed_members` and `renamed_fields` keep the old names of attributes, methods and fields;
-- `flat_systems` and `flat_workloads` adapt the interfaces of earlier releases to today's.
+The rest keeps released names and forms working. Start with `moved`, the table of old import paths, which `aliases`
+serves. `renamed_members` is the table of old attributes; the other modules adapt old interfaces to today's.
+
+Old names know today's code, not the reverse. The import contract "Old names stay at the edge" lists the exceptions.
 """
 
 

@@ -11,7 +11,8 @@
     run_simulated(main)
 
 Each name is imported when it is first used, so that the command starts quickly. docs/reference/api.md describes them.
-The submodules are the implementation: everything that runs without the screen.
+The submodules are the implementation: everything that runs without the screen. Start with `session`, then read `runs`.
+Nothing here imports Textual.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""The short texts that releases gave to notes, which scripts read in the field `what` of events.
+"""The short texts that releases gave to notes, which scripts read in the field "what" of events.
 
 A module for each system maps its rules to their texts. The signs are those of `algorithms/wording.py`, but a tuple is
-joined by spaces, or by commas with the format `,`. A new rule needs no entry.
+joined by spaces, or by commas with the format `,`. Start with `primary_backup`, a short one. A new rule needs no entry.
 """
 
 from __future__ import annotations

@@ -108,7 +108,7 @@ class Run:
         """The number of interventions and the time when the settle phase began."""
 
     def _attach_checkers(self) -> None:
-        """They observe everything after the boot."""
+        """Create the checkers of each service. They observe everything after the boot."""
         world, spec = self.session.world, self.scenario.spec
         for service, each in zip(spec.services, self._services, strict=True):
             each.checkers = each.kind.checking.all_checkers(world, service, spec.clients, each.history)
@@ -224,7 +224,7 @@ class Run:
         self._script, self._recorded = Script(self.session, lines, self.scenario.where, schedule), None
 
     def go_on(self) -> Iterator[int]:
-        """`play`, in stages."""
+        """Run to the end like `play`, and yield the virtual time at intervals."""
         if self._recorded is not None:
             until = max(self._now, self._recorded.until)
             yield from self.follow(self._recorded_until(until), until)
@@ -237,14 +237,14 @@ class Run:
         yield from self.settle()
 
     def follow(self, interventions: Iterable[Intervention], until: int) -> Iterator[int]:
-        """`replay`, in stages."""
+        """Repeat commands like `replay`, and yield the virtual time at intervals."""
         for each in interventions:
             yield from self._go_to(each.at)
             self.session.repeat(each, "the recording")
         yield from self._go_to(until)
 
     def settle(self) -> Iterator[int]:
-        """`finish`, in stages."""
+        """End the run like `finish`, and yield the virtual time at intervals."""
         self._last_step = len(self.session.interventions), self._now
         self.session.do("calm", "the settle phase")
         liveness = yield from wait_until_settled(self.session, self.scenario.expect.settle, self.look)
@@ -432,7 +432,10 @@ def check_names(spec: Spec) -> tuple[str, ...]:
 
 
 def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
-    """Its `may_fail` and what follows from it. Where a guarantee is shown to fail, so may the steps of its proof."""
+    """The checks that may fail in a scenario: its `may_fail`, and what follows from it.
+
+    Where a guarantee is shown to fail, so may the steps of its proof. Under unfair faults, so may liveness.
+    """
     expect, chaos = scenario.expect, scenario.chaos
     invariants = [each for each in checks_of(scenario.spec) if each.endswith(INVARIANTS) and expect.fails]
     return (*expect.may_fail, *invariants, *([LIVENESS] if chaos and chaos.unfair else []))

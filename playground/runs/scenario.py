@@ -61,10 +61,10 @@ class Expectations(Record, frozen=True):
 
 
 class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
-    """`name` is the scenario's name on the command line, `where` the name of its file in error messages.
+    """A cluster, the steps and random faults that happen to it, and the verdict that is expected.
 
-    `typed` is the argument with which `playground run` finds it: the name of a built-in scenario, or the path of a
-    file.
+    `name` is the scenario's name on the command line, `where` the name of its file in error messages. `typed` is the
+    argument with which `playground run` finds it: the name of a built-in scenario, or the path of a file.
     """
 
     name: str
@@ -124,7 +124,7 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
 
 
 def load(name: str) -> Scenario:
-    """The built-in scenario of this name, the scenario in this file, or that which the class in this file asks for.
+    """Load a scenario by its built-in name, from a TOML file, or from a Python file whose class asks for one.
 
     The current `NodeOptions` apply to it. Raises BadInput.
     """

@@ -3,4 +3,6 @@
 `session` is the one way to act on a cluster, and `cluster` offers it to async tests. `language` parses commands,
 `events` logs what happens, `plugin` is the interface that every system implements, and `planted_bugs` breaks one rule
 of an algorithm on purpose.
+
+Start with `spec`, then read `session`. Nothing here imports a system, or knows what a scenario expects.
 """

@@ -1,1 +1,5 @@
-"""Observes a world, and builds its frames with the help of each system's pane."""
+"""What the screen remembers of a run, beyond the cluster's present state.
+
+Start with `log`, which keeps the events; `operations` keeps what the clients got over time. `tree` reads one machine
+for the inspector. These modules only observe: they change no run, and know no widget.
+"""

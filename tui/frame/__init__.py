@@ -1,1 +1,5 @@
-"""Frames: everything on the screen at one moment, as values. `tui.capture` builds them from a world."""
+"""What a system's picture is drawn from.
+
+Start with `scene`, which is all that a picture gets, and `moment`, the world at one instant. `topology` says who can
+reach whom. Nothing here changes the world, or knows Textual or a system.
+"""

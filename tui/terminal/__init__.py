@@ -2,4 +2,6 @@
 
 `abilities` reads the environment, `colours` turns styles into escape sequences, `output` sends only the cells that have
 changed, and `flow` says when the terminal is ready for more. `driver` puts them to work on Unix.
+
+Start with `driver`. Nothing here knows a cluster.
 """

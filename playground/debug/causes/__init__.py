@@ -1,1 +1,7 @@
-"""What led to what in a run: the graph of causes, the answer to "why?", blame, and space-time diagrams."""
+"""What led to what in a run: the graph of causes, the answer to "why?", blame, and space-time diagrams.
+
+Start with `graph`, which replays a stretch of a run and links its turns. `why` walks back through it, `summary`
+shortens the answer, and `diagram` draws it. `blame` needs no graph: it plays the run again with changes.
+
+A run records no causes, so all of this costs nothing until somebody asks. Nothing here imports a system.
+"""

@@ -9,6 +9,8 @@ takes a few milliseconds. Where there is no fork, each child starts from nothing
 
 `main(argument, line)` runs on the child's main thread. It gets each question from `line.receive()`, and answers with
 `line.send(answer)`.
+
+The caller's side is in this file; read it first, then `inside`. Nothing here knows what a child is used for.
 """
 
 from __future__ import annotations

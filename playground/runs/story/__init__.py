@@ -1,5 +1,5 @@
 """What has happened in a run and what comes next, in words for people.
 
-`Monitor` observes a run. It combines each service's state with what its clients get, and collects the sentences of the
-services' narrators and of the faults.
+Start with `monitor`, which observes a run. It combines each service's state with what its clients get, and collects the
+sentences of the services' narrators and of the faults. Nothing here draws, or imports a system.
 """

@@ -1,1 +1,5 @@
-"""`playground placement`: ways to place keys on nodes, compared."""
+"""`playground placement`: compares ways to place keys on nodes, by what moves and how even the load is.
+
+Start with `comparison`, which measures; `report` words the result. The ways themselves are in `algorithms.placement`.
+Nothing here needs a cluster.
+"""

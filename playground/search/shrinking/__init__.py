@@ -1,1 +1,5 @@
-"""Shrinking: from a long run that breaks a check to a small scenario that does, whatever its seed."""
+"""Shrinking: from a long run that breaks a check to a small scenario that does, whatever its seed.
+
+Start with `shrinker`, which has the loop: `edits` proposes a smaller recording, `attempt` plays it, and `best` keeps it
+if it fails in the same way. A candidate is an ordinary recording, so nothing here imports a system.
+"""

@@ -1,1 +1,7 @@
-"""The event log of a run: what the machines decided and why, and what was done to the cluster. The screen draws it."""
+"""The event log of a run: what the machines decided and why, and what was done to the cluster.
+
+Start with `log`, an observer that makes a line of each note, fault and loss. `sentences` words a line for people, and
+`lines` prints it as text or JSON. A system says which of its notes matter in a subclass of `service_log.ServiceNotes`.
+
+The log only observes, and knows neither the screen nor a system.
+"""

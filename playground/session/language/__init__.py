@@ -2,6 +2,8 @@
 
 `parse` and `write` convert between text and values, `resolve` replaces selectors by names, and `faults_of` lists the
 faults of a resolved command. Help is generated from `COMMANDS`, `SELECTORS`, `STEPS` and `QUESTIONS`.
+
+Start with `values`, then read `grammar` and `resolve`. Nothing here changes a cluster; the session does.
 """
 
 from playground.io.amounts import (

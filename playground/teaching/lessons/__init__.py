@@ -3,6 +3,8 @@
 A lesson is a Markdown file in this folder; docs/guide/lessons.md describes the format. `parser` makes a `Lesson` of it,
 `LessonPlayer` plays that sans-IO on a `Scene`, and `sheet` says what the reader sees. The screen, `plain`, `check` and
 `grading` all drive the same player.
+
+Start with `lesson`, then read `player`. Nothing here knows the screen.
 """
 
 from playground.teaching.lessons.lesson import Lesson

@@ -1,5 +1,7 @@
-"""From a user's program to a small failure that repeats. `playground test` and the marker `simulated` share this.
+"""From a user's program to a small failure that repeats. `playground test` and `pytest.mark.simulated` share this.
 
-`setup` makes a scenario of what the user has said, and `rehearsal` fills in the rest from a run without faults.
-`search` tries seeds, `shrinking` makes the first failure small, and `report` tells it.
+Start with `setup`, which makes a scenario of what the user has said; `rehearsal` fills in the rest from a run without
+faults. `search` tries seeds and shrinks the first failure of each cause, and `report` tells it.
+
+How a program runs inside a simulation is not here, but in `playground.systems.program`.
 """

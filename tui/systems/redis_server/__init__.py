@@ -1,1 +1,5 @@
-"""Redis on the screen."""
+"""Redis on the screen.
+
+`tile` draws who takes writes, and the last writes on each server. Start with `display`, which is all that the rest of
+the screen knows.
+"""
