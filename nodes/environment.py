@@ -33,8 +33,8 @@ from algorithms.machine import (
 from nodes.agenda import Agenda, Arrival, Exit, Item, Question, Synced, TimerDue, is_between
 from nodes.disk import File
 from nodes.draws import Draws
-from nodes.faults import Fault
-from nodes.network import Link
+from nodes.faults import Fault, Latency
+from nodes.network import Link, Network
 from nodes.node import Fence, Node, Timer
 from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
 from nodes.random_streams import BatchedStream, RandomStream
@@ -53,7 +53,7 @@ class Wiring(Protocol):
 class Environment:
     """The lower half of a `World`, which adds the nodes and their turns. `now` is true time (us)."""
 
-    def __init__(self, seed: int | str, shuffle_ties: bool) -> None:
+    def __init__(self, seed: int | str, latency: Latency, shuffle_ties: bool) -> None:
         self.seed = seed
         self.now = 0
         self.messages = 0
@@ -61,6 +61,7 @@ class Environment:
         self.syncs = 0
         """How many syncs the disks have finished."""
         self.agenda = Agenda(seed if shuffle_ties else None)
+        self.network = Network(latency, seed)
         self.held: list[Arrival] = []
         """Packets that a fault holds back, in the order in which they were sent."""
         self.outcomes: dict[int, Record] = {}
@@ -156,6 +157,8 @@ class Environment:
             self._audience.tap(packet, effect)
         leaves = self.now + node.service_time
         link = node.links.get(target)
+        if link is None and target != name and target in self.network.links_from:
+            link = self.network.link(name, target)
         if link is not None and link.plain and self.draws is None:
             self.agenda.push(link.passes(service, leaves), packet)
         elif link is not None:

@@ -8,6 +8,7 @@ two histories can be compared. A message whose type says `has_own_channel` does 
 from __future__ import annotations
 
 import math
+from itertools import permutations
 from typing import assert_never
 
 import msgspec
@@ -59,7 +60,7 @@ class Lane(BatchedStream):
 
 
 NO_KINDS: dict[str, Link] = {}
-"""Shared and never changed: a thousand nodes have a million links, and an empty dict takes 64 bytes."""
+"""Shared and never changed: a thousand nodes have up to a million links, and an empty dict takes 64 bytes."""
 
 
 class Link:
@@ -268,31 +269,40 @@ class Link:
 
 
 class Network:
-    """All links, by source and by target, in the order in which the nodes were added."""
+    """The links between the nodes. Each is made when it is first needed, because most in a large cluster never are."""
 
     def __init__(self, usual: Latency, seed: int | str) -> None:
         self.usual = usual
         self._seed = seed
         self.links_from: dict[str, dict[str, Link]] = {}
+        """By source, in the order in which the nodes were added, and by target: the links made so far."""
         self.tcp_nodes: tuple[str, ...] = ()
         """The nodes whose links behave like TCP. Set it before they are added."""
 
     def add(self, node: str) -> None:
         """Link `node` with all others, in both directions."""
-        for other, links in self.links_from.items():
-            links[node] = self._new_link(other, node)
-        self.links_from[node] = {other: self._new_link(node, other) for other in self.links_from}
-
-    def _new_link(self, source: str, target: str) -> Link:
-        return Link(source, target, self.usual, self._seed, source in self.tcp_nodes or target in self.tcp_nodes)
+        self.links_from[node] = {}
 
     def link(self, source: str, target: str) -> Link:
         """The link from `source` to another node `target`. Both must exist."""
-        return self.links_from[source][target]
+        links = self.links_from[source]
+        if target not in links:
+            if target == source or target not in self.links_from:
+                raise KeyError(target)
+            tcp = source in self.tcp_nodes or target in self.tcp_nodes
+            links[target] = Link(source, target, self.usual, self._seed, tcp)
+        return links[target]
 
     def links(self) -> list[Link]:
-        """Every link."""
-        return [link for links in self.links_from.values() for link in links.values()]
+        """The links made so far, in the order of their nodes. No fault has touched the others."""
+        place = {node: number for number, node in enumerate(self.links_from)}.__getitem__
+        return [links[target] for links in self.links_from.values() for target in sorted(links, key=place)]
+
+    def reseed(self, seed: int | str) -> None:
+        """Let the streams that have not been used yet come from another seed."""
+        self._seed = seed
+        for link in self.links():
+            link.reseed(seed)
 
     def heal(self) -> None:
         """Restore all links to their initial state."""
@@ -301,17 +311,22 @@ class Network:
 
     def blocked(self, source: str, target: str) -> bool:
         """Whether a cut or a partition is between two nodes."""
-        return source != target and self.link(source, target).blocked
+        link = self.links_from[source].get(target)
+        return link is not None and link.blocked
 
     def partition(self, groups: tuple[tuple[str, ...], ...]) -> list[Link]:
         """Separate the nodes named in `groups`. Returns the links that this blocks."""
-        named = {node for group in groups for node in group}
-        changed = []
+        named = [node for node in self.links_from if any(node in group for group in groups)]
+        parted = [
+            self.link(source, target)
+            for source, target in permutations(named, 2)
+            if not any(source in group and target in group for group in groups)
+        ]
+        changed = [link for link in parted if not link.blocked]
         for link in self.links():
-            together = any(link.source in group and link.target in group for group in groups)
-            parted = link.source in named and link.target in named and not together
-            if parted and not link.blocked:
-                changed.append(link)
-            link.parted = parted
+            link.parted = False
+            link.update_plain()
+        for link in parted:
+            link.parted = True
             link.update_plain()
         return changed

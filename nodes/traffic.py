@@ -18,7 +18,6 @@ from nodes.faults import (
     HealLink,
     Hold,
     HoldMessage,
-    Latency,
     LinkFault,
     MessageFault,
     Mute,
@@ -27,22 +26,15 @@ from nodes.faults import (
     Partition,
     Release,
 )
-from nodes.network import Network
 
 
 class Traffic(Environment):
-    """The part of a `World` that knows the links between its nodes."""
-
-    def __init__(self, seed: int | str, latency: Latency, shuffle_ties: bool) -> None:
-        super().__init__(seed, shuffle_ties)
-        self.network = Network(latency, seed)
+    """The part of a `World` that disturbs the links between its nodes, and the packets on them."""
 
     def reseed(self, seed: int | str) -> None:
         """Let the streams of timers, disks and links that have not been used yet come from another seed."""
         self.seed = seed
-        for links in self.network.links_from.values():
-            for link in links.values():
-                link.reseed(seed)
+        self.network.reseed(seed)
 
     def _change_network(self, fault: NetworkFault) -> None:
         match fault:

@@ -109,8 +109,7 @@ class World(Traffic):
         for service in factories:
             self._request_counts.setdefault(service, len(self._request_counts) * REQUESTS)
         self.network.add(name)
-        for other in self.nodes.values():
-            other.links = self.network.links_from[other.name]
+        node.links = self.network.links_from[name]
         return node
 
     def start(self) -> None:

@@ -10,7 +10,7 @@ MIN_WEIGHT, MAX_WEIGHT = 1e-9, 1e9
 """With weights beyond these, rounding errors in their sums would matter."""
 
 
-class Member(Record, frozen=True):
+class Member(Record, frozen=True, cache_hash=True):
     """One node. With weight 2 it takes twice the keys of weight 1. Nodes in one zone, such as a rack, fail together."""
 
     name: str

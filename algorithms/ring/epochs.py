@@ -11,7 +11,7 @@ CEP-21. The setting `membership = "gossip"` shows the old way.
 
 from __future__ import annotations
 
-from functools import reduce
+from functools import lru_cache, reduce
 
 import msgspec
 
@@ -232,8 +232,9 @@ def _explain_epoch(state: State, before: Ring, ring: Ring) -> None:
         state.explain(rules.EPOCH_REVERTED if is_reverted else rules.EPOCH, epoch=ring.epoch, members=tuple(ring.names))
 
 
+@lru_cache(maxsize=16)
 def _difference(old: tuple[Member, ...], new: tuple[Member, ...]) -> str:
-    """`n6 joins, n2 leaves, n3 gets weight 2`."""
+    """`n6 joins, n2 leaves, n3 gets weight 2`. Every node asks for the same."""
     before = {member.name: member for member in old}
     after = {member.name: member for member in new}
     words = [f"{name} joins" for name in after if name not in before]

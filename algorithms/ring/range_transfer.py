@@ -13,6 +13,8 @@ the missing owner alone. The node remembers that owner as *unheard*, does not an
 
 from __future__ import annotations
 
+from itertools import islice
+
 from algorithms.ring import anti_entropy, rules
 from algorithms.ring.exchange import Exchange
 from algorithms.ring.messages import RangesHeld
@@ -70,8 +72,8 @@ def gainers(state: State) -> tuple[str, ...]:
 
 def settlers(state: State) -> tuple[str, ...]:
     """The nodes that wait for the end of the move: the first few members that seem to be alive, and the proposer."""
-    alive = [name for name in state.ring.names if state.is_alive(name)]
-    return tuple(dict.fromkeys((*alive[:SETTLERS], state.ring.proposer)))
+    alive = filter(state.is_alive, state.ring.names)
+    return tuple(dict.fromkeys((*islice(alive, SETTLERS), state.ring.proposer)))
 
 
 # ---------------------------------------------------------------- taking over

@@ -25,7 +25,7 @@ from algorithms.ring.proposal import Acceptor, Proposal, Transition
 from algorithms.ring.ranges import Moving, Unheard
 from algorithms.ring.settings import RingSettings
 from algorithms.ring.storage import PREFIX, Storage, Tombstones
-from algorithms.ring.table import Owners, Ring, partners, placement
+from algorithms.ring.table import Owners, Ring, names_of, partners, placement
 from algorithms.ring.versions import Versions, join
 
 
@@ -81,7 +81,7 @@ class State:
     def set_ring(self, ring: Ring) -> None:
         """Use this table from now on. It is not saved here."""
         self.ring = ring
-        self.everyone: dict[str, None] = dict.fromkeys(ring.everyone)
+        self.everyone = names_of(ring.members + ring.coming)
         """The nodes that own ranges or will, in the order of the table."""
         self.hash_ring: HashRing = placement(ring.members, self.settings)
         self.coming_hash_ring: HashRing | None = placement(ring.coming, self.settings) if ring.coming else None

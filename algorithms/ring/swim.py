@@ -234,5 +234,11 @@ def _next_target(state: State) -> str | None:
 
 
 def _shuffled(state: State, salt: int) -> list[str]:
-    others = [name for name in state.everyone if name != state.name]
-    return sorted(others, key=lambda name: blake2b(f"{state.name}:{salt}:{name}".encode(), digest_size=8).digest())
+    start = blake2b(f"{state.name}:{salt}:".encode(), digest_size=8)
+
+    def place(name: str) -> bytes:
+        hashed = start.copy()  # That takes half as long as making a new one.
+        hashed.update(name.encode())
+        return hashed.digest()
+
+    return sorted((name for name in state.everyone if name != state.name), key=place)

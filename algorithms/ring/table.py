@@ -7,7 +7,8 @@ passes in one step, with the epoch in which `coming` become the `members`.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections import defaultdict
+from collections.abc import Callable, Mapping
 from functools import lru_cache
 
 from algorithms.machine import Record
@@ -37,17 +38,23 @@ class Ring(Record, frozen=True):
     @property
     def names(self) -> tuple[str, ...]:
         """The nodes that own ranges."""
-        return tuple(member.name for member in self.members)
+        return tuple(names_of(self.members))
 
     @property
     def everyone(self) -> tuple[str, ...]:
         """The nodes that own ranges now or will after the move."""
-        return tuple(dict.fromkeys(member.name for member in (*self.members, *self.coming)))
+        return tuple(names_of(self.members + self.coming))
 
     @property
     def goal(self) -> tuple[Member, ...]:
         """The members after the move that is under way, if one is."""
         return self.coming or self.members
+
+
+@lru_cache(maxsize=16)
+def names_of(members: tuple[Member, ...]) -> Mapping[str, None]:
+    """Their names in order, each once. All nodes share one value."""
+    return dict.fromkeys(member.name for member in members)
 
 
 @lru_cache(maxsize=16)
@@ -154,9 +161,9 @@ def spans_touched(before: Ring, after: Ring, settings: RingSettings) -> dict[str
 def partners(members: tuple[Member, ...], settings: RingSettings) -> dict[str, Owners]:
     """By node: the other nodes with which it shares ranges, sorted by name."""
     ring = placement(members, settings)
-    found: dict[str, dict[str, None]] = {}
+    found: defaultdict[str, list[str]] = defaultdict(list)
     for number in range(len(ring.bounds)):
         owners = ring.preference_list_at(number, settings.n)
         for owner in owners:
-            found.setdefault(owner, {}).update(dict.fromkeys(owners))
-    return {node: tuple(sorted(other for other in others if other != node)) for node, others in found.items()}
+            found[owner] += owners
+    return {node: tuple(sorted(set(others) - {node})) for node, others in found.items()}

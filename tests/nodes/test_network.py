@@ -196,3 +196,12 @@ def test_a_new_partition_replaces_the_old_one() -> None:
     made.partition((("a",), ("b", "c")))
     assert [f"{each.source}{each.target}" for each in made.partition((("a", "b"), ("c",)))] == ["bc", "cb"]
     assert blocked(made) == ["ac", "bc", "ca", "cb"]
+
+
+def test_a_link_is_made_when_it_is_first_needed_and_listed_in_the_order_of_the_nodes() -> None:
+    made = network("a", "b", "c")
+    assert not made.blocked("a", "b")
+    assert made.links() == []
+    late, early = made.link("a", "c"), made.link("a", "b")
+    assert made.links() == [early, late]
+    assert made.link("a", "c") is late

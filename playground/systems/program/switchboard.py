@@ -142,11 +142,10 @@ class Switchboard:
 
     def _refuse_if_killed(self, caller: str, knock: Knock) -> None:
         node, syn = self._world.nodes.get(knock.node), knock.syn
-        if node is not None and not node.up and not self._has_no_power(node.name):
-            there = self._world.nodes[caller].links[node.name]
-            if not (there.cut or there.parted):
-                reset = Reset(syn.target_port, syn.source_port, syn.connection)
-                self._world.send_for(node, knock.caller, Send(caller, reset))
+        if node is None or node.up or self._has_no_power(node.name) or self._world.network.blocked(caller, node.name):
+            return
+        reset = Reset(syn.target_port, syn.source_port, syn.connection)
+        self._world.send_for(node, knock.caller, Send(caller, reset))
 
     def _follow(self, wire: Wire) -> None:
         adapter = _adapter(self._kinds[wire.dial.service])
@@ -159,8 +158,8 @@ class Switchboard:
             if wire.gateway is not None and wire.gateway is client.machines.get(dial.service):
                 self._tell(wire, dial.service, SocketReset(wire.number))
             return
-        there, back = client.links[dial.server], server.links[wire.client]
-        can_send, can_hear = not (there.cut or there.parted), not (back.cut or back.parted)
+        blocked = self._world.network.blocked
+        can_send, can_hear = not blocked(wire.client, dial.server), not blocked(dial.server, wire.client)
         is_silent = not server.up and dial.caller in self.lifelike and self._has_no_power(dial.server)
         machine, gateway = server.machines.get(dial.service), client.machines.get(dial.service)
         if machine is not None and not adapter.is_serving(machine):

@@ -75,8 +75,8 @@ class Readers:
 
     def _is_apart(self, client: str, replica: Replica) -> bool:
         """Whether the client cannot communicate with the partition's leader."""
-        links = self._world.network.links_from
-        ways = links[client][replica.leader], links[replica.leader][client]
+        link = self._world.network.link
+        ways = link(client, replica.leader), link(replica.leader, client)
         is_paused = self._world.node(client).paused or self._world.node(replica.leader).paused
         return is_paused or any(way.blocked or way.loss > LOST for way in ways)
 
