@@ -133,6 +133,11 @@ class ServiceState:
         return {}
 
     @property
+    def has_stuck_shards(self) -> bool:
+        """Whether some of those parts take no writes. The `status` says why, and a stray success changes nothing."""
+        return False
+
+    @property
     def voters(self) -> tuple[str, ...]:
         """The servers that count in a quorum; empty if the service needs none."""
         return ()

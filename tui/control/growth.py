@@ -29,8 +29,9 @@ class Growth:
             raise SkipAction from None
 
         def add() -> None:
-            done = [run.do(command, "key").text for command in machine.commands]
-            self._voice.say(done[0])
+            for command in machine.commands:
+                run.do(command, "key")
+            self._voice.say(machine.remark)
 
         self._voice.attempt(add)
 

@@ -70,7 +70,8 @@ class Travel:
             f"back {where}: space plays it again, a command starts a branch" if at < self._run.end else f"now {where}"
         )
         if self._run.rushing_to is not None and at >= self._run.end:
-            text = f"going to {where.removeprefix('at ')}"
+            self._voice.say("")  # The header shows the way there, and the arrival.
+            return f"going to {where.removeprefix('at ')}"
         self._voice.say(text)
         return text
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from algorithms.machine import Failed, Unknown, counted
@@ -13,7 +14,7 @@ from playground.session.plugin.following import shown
 from playground.session.requests import comparable
 from playground.session.session import Session
 from playground.status.values import Health, Line
-from playground.status.words import lasting
+from playground.status.words import lasting, they
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.picture import Picture, draw_box, draw_hint, tone_color
 from tui.drawing.canvas import Canvas
@@ -125,7 +126,7 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
     if scenario is None or script is None:
         return [_Entry(0, "This branch has left the scenario. The cluster is yours.", True)]
     ended = [at for at in script.ended_at if at <= run.now] if run.now else []
-    outcomes = [each for each in run.monitor.story if each.is_outcome] if most_outcomes else []
+    outcomes = _outcomes(run.monitor.story) if most_outcomes else []
     entries, number, has_next = [_Entry(0, each, True) for each in _background(scenario)], 0, not run.now
     foreseen = run.finale.opening.nodes if run.finale is not None and not run.branches.current.typed else {}
     told = captions_so_far(scenario.lines, script, run.session, foreseen)
@@ -143,12 +144,22 @@ def _entries(picture: Picture, most_outcomes: int) -> list[_Entry]:
             entries.append(_Entry(number if caption.acts else 0, text, is_done, is_next, tone))
         if caption.acts and is_done:
             until = times[number] if number < len(times) else run.now + 1
-            caused = [each for each in outcomes if times[number - 1] <= each.at < until]
+            caused = [each for at, each in outcomes if times[number - 1] <= at < until]
             for service in run.monitor.services:
                 own = [each for each in caused if each.service == service]
                 worst = sorted(own, key=lambda each: each.health is Health.DOWN)[-most_outcomes:]
                 entries += [_outcome(picture, each) for each in own if each in worst]
     return entries or [_Entry(0, "The scenario has no steps. The cluster is yours.", True)]
+
+
+def _outcomes(story: Sequence[Line]) -> list[tuple[int, Line]]:
+    """Each with a time. One that a step has waited for shares that step's instant, but comes before it."""
+    found, acted = [], -1
+    for line in story:
+        acted = acted if line.service else line.at
+        if line.is_outcome:
+            found.append((line.at if line.at == acted else line.at - 1, line))
+    return found
 
 
 def _outcome(picture: Picture, line: Line) -> _Entry:
@@ -173,10 +184,13 @@ def _answer(session: Session, request_id: int | None) -> tuple[str, Tone]:
 def _background(scenario: Scenario) -> list[str]:
     """What goes on beside the steps."""
     spec, found = scenario.spec, []
-    rates = {work.rate for each in spec.services if (work := spec.work(each.name)) is not None}
-    if rates:
+    works = [work for each in spec.services if (work := spec.work(each.name)) is not None]
+    if rates := {each.rate for each in works}:
+        busy = [name for name in spec.clients if any(name in (each.clients or spec.clients) for each in works)]
+        who = "Each client sends" if len(busy) == len(spec.clients) > 1 else they(busy, "sends", "each send")
         how_many = f"{max(rates):g} requests a second" if len(rates) == 1 else "requests all the time"
-        found.append(f"Each client sends {how_many}{' to each service' if len(spec.services) > 1 else ''}.")
+        is_alike = len(works) == len(spec.services) > 1 and len({each.clients for each in works}) == 1
+        found.append(f"{who} {how_many}{' to each service' if is_alike else ''}.")
     if scenario.chaos is not None:
         found.append(f"Random faults strike for {lasting(scenario.chaos.duration)}.")
     return found

@@ -129,7 +129,8 @@ def draw_sides(canvas: Canvas, sides: Sides) -> None:
         for y in range(1, 6) if place else ():
             canvas.text(place * width - 1, y, "╳╳", colors.vermilion if sides.is_partition else colors.faint, True)
     which, count = ("other", "three") if sides.beyond is None else ("next", "two")
-    x = canvas.fitted(2, 6, f"A digit or a click moves a machine to the {which} side.", colors.text) + 1
+    hints = f"A digit or a click moves a machine to the {which} side.", "A digit moves a machine."
+    x = canvas.fitted(2, 6, hints[canvas.width < len(hints[0]) + len("t: three sides") + 5], colors.text) + 1
     end = canvas.text(canvas.text(x, 6, THIRD_SIDE, colors.gold, bold=True), 6, f": {count} sides", colors.text)
     canvas.target(x, 6, end - x, "choice", THIRD_SIDE)
     if sides.is_partition:

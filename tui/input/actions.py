@@ -31,6 +31,8 @@ class NewMachine:
     commands: tuple[str, ...]
     sentences: dict[str, str]
     """By service, in the order of the spec."""
+    remark: str
+    """What the commands do besides adding the machine. The story cannot know who has asked for that."""
 
 
 def add_machine(session: Session) -> NewMachine:
@@ -45,7 +47,8 @@ def add_machine(session: Session) -> NewMachine:
         raise CannotNow("No service of this cluster can take in a new machine.")
     commands = tuple(line for each in ordered for line in each.commands)
     _possible(session, commands[0])
-    return NewMachine(name, commands, {service: each.sentence for service, each in welcomes.items()})
+    remark = " ".join(each.sentence for each in ordered[1:] if each.commands)
+    return NewMachine(name, commands, {service: each.sentence for service, each in welcomes.items()}, remark)
 
 
 def consumers(session: Session) -> tuple[Consumer, ...]:

@@ -77,7 +77,7 @@ class DashboardView:
         self._board = Board()
         self._picture: Picture | None = None
         self._placed: dict[str, Region] = {}
-        self._said = (0, 0.0)
+        self._said = (0, 0.0, (0, 0))
         """The number of the status line's latest message, and when it came."""
         names = (*PAINTERS, *map(layout.tile_id, range(len(self._services))))
         self.parts = {name: Part(name, self._paint, glyphs) for name in names}
@@ -177,13 +177,14 @@ class DashboardView:
 
     def _take_message(self, now: float) -> None:
         view, status, run = self.viewpoint, self._controls.status, self._controls.run
+        moment = run.now, len(run.session.interventions)
         if status.times_said != self._said[0]:
-            self._said = status.times_said, now
+            self._said = status.times_said, now, moment
         said = "" if status.is_warning else status.plain.removesuffix(": ok")
         # Of several commands at one instant, the story may tell only the first.
         firsts = (next(same) for _, same in groupby(run.session.interventions[-ECHOES:], lambda each: each.at))
         is_echo = any(_repeats(said, each) for each in firsts)
-        is_old = now - self._said[1] > MESSAGE_SECONDS and not run.standing
+        is_old = now - self._said[1] > MESSAGE_SECONDS and not (run.standing and moment == self._said[2])
         view.message, view.is_refusal = "" if is_echo or is_old else status.plain, status.is_warning
 
     def _tiles(self, size: Size) -> tuple[str, ...]:

@@ -245,6 +245,8 @@ class ServiceMonitor:
         status = self._with_clients(state, self.narrator.status(state), now)
         if not (self._has_started or self._last_fault) and status.health is not Health.OK and now < START:
             status = replace(status, is_starting=self._is_whole())
+            if status.is_starting and status.headline == RECOVERING:
+                status = replace(status, headline="starting")
         if len(status.headline) > HEADLINE or len(status.sentence) > SENTENCE:
             headline, sentence = fitted(status.headline, HEADLINE), fitted(status.sentence, SENTENCE)
             return replace(status, headline=headline, sentence=sentence)
@@ -262,7 +264,7 @@ class ServiceMonitor:
             self._last_fault, now - requests.outages.patience
         ):
             return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
-        if status.health is Health.DOWN:
+        if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):
             return replace(status, stalled=requests.outages.unserved_for(now))
         # Requests that were given up before the latest change say nothing about the service as it is now.
         is_tried = bool(requests.clients) or requests.last_asked >= max(self.narrator.last_outcome, self._last_fault)

@@ -265,7 +265,7 @@ def new_leaders(f, text):
     said = re.findall(rf"({NAME}) (?:now )?leads ((?:p\d+(?:, | and )?)+)", text)
     led = [(name, each) for name, ps in said for each in f.partitions([int(it) for it in re.findall(r"\d+", ps)])]
     is_whole = "every partition is led" not in text or all(map(f.is_led, f.partitions()))
-    return all(each.leader == name for name, each in led) and is_whole
+    return all(each.leader == name and f.runs(name) for name, each in led) and is_whole
 
 
 def has_left(f, names):
@@ -277,6 +277,10 @@ def reads(f, name, numbers):
     return (numbers or []) in map(sorted, owned)
 
 
+def lags(f, name):
+    return [it.partition.partition for it in f.partitions() if name in it.replicas and name not in it.in_sync_replicas]
+
+
 def in_sync(f):
     return all(len(each.in_sync_replicas) == len(each.replicas) for each in f.partitions())
 
@@ -286,7 +290,7 @@ BROKER = {
         (count, total) == (sum(not f.can_commit(each) for each in f.partitions()), len(f.partitions()))
     ),
     "<#> of <#> leaderless": lambda f, count, _: count == sum(not f.is_led(each) for each in f.partitions()),
-    "<#> of <#> unwritable": lambda f, count, _: count == sum(len(it.in_sync_replicas) < 2 for it in f.partitions()),
+    "<#> of <#> lack replicas": lambda f, count, _: count == sum(len(it.in_sync_replicas) < 2 for it in f.partitions()),
     "<#> under-replicated": lambda f, count: count == sum(len(it.in_sync_replicas) < 3 for it in f.partitions()),
     "no controller": lambda f: not any(map(f.works, f.running)),
     "The brokers must first elect a new controller": lambda f: (
@@ -297,9 +301,9 @@ BROKER = {
         f.works(each) and not any(f.hears(each, name) for name in names) for each in f.running
     ),
     "The controller <n> cannot reach <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
-    "The controller <n> has not heard <ns> for <t> and fences (it|them)": lambda f, name, *_: f.leads(name),
+    "The controller <n> declares <ns> dead .fenced. after <t> without a heartbeat": lambda f, name, *_: f.leads(name),
     "The controller hears <n> again and lets it catch up": lambda f, name: not f.image.brokers[name].is_fenced,
-    "The brokers elect <n> as their new controller": lambda f, name: f.works(name),
+    "The brokers elect <n> as their controller": lambda f, name: f.works(name),
     "<ns> {is} <why>( from <ns>)?, so nothing commits in (<ps>|<#> partitions) until <*> acts": (
         lambda f, names, why, whence, numbers, count, _: f.is_absent(names, why, whence) and stuck(f, numbers, count)
     ),
@@ -313,23 +317,22 @@ BROKER = {
     "<ns> {has} restarted, and must register before leading": lambda f, names: all(
         f.state(it).is_fenced for it in names
     ),
-    "Too few replicas of (<ps>|<#> partitions) are in sync for acks=all": lambda f, numbers, _: all(
+    "Too few replicas of (<ps>|<#> partitions) are in sync for a safe write": lambda f, numbers, _: all(
         len(each.in_sync_replicas) < 2 for each in f.partitions(numbers or ())
     ),
     "Every partition has a leader, but <ns> {is} <why>( from <ns>)?": lambda f, *values: (
         all(map(f.is_led, f.partitions())) and f.is_absent(*values)
     ),
-    "<ns> ({is} not in sync, and must copy the missing records|falls? behind, and no longer counts? as in sync)": (
-        lambda f, names: all(
-            any(name in each.replicas and name not in each.in_sync_replicas for each in f.partitions())
-            for name in names
-        )
+    "<ns> {is} not in sync, and must copy the missing records": lambda f, names: all(lags(f, it) for it in names),
+    "<n> had fallen behind in (<ps>|<#> partitions), and no longer counts as in sync": lambda f, name, numbers, count: (
+        set(numbers or ()) <= set(lags(f, name)) and (count or 0) <= len(lags(f, name))
     ),
-    "<ns> {has} caught up, so all replicas are in sync again": lambda f, _: in_sync(f),
-    "All replicas of the 6 partitions are in sync": lambda f: in_sync(f) and all(map(f.can_commit, f.partitions())),
+    "All replicas (of the 6 partitions are in sync|are in sync again)": lambda f: (
+        in_sync(f) and all(map(f.can_commit, f.partitions()))
+    ),
     "<leaders>": new_leaders,
     "<n> is a broker now": lambda f, name: name in f.image.brokers,
-    "Kafka moves no partition to it by itself|an operator must ask": anything,
+    "It gets existing partitions only on request": anything,
     "<n> takes over as the coordinator of billing": lambda f, name: any(f.state(name).groups.coordinated.values()),
     "<ns> {is} <why>, so nobody reads (<ps>|<#> partitions)": lambda f, names, why, *_: (
         f.is_absent(names, why) and not any(map(f.reach, names))
@@ -351,7 +354,9 @@ BROKER = {
     "no consumer|The group billing has no consumer": lambda f: not all(f.members()),
     # `Truth` compares the lags, on the tile, where a second figure stands beside them.
     "group rebalances|consumers lag|<#> records are unread|The group billing (is|has|waits) <*>": anything,
-    "A consumer waits to join billing|The members of billing receive their partitions": anything,
+    "a consumer waits|The members of billing receive their partitions": anything,
+    "<n> waits to join billing": lambda f, name: f.runs(name) and f.machine(name).consumer.state_word != "stable",
+    "<n> cannot reach <n>, the coordinator of billing": lambda f, name, it: f.runs(name) and not f.talk(name, it),
     "<n> assigns the partitions for the new generation": lambda f, name: any(name in each for each in f.members()),
 }
 

@@ -68,7 +68,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     told = after(session, monitor, f"restart {old}")
     assert_told(told["raft"], f"{old} follows {session.leader('raft')} and has caught up.")
     assert_told(told["ring"], rf"{old} is back, and the running nodes have handed over its hints.")
-    assert f"{old} has caught up, so all replicas are in sync again." in told["broker"]
+    assert "All replicas are in sync again." in told["broker"]
 
 
 def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit():
@@ -92,7 +92,7 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
         "n6 joins the ring, so 161 of the 720 copies of keys must move.",
         "The keys are on 6 nodes now; 161 copies have moved.",
     ]
-    assert told["broker"] == ["n6 is a broker now. Kafka moves no partition to it by itself; an operator must ask."]
+    assert told["broker"] == ["n6 is a broker now. It gets existing partitions only on request."]
     assert told["raft"] == ["n6 has no vote: the voters change only when someone asks for it."]
 
 
@@ -117,8 +117,33 @@ def test_a_reassignment_has_a_beginning_and_an_end():
     session, monitor = watched(showcase())
     after(session, monitor, "ring: add node n6", 500 * MS)
     told = after(session, monitor, "reassign orders/0 n1 n2 n6")["broker"]
-    assert re.fullmatch("At an operator's request, the brokers begin to copy p0 to .*n6.", told[0])
+    assert re.fullmatch("A reassignment was requested: the brokers begin to copy p0 to .*n6.", told[0])
     assert re.fullmatch("The reassignment is complete: .*n6 holds? replicas of p0.", told[-1])
+
+
+@pytest.mark.slow
+def test_a_replica_that_is_dropped_is_told_with_its_partitions_and_nobody_else_catches_up():
+    session, monitor = watched(showcase())
+    told = after(session, monitor, "cut n2 -- n3", 3 * SECOND)["broker"]
+    assert "n3 had fallen behind in p1, and no longer counts as in sync." in told
+    after(session, monitor, "heal")
+    assert after(session, monitor, "restart all", 3 * SECOND)["broker"].count("All replicas are in sync again.") == 1
+
+
+@pytest.mark.slow
+def test_a_stray_success_is_no_recovery_while_partitions_cannot_commit():
+    session, monitor = watched(showcase())
+    after(session, monitor, "kill n3")
+    told = after(session, monitor, "kill n1 n2", 7 * SECOND)["broker"]
+    assert not [line for line in told if "served again" in line or "No request" in line]
+    assert monitor.status("broker").sentence == "No controller has a majority, so no leader is replaced."
+
+
+@pytest.mark.slow
+def test_a_consumer_that_is_cut_off_does_not_keep_its_group_rebalancing():
+    session, monitor = watched(showcase())
+    after(session, monitor, "cut c1 -- n1 n2 n3 n4 n5", 4 * SECOND)
+    assert re.fullmatch(r"c1 cannot reach n\d, the coordinator of billing.", monitor.status("broker").sentence)
 
 
 def test_why_explains_the_very_turn_that_a_line_tells_of():

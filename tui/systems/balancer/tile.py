@@ -67,14 +67,15 @@ def _queue(row: Canvas, queue: Queue, most: int, is_cut_off: bool) -> None:
         return
     trouble = "cut off" if is_cut_off else "slow" if queue.slow else ""
     word = queue.role.value if queue.role is not Role.WORKER else trouble
-    width = max(2, min(60, row.width - (30 if has_served else 14)))
+    width = max(2, min(60, row.width - (34 if has_served else 19)))
     full, color = -(-width * queue.jobs // most), colors.vermilion if queue.jobs >= SCALE else row.color_of(queue.node)
     x = row.text(row.text(0, 0, "▮" * full, color), 0, "·" * (width - full), colors.faint)
     row.explain("▮", color, "jobs in a worker's queue")
     x = row.text(x, 0, f"{queue.jobs:>3} ", colors.text)
-    row.text(x, 0, word or "queued", colors.gold if word else colors.dim)
+    x = row.text(x, 0, "queued")
     if has_served:
-        row.text(x + 10, 0, f"{queue.served:>7,} served")
+        x = row.text(x, 0, f"{queue.served:>7,} served")
+    row.fitted(x + 2, 0, word, colors.gold)
 
 
 def _scores(canvas: Canvas, pool: PoolFrame) -> None:

@@ -16,8 +16,9 @@ from tui.systems.broker.readers import Group, clients_of
 from tui.systems.broker.replica_logs import DOOMED
 
 KEY = {
-    "■": "readable", "□": "not readable", "C": "commit", "A": "abort", "♛": "leader", "~": "out of sync",
-    "+": "copying", "-": "leaving", "╌?": "no reader", "▮": "unread", "→": "changes hands",
+    "■": "readable", "□": "not readable", "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
+    "♛": "leader", "~": "out of sync", "+": "copying", "-": "leaving", "╌?": "no reader",
+    "▮": "unread", "→": "changes hands",
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""
 
@@ -33,8 +34,9 @@ def waiting_of(group: Group, partitions: int) -> list[tuple[str, str]]:
 
 
 def draw_notes(
-    canvas: Canvas, scene: Scene, state: BrokerState, partitions: Sequence[Partition], groups: Sequence[Group]
-) -> None:
+    canvas: Canvas, scene: Scene, state: BrokerState, partitions: Sequence[Partition], groups: Sequence[Group],
+    with_controller: bool,
+) -> None:  # fmt: skip
     """Fill the rows from the top, with the most important first."""
     flow, colors = Flow(canvas), canvas.colors
     for names, why in waiting_of(groups[0], len(partitions)) if groups else ():
@@ -49,6 +51,8 @@ def draw_notes(
     _transactions(flow, state)
     for group in named[1:]:
         _group(flow.line(), group, sum(group.reader_of(each) is None for each in group.positions))
+    if with_controller and state.leader and flow.rows_left > 1:
+        flow.line().say(f"controller {state.leader} picks the leaders")
     drawn = dict(canvas.marks.legend.values())
     flow.line()
     if DOOMED in canvas.marks.legend:
@@ -56,8 +60,6 @@ def draw_notes(
     for sign, words in KEY.items():
         if sign in drawn:
             flow.key(sign, drawn[sign], words)
-    if scene.everything and state.leaders:
-        flow.line().say(f"controller {state.leaders[0].node}, {state.leaders[0].title}")
 
 
 def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False) -> None:

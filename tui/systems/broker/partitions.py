@@ -52,9 +52,7 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
     key, leader = record.partition, record.leader
     copies = {name: each.replicas[key] for name, each in state.states.items() if key in each.replicas}
     log = copies.get(leader) or max(copies.values(), key=lambda each: each.log.end_offset, default=None)
-    broker = state.states.get(leader) or next(iter(state.states.values()), None)
-    least = broker.min_in_sync(key.topic) if broker else state.settings.min_insync_replicas
-    needs = min(len(record.replicas), least)
+    needs = state.needed(record)
     trouble: tuple[str, ...] = ()
     is_led = state.acts_as_leader(record)
     if not is_led:
@@ -64,7 +62,7 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
     elif awaited := " ".join(state.awaited(record)):
         trouble = (f"commits wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
     elif len(record.in_sync_replicas) < needs:
-        trouble = ("too few replicas in sync", "unwritable", "too few", "stuck")
+        trouble = ("too few replicas in sync", "too few in sync", "too few", "stuck")
     return Partition(record, log, needs, trouble, is_led)
 
 

@@ -39,6 +39,11 @@ class Copy(NamedTuple):
             return None
         return batch if not batch.offset_deltas or offset - batch.base_offset in batch.offset_deltas else None
 
+    def verdict(self, batch: RecordBatch) -> str:
+        """The marker that ends this batch's transaction; empty while there is none."""
+        later = self.batches[bisect_right(self.batches, batch.base_offset, key=lambda each: each.base_offset) :]
+        return next((each.control for each in later if each.control and each.producer_id == batch.producer_id), "")
+
 
 class Axis(NamedTuple):
     """The offsets that are shown, from the column `left` on."""
@@ -143,6 +148,9 @@ def _record(
         cell.put(0, 0, glyphs.block if is_safe else glyphs.open_block, style)
     elif batch.control:
         cell.sign(0, 0, batch.control[0], color, "the marker that commits (C) or aborts (A) a transaction")
+    elif is_safe and batch.is_transactional and (verdict := copies[name].verdict(batch)) != "COMMIT":
+        sign, whose = ("x", "an aborted") if verdict else ("?", "an undecided")
+        cell.sign(0, 0, sign, colors.gold, f"a record of {whose} transaction: hidden from read_committed consumers")
     elif is_safe:
         cell.sign(0, 0, glyphs.block, color, "a record below the high watermark: consumers may read it")
     else:

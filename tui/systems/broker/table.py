@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
+from playground.status.words import listed
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
@@ -37,6 +38,9 @@ def draw_table(canvas: Canvas, partitions: Sequence[Partition], group: Group, ch
     labels = [_label(each, len(topics) > 1, is_roomy) for each in shown]
     if len(group.readers) > len(shown):  # The notes name the others.
         group = group._replace(readers=tuple(each for each in group.readers if each.partitions))
+    keys = {each.key for each in shown}
+    unseen = [each for each in group.readers if each.partitions and keys.isdisjoint(each.partitions)]
+    group = group._replace(readers=tuple(each for each in group.readers if each not in unseen))
     has_readers = bool(group.name or group.readers)
     is_wired = canvas.width >= WIRED and len(group.readers) <= len(shown) and (pitch > 1 or is_tidy(group))
     left, gap = max(map(len, labels)) + 1 + is_roomy, int(canvas.width >= WIRED)
@@ -63,7 +67,8 @@ def draw_table(canvas: Canvas, partitions: Sequence[Partition], group: Group, ch
         draw_wires(canvas, end, group, read or ys, is_roomy)
     below = pitch * (len(shown) - 1) + 2
     if len(shown) < len(partitions):
-        canvas.fitted(0, below, f"and {counted(len(partitions) - len(shown), 'more partition')}")
+        rest = f", with {listed([each.name for each in unseen])}" if unseen else ""
+        canvas.fitted(0, below, f"and {counted(len(partitions) - len(shown), 'more partition')}{rest}")
     return below + (len(shown) < len(partitions))
 
 

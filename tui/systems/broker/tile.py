@@ -47,7 +47,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         panel = canvas.part(0, 2, width, height)
     else:
         panel = canvas
-    scene.steady(panel, "panel", lambda own: _panel(own, scene, is_detailed=width >= DETAILED))
+    scene.steady(panel, "panel", lambda own: _panel(own, scene, width >= DETAILED, is_alone=panel is canvas))
 
 
 def _state(scene: Scene) -> BrokerState:
@@ -80,7 +80,7 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
     broker, known = state.states[name], state.image.brokers.get(name)
     led = [each.partition for each in state.partitions if each.leader == name and state.acts_as_leader(each)]
     is_brief = len(led) <= 2 and len({key.topic for key in state.shard_leaders}) == 1
-    which = " ".join(f"p{key.partition}" for key in led) if is_brief else len(led)
+    which = " ".join(f"p{key.partition}" for key in led) if is_brief else f"{len(led)} of {len(state.partitions)}"
     member = Member(name, f"leads {which}" if led else "")
     if broker.is_shut_down:
         member = Member(name, "shut down")
@@ -95,8 +95,8 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
     return member._replace(remark="campaigns", tone="waiting") if broker.raft.role == "candidate" else member
 
 
-def _panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
-    """From the top: one partition's logs, the table, and the notes."""
+def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> None:
+    """From the top: one partition's logs, the table, and the notes. They name the controller if no graph does."""
     state, width, height = _state(scene), canvas.width, canvas.height
     partitions = partitions_of(state, scene.everything)
     if not partitions:
@@ -130,7 +130,8 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool) -> None:
     rest = height - y
     rows = max(min(rest - needed, table), min(rest, 3), rest - notes - (1 if is_detailed else 2))
     y += draw_table(canvas.part(0, y, width, rows), partitions, group, shown.name if shown and y else scene.chosen)
-    draw_notes(canvas.part(0, y + (height - y > notes + 1), width, height), scene, state, partitions, groups)
+    below = canvas.part(0, y + (height - y > notes + 1 + is_alone), width, height)
+    draw_notes(below, scene, state, partitions, groups, with_controller=is_alone)
 
 
 def _logs(
@@ -169,6 +170,6 @@ def _in_full(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> 
 def _about(canvas: Canvas, partition: Partition) -> None:
     replicas = counted(len(partition.record.replicas), "replica")
     flow = Flow(canvas.part(0, 0, canvas.width, 1)).say(visible(partition.key.topic), canvas.colors.text, bold=True)
-    rule = f"acks=all waits for all in sync, at least {partition.needs}"
-    options = (f"has {replicas}; {rule}", f"({rule})", f"has {replicas}")
+    rule = f"a safe write (acks=all) needs at least {partition.needs} in sync"
+    options = (f"has {replicas}; {rule}", f"has {replicas}")
     flow.say(next((each for each in options if flow.x + len(each) <= canvas.width), ""))

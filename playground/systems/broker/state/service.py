@@ -127,11 +127,11 @@ class BrokerState(ServiceState):
         }
 
     @cached_property
-    def consumers(self) -> list[tuple[str, str]]:
+    def consumers(self) -> dict[str, tuple[str, str]]:
         """The state and the group of each client that wants to read in a group."""
-        clients = (client_of(self.world, name, self.service) for name in self.servers.clients)
-        consumers = (each.consumer for each in clients if each is not None and each.consumer.group)
-        return [(each.state_word, each.group) for each in consumers if each.state_word]
+        clients = {name: client_of(self.world, name, self.service) for name in self.servers.clients}
+        consumers = {name: each.consumer for name, each in clients.items() if each is not None and each.consumer.group}
+        return {name: (each.state_word, each.group) for name, each in consumers.items() if each.state_word}
 
     @property
     def behind(self) -> tuple[str, ...]:
@@ -189,6 +189,20 @@ class BrokerState(ServiceState):
             if name not in each.in_sync_replicas and name not in each.adding
         }
         return sorted(found)
+
+    def too_few(self) -> list[PartitionRecord]:
+        """The partitions that refuse writes with acks=all, because too few of their replicas are in sync."""
+        return [each for each in self.under_replicated() if len(each.in_sync_replicas) < self.needed(each)]
+
+    def needed(self, record: PartitionRecord) -> int:
+        """The in-sync replicas without which the partition refuses writes with acks=all."""
+        broker = self.states.get(record.leader) or next(iter(self.states.values()), None)
+        least = broker.min_in_sync(record.partition.topic) if broker else self.settings.min_insync_replicas
+        return min(len(record.replicas), least)
+
+    @property
+    def has_stuck_shards(self) -> bool:
+        return bool(self.blocked() or self.too_few())
 
     def moving(self) -> list[PartitionRecord]:
         """The partitions that are being reassigned."""
@@ -266,7 +280,7 @@ class BrokerState(ServiceState):
         return int(tick + max(0, -((tick - self.world.now - left) // period)) * period)
 
     def _unavailable(self) -> Status | None:
-        total, state = len(self.partitions), self.states[self.leader]
+        total = len(self.partitions)
         if lost := self.leaderless():
             sentence, episode = f"No in-sync replica is left to lead {self.listed(lost)}.", ""
             if self.restarting:
@@ -280,22 +294,26 @@ class BrokerState(ServiceState):
                 f"{first.leader} cannot reach {listed(self.awaited(first))}, so commits in {self.listed([first])} wait."
             )
             return Status(Health.DEGRADED, f"{len(blocked)} of {total} cannot commit", sentence, "repair")
-        thin = self.under_replicated()
-        if short := [each for each in thin if len(each.in_sync_replicas) < state.min_in_sync(each.partition.topic)]:
-            sentence = f"Too few replicas of {self.listed(short)} are in sync for acks=all."
+        if short := self.too_few():
+            sentence = f"Too few replicas of {self.listed(short)} are in sync for a safe write."
             episode = "repair" if any(name not in self.gone for name in self.out_of_sync(short)) else ""
-            return Status(Health.DEGRADED, f"{len(short)} of {total} unwritable", sentence, episode)
+            return Status(Health.DEGRADED, f"{len(short)} of {total} lack replicas", sentence, episode)
         return None
 
     def _rebalance(self) -> Status | None:
         if found := next(filter(None, (each.rebalance() for each in self.groups.values())), None):
             return found
-        for word, name in self.consumers:
+        for client, (word, name) in self.consumers.items():
+            if not self.servers.runs(client):
+                continue
+            if (group := self.groups.get(name)) and not self.servers.talk(client, group.coordinator):
+                sentence = f"{client} cannot reach {group.coordinator}, the coordinator of {name}."
+                return Status(Health.DEGRADED, "a consumer waits", sentence)
+            if word == "syncing":
+                sentence = f"The members of {name} receive their partitions."
+                return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance")
             if word != "stable":
-                what = f"The members of {name} receive their partitions." if word == "syncing" else ""
-                return Status(
-                    Health.DEGRADED, "group rebalances", what or f"A consumer waits to join {name}.", "rebalance"
-                )
+                return Status(Health.DEGRADED, "a consumer waits", f"{client} waits to join {name}.", "rebalance")
         return None
 
     def _reassignment(self) -> Status | None:

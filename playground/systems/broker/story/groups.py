@@ -47,7 +47,7 @@ class GroupNarrator:
     def is_ready(self, state: BrokerState) -> bool:
         """Whether every consumer has its partitions, and the story has said so."""
         told = [name for name, known in self._known.items() if known.generation]
-        return all(word == "stable" and group in told for word, group in state.consumers)
+        return all(word == "stable" and group in told for word, group in state.consumers.values())
 
     def narrate(self, state: BrokerState, turn: Turn | None) -> None:
         """See `Narrator.narrate`."""
@@ -56,6 +56,7 @@ class GroupNarrator:
             known = self._known.setdefault(group.name, GroupAccount(coordinator))
             if known.coordinator != coordinator and group.members:
                 self._say(f"{coordinator} takes over as the coordinator of {group.name}.", (coordinator,))
+                known.members = each.members  # It has them from its log, so nobody has joined or left.
             known.coordinator = coordinator
             self._tell_lag(each, known)
             self._tell_absent(state, group, known)
@@ -127,7 +128,7 @@ class GroupNarrator:
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
         known.is_assigning = group.state == COMPLETING
         is_new = group.state == STABLE and group.generation > known.generation
-        if is_new and (("syncing", group.name) in state.consumers or state.groups[group.name].is_telling):
+        if is_new and (("syncing", group.name) in state.consumers.values() or state.groups[group.name].is_telling):
             self._narrator.is_expecting = not known.absent
         elif is_new:
             known.generation = group.generation
@@ -150,7 +151,7 @@ def _shares(state: BrokerState, group: Group) -> str:
     """Who reads what; only counts if that would not fit into a line."""
     members = sorted(group.members.values(), key=lambda each: each.client)
     shares = [f"{each.client} reads {state.names(each.assignment) or 'nothing'}" for each in members]
-    if len(text := "; ".join(shares)) <= 60:
+    if len(text := "; ".join(shares)) <= 60 and " partitions" not in text:
         return text
     readers = "one consumer reads" if len(members) == 1 else f"{len(members)} consumers read"
     return f"{readers} {counted(len(group.assigned()), 'partition')}"

@@ -43,7 +43,8 @@ class BrokerNarrator(Narrator):
         super().__init__(*given)
         self._groups = GroupNarrator(self)
         self._machines = self.servers.names
-        self._controller = ""
+        self._epoch = 0
+        """That of the latest controller."""
         self._gone: list[str] = []
         self._is_frozen = False
         """Whether it has been told that no controller can be elected."""
@@ -51,7 +52,8 @@ class BrokerNarrator(Narrator):
         self._fencing = False
         """Whether a controller has decided to fence a broker, and has not committed that yet."""
         self._leaders: dict[TopicPartition, str] = {}
-        self._lagging: list[str] = []
+        self._lagging: list[tuple[str, TopicPartition]] = []
+        """The replicas that were last out of sync, until it has been told that none is."""
         self._moved: dict[TopicPartition, tuple[str, ...]] = {}
         """The partitions of the present reassignment, each with the brokers that gain it."""
         self._moving_since: int | None = None
@@ -90,14 +92,15 @@ class BrokerNarrator(Narrator):
         self._gone = state.gone
 
     def _tell_controller(self, state: BrokerState) -> None:
-        if state.leader and self._controller not in ("", state.leader):
-            self.say(f"The brokers elect {state.leader} as their new controller.", (state.leader,))
+        epoch = state.states[state.leader].active.epoch if state.leader else 0
+        if 0 < self._epoch < epoch:
+            self.say(f"The brokers elect {state.leader} as their controller.", (state.leader,))
         is_frozen = not state.leader and not any(map(state.reaches_majority, state.states))
         if is_frozen and not self._is_frozen:
             self.say(
                 "No controller can get a majority, so no leader is replaced and no replica is dropped.", (), Health.DOWN
             )
-        self._controller, self._is_frozen = state.leader or self._controller, is_frozen
+        self._epoch, self._is_frozen = max(self._epoch, epoch), is_frozen
         self._fencing = self._fencing and bool(state.leader and state.states[state.leader].active.deciding)
 
     def _tell_decision(self, state: BrokerState, turn: Turn) -> None:
@@ -110,9 +113,8 @@ class BrokerNarrator(Narrator):
                 and controller.now - controller.active.contact.get(name, controller.now) > patience
             ]
             if silent:
-                heard = f"has not heard {listed(silent)} for {lasting(patience)}"
-                text = f"The controller {turn.node} {heard} and fences {'it' if len(silent) == 1 else 'them'}."
-                self.say(text, (turn.node, *silent), Health.DEGRADED)
+                verdict = f"declares {listed(silent)} dead (fenced) after {lasting(patience)} without a heartbeat"
+                self.say(f"The controller {turn.node} {verdict}.", (turn.node, *silent), Health.DEGRADED)
             self._fencing = True
         if cites(turn, rules.ELECT_UNCLEAN):
             text = "The controller elects a replica that is not in sync. The records that it lacks are lost."
@@ -122,10 +124,7 @@ class BrokerNarrator(Narrator):
         for name, broker in state.image.brokers.items():
             if name not in self._machines:
                 self._machines.append(name)
-                self.say(
-                    f"{name} is a broker now. Kafka moves no partition to it by itself; an operator must ask.",
-                    (*by, name),
-                )
+                self.say(f"{name} is a broker now. It gets existing partitions only on request.", (*by, name))
             elif self._fenced.get(name) and not broker.is_fenced:
                 self.say(f"The controller hears {name} again and lets it catch up.", (*by, name))
         self._fenced |= {
@@ -134,7 +133,8 @@ class BrokerNarrator(Narrator):
 
     def _tell_leaders(self, state: BrokerState, by: tuple[str, ...]) -> None:
         changed = [each for each in state.partitions if self._leaders.get(each.partition, each.leader) != each.leader]
-        if led := [each for each in changed if each.leader]:
+        # The controller may pick a broker of whose death it does not know yet.
+        if led := [each for each in changed if each.leader and each.leader not in state.gone]:
             is_return = all(
                 each.leader == each.replicas[0] and state.image.is_active(self._leaders[each.partition]) for each in led
             )
@@ -152,14 +152,18 @@ class BrokerNarrator(Narrator):
             self._leaders = {each.partition: each.leader for each in state.partitions}
 
     def _tell_replicas(self, state: BrokerState, by: tuple[str, ...]) -> None:
-        lagging = state.out_of_sync(state.under_replicated())
-        if new := [name for name in lagging if name not in self._lagging and state.image.is_active(name)]:
-            text = f"{they(new, 'falls', 'fall')} behind, and no longer {'counts' if len(new) == 1 else 'count'}"
-            self.say(f"{text} as in sync.", (*by, *new), Health.DEGRADED)
-        if self._lagging and not lagging and state.partitions:
-            text = f"{they(self._lagging, 'has', 'have')} caught up, so all replicas are in sync again."
-            self.say(text, (*by, *self._lagging), is_outcome=True)
-        self._lagging = sorted(dict.fromkeys((*self._lagging, *lagging))) if lagging else []
+        lagging = [(name, each.partition) for each in state.under_replicated() for name in state.out_of_sync([each])]
+        new = [(name, key) for name, key in lagging if (name, key) not in self._lagging and state.image.is_active(name)]
+        for name in sorted(dict(new)):
+            where = state.names(key for each, key in new if each == name)
+            self.say(
+                f"{name} had fallen behind in {where}, and no longer counts as in sync.", (*by, name), Health.DEGRADED
+            )
+        if lagging:
+            self._lagging = lagging
+        elif self._lagging and state.partitions and not state.blocked():
+            self.say("All replicas are in sync again.", (*by, *dict(self._lagging)), is_outcome=True)
+            self._lagging = []
 
     def _tell_reassignment(self, state: BrokerState, by: tuple[str, ...]) -> None:
         moving, now = state.moving(), self.world.now
@@ -171,7 +175,7 @@ class BrokerNarrator(Narrator):
         if self._moving_since is not None and (not moving or now - self._moving_since >= GATHERING):
             self._moving_since = None
             task = f"copy {what} to {listed(takers)}" if takers else f"take replicas away from {what}"
-            self.say(f"At an operator's request, the brokers begin to {task}.", (*by, *takers), Health.DEGRADED)
+            self.say(f"A reassignment was requested: the brokers begin to {task}.", (*by, *takers), Health.DEGRADED)
         if self._moved and not moving:
             is_done = all(
                 key in state.image.partitions and name in state.image.partitions[key].replicas
