@@ -6,12 +6,14 @@ pictures`, after viewing the report.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from math import inf
 
 import msgspec
 import pytest
 from helpers.screen.piloting import main_screen, newcomer, press
+from pytest_textual_snapshot import SVGImageExtension
 
 from playground.runs.scenario import load
 from playground.serving.cluster import served_scenario
@@ -121,6 +123,17 @@ CASES = [
     for size in ((80, 24), (120, 36), (200, 60))
 ]
 """Only the first three screens change their layout with the size. The larger pictures of the others are long tests."""
+
+
+@pytest.fixture(autouse=True)
+def _any_number_of_checks(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Nearly every picture has that number in its header, so a new check would outdate them all."""
+    count = re.compile(r"\d+(?=&#160;checks&#160;pass)")
+
+    def matches(_: object, *, serialized_data: str, snapshot_data: str) -> bool:
+        return count.sub("", serialized_data) == count.sub("", snapshot_data)
+
+    monkeypatch.setattr(SVGImageExtension, "matches", matches)
 
 
 @pytest.mark.parametrize(("screen", "size"), CASES)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -30,7 +32,7 @@ from playground.session.language.conditions import (
     ValueComparison,
     Word,
 )
-from playground.session.language.faults import OF_LINKS, OF_MESSAGES, OF_NODES
+from playground.session.language.faults import DESCRIPTIONS, OF_LINKS, OF_MESSAGES, OF_NODES
 from playground.session.language.grammar import keywords, literals
 from playground.session.language.steps import (
     After,
@@ -106,8 +108,18 @@ arguments_of_links = {
     "reorder": st.tuples(shares, times),
     "limit": st.tuples(st.integers(1, 10**10), st.integers(0, 10**7)) | st.just((0, 65_536)),
 }
+
+
+def arguments(subject, fault, varied):
+    """A fault that `varied` does not list gets the arguments of its example."""
+    if fault in varied:
+        return varied[fault]
+    (example,) = (parse(each.example) for each in DESCRIPTIONS if (each.subject, each.name) == (subject, fault))
+    return st.just(example.arguments)
+
+
 on_nodes = st.sampled_from(sorted(OF_NODES)).flatmap(
-    lambda fault: st.builds(OnNodes, st.just(fault), groups, arguments_of_nodes.get(fault, st.just(())))
+    lambda fault: st.builds(OnNodes, st.just(fault), groups, arguments("nodes", fault, arguments_of_nodes))
 )
 on_links = st.sampled_from(sorted(OF_LINKS)).flatmap(
     lambda fault: st.builds(
@@ -116,13 +128,13 @@ on_links = st.sampled_from(sorted(OF_LINKS)).flatmap(
         ends,
         ends,
         st.booleans(),
-        arguments_of_links.get(fault, st.just(())),
+        arguments("links", fault, arguments_of_links),
         st.sampled_from(("", "AppendEntries")),
     )
 )
 on_messages = st.sampled_from(sorted(OF_MESSAGES)).flatmap(
     lambda fault: st.builds(
-        OnMessage, st.just(fault), st.integers(0, 10**9), st.tuples(times) if fault == "delay" else st.just(())
+        OnMessage, st.just(fault), st.integers(0, 10**9), arguments("MESSAGE", fault, {"delay": st.tuples(times)})
     )
 )
 on_points = st.builds(
@@ -244,8 +256,8 @@ def test_every_verb_of_the_grammar_has_its_help() -> None:
     helped = {each.verb for each in (*COMMANDS, *STEPS) if not each.form.startswith("SERVICE: ")}
     begins = {"then", "within", "until", "for", "from", "of", "by", "queue", "on", "and", "or", "not", "as", "node"}
     points = {"receives", "sends", "saves", "syncs", "changes"}
-    states = {"fail", "lie", "honest", "corrupt", "wipe", "ok", "off", "exponential", "true", "false", "null"}
-    states |= {"full", "unreadable"}
+    states = {"exponential", "true", "false", "null"}
+    states |= {word for each in DESCRIPTIONS for word in re.findall("[a-z][a-z-]*", each.usage)} - helped
     selectors = {"random", "majority", "minority", "rest", "all", "any", "but"}
     second = {"alter", "cancel", "down", "begin", "commit", "abort", "session", "enter", "check", "records"}
     second |= {"consumer"}

@@ -12,6 +12,7 @@ from algorithms.replicated.messages import ChangeConfiguration, TransferLeadersh
 from nodes import faults as faults
 from playground.io.errors import BadInput
 from playground.session.language import Ask, bind, concerned, faults_of, parse, resolve, resolve_node, write
+from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.values import Named
 from playground.systems.raft.system import SYSTEM
 
@@ -279,24 +280,11 @@ def test_each_command_comes_to_its_faults(text: str, expected: tuple[faults.Faul
 
 
 def test_every_fault_there_is_can_be_said() -> None:
-    said = {
-        type(fault)
-        for text in (*SAID, "disk n1 full", "disk n1 unreadable", "disk n1 ok")
-        for fault in faults_of(parse(text))
-    }
-    assert said == set(faults.Fault.__args__)
-
-
-SAID = (
-    "kill n1", "power-loss n1", "restart n1", "pause n1", "resume n1", "slow-node n1 1ms", "skew n1 1ms",
-    "drift n1 1ppm", "disk n1 slow 1ms", "disk n1 fail", "disk n1 lie", "disk n1 wipe", "disk n1 corrupt",
-    "partition n1 | n2", "heal", "calm", "cut n1 -> n2",
-    "delay n1 -> n2 1ms", "slow n1 -> n2 1ms", "lose n1 -> n2 1%", "duplicate n1 -> n2 1%",
-    "reorder n1 -> n2 1% within 1ms", "limit n1 -> n2 1B/s", "heal n1 -> n2",
-    "mute n1", "deafen n1", "stop raft on n1", "start raft on n1", "hold n1 -> n2", "release n1 -> n2",
-    "cut n1 -> n2 of Ping", "deliver #1", "hold #1", "drop #1", "double #1", "delay #1 1ms",
-    "when n1 saves log kill n1", "fire raft: election on n1", "postpone raft: election on n1 by 1ms",
-)  # fmt: skip
+    lines = [each.example.replace("leader(raft)", "n1").replace("*", "n3") for each in DESCRIPTIONS if each.fault]
+    lines += ["partition n1 | n2", "heal", "calm", "when n1 saves log kill n1"]
+    said = [fault for line in lines for fault in faults_of(parse(line))]
+    said += [each.fault for each in said if isinstance(each, faults.OfKind)]
+    assert set(map(type, said)) == set(faults.Fault.__args__)
 
 
 @pytest.mark.parametrize(
