@@ -82,9 +82,10 @@ style: $(VENV)/.installed-test
 	$(BIN)/ruff format --check .
 	$(BIN)/lint-imports
 
-# After a change of the command language's grammar.
+# Writes all that is generated from the code: the parser's tables, and those of the reference.
 tables: $(VENV)/.installed
 	$(BIN)/python -c 'from playground.session.language.parser_tables import write_tables; write_tables()'
+	$(BIN)/playground docs --write
 
 # The site, in build/docs. Its folder `play` is the playground itself, which needs npm.
 docs: $(VENV)/.installed-docs
