@@ -126,8 +126,6 @@ def test_the_contracts_name_every_system_and_everything_that_must_not_know_one(p
 @pytest.mark.slow
 def test_no_modules_import_each_other_even_for_types_or_inside_functions() -> None:
     graph = grimp.build_graph("algorithms", "nodes", "playground", "tui", "cluster_playground", cache_dir=None)
-    # A timeline is made of states, and a state reads its timeline's past. Only the type is imported.
-    graph.remove_import(importer="playground.status.state", imported="playground.status.timeline")
     TopologicalSorter({name: graph.find_modules_directly_imported_by(name) for name in graph.modules}).prepare()
 
 

@@ -84,10 +84,7 @@ class ElectionNarrator(Narrator):
         own = everyone[leader]
         if self._leader_told != (leader, own.aim):
             tally = f"{own.votes} of {len(own.voters)} {state.vote_noun}s"
-            rest = ""
-            if old := next(iter(self._deposed), ""):
-                rest = f" {old} {'' if self.servers.runs(old) else 'is paused, and '}still thinks that it leads."
-            self.say(f"{leader} wins {state.term_noun} {own.aim} with {tally}.{rest}", (leader,), is_outcome=True)
+            self.say(f"{leader} wins {state.term_noun} {own.aim} with {tally}.", (leader,), is_outcome=True)
             self._away |= {name: None for name in own.voters if not self.servers.talk(leader, name)}
         elif not self._is_led:
             self.say(f"{leader} reaches a {state.quorum_noun} again and goes on leading.", (leader,), is_outcome=True)
@@ -167,6 +164,5 @@ class ElectionNarrator(Narrator):
             if name not in self._machines and now - self.world.node(name).booted_at > SETTLING_IN:
                 self._machines.append(name)
                 if name not in (*own.voters, *own.learners):
-                    self.say(
-                        f"{name} has no vote: the {state.voters_noun} change only when someone asks for it.", (name,)
-                    )
+                    text = f"{name} has no vote: a new machine stays out until a change of members adds it."
+                    self.say(text, (name,))

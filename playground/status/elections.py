@@ -169,6 +169,10 @@ class ElectionState(ServiceState):
             health = Health.DEGRADED if missing else Health.OK
             return Status(health, "changing members", f"{leads} and changes the members.", "change of members")
         if not missing:
+            inside = (*own.voters, *own.learners)
+            if out := [name for name, it in self.members.items() if name not in inside and it.role != "observing"]:
+                rest = f"{they(out, 'has', 'have', 2)} no vote without a change of members"
+                return Status(Health.OK, "healthy", f"{leads}; {rest}.")
             rest = f" and reaches all {len(present)} {self.voters_noun}" if len(present) > 1 else " alone"
             return Status(Health.OK, "healthy", f"{leads}{rest}.")
         is_tight = min(spare(own.to_commit, present), spare(own.to_win, present)) <= 0

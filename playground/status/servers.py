@@ -102,8 +102,13 @@ class Servers:
         return list(found.values())
 
     def broken_link(self, among: Sequence[str]) -> str:
-        """`n4 cannot hear n1`, for the first of the `cuts`; empty if there is none."""
-        return next((f"{listener} cannot hear {speaker}" for listener, speaker in self.cuts(among)), "")
+        """`n4 cannot hear n1`, for the first of the `cuts` and the others with the same listener, or speaker."""
+        for listener, speaker in self.cuts(among):
+            deaf = [name for name in among if self.runs(name) and not self.hears(name, speaker)]
+            unheard = [name for name in among if self.runs(name) and not self.hears(listener, name)]
+            ends = (deaf, [speaker]) if len(deaf) > len(unheard) else ([listener], unheard)
+            return " cannot hear ".join(listed(each or [speaker]) for each in ends)
+        return ""
 
     def short_cuts(self, among: Sequence[str]) -> str:
         """For a headline: `a link is cut`, `4 links are cut`."""

@@ -4,13 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
+from typing import Any, ClassVar, NamedTuple, Protocol
 
 from nodes.world import World
+from playground.status.seats import Seat
+from playground.status.servers import Servers
 from playground.status.values import Health, Status
 
-if TYPE_CHECKING:
-    from playground.status.timeline import Timeline
+
+class Past(Protocol):
+    """What a state may read of the `Timeline` that makes it."""
+
+    servers: Servers
+    spec: Any
+    patience: int
+    seat: Seat
+    memory: Any
+    behind: tuple[str, ...]
+
+    def progress_before(self, age: int) -> Mapping[Any, int]: ...
 
 
 class Member(NamedTuple):
@@ -54,7 +66,7 @@ class ServiceState:
     refusals: ClassVar[tuple[str, ...]] = ()
     """How the reasons of `Failed` begin that are proper answers, such as that a key does not exist."""
 
-    def __init__(self, timeline: Timeline) -> None:
+    def __init__(self, timeline: Past) -> None:
         self.timeline, self.servers = timeline, timeline.servers
         self.world, self.service = timeline.servers.world, timeline.servers.service
         self.settings: Any = timeline.spec.settings

@@ -249,7 +249,7 @@ async def test_the_header_speaks_of_the_services_that_are_shown():
         await let_pass(app, pilot, 100_000)
         assert "✓ 3 services healthy" in shown(app).splitlines()[0]
         await press(pilot, "o")
-        assert "! keeper degraded" in shown(app).splitlines()[0]
+        assert "! keeper: n1 down" in shown(app).splitlines()[0]
 
 
 @pytest.mark.slow
@@ -257,7 +257,7 @@ async def test_a_start_is_no_trouble_until_somebody_dies():
     async with opened(at=1_000) as (app, pilot):
         assert ("… Raft starting" in shown(app), "✕" in shown(app)) == (True, False)
         await press(pilot, "x")
-        assert "✕ Raft down" in shown(app)
+        assert "✕ Raft: no " in shown(app)
 
 
 @pytest.mark.slow

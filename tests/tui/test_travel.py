@@ -151,3 +151,18 @@ async def test_a_line_typed_during_a_jump_acts_at_its_end_and_undoes_nothing() -
         main.console.enter("kill n2")
         done = [(each.at, each.text) for each in main.run.session.interventions]
         assert (done, main.run.branches.names) == ([(300_000, "kill n1"), (800_000, "kill n2")], ["main"])
+
+
+def test_a_long_jump_from_the_past_first_leaves_the_past_and_then_goes_on() -> None:
+    first = fresh(Spec(), 1, Pace(1.0), paused=True)
+    first.run_to(400_000)
+    first.do("kill n1")
+    run = moment(first, 100_000)
+    run.patience = 0
+    run.rush_to(60 * SECOND)
+    assert run.is_past
+    run.do("kill n2")
+    assert ([each.text for each in run.session.interventions], run.branches.names) == (["kill n1", "kill n2"], ["main"])
+    assert run.now < SECOND
+    first.close()
+    run.close()

@@ -65,13 +65,14 @@ class Travel:
         self._refuse_in_a_lesson()
         self._playback.continue_with(moment(self._run, at, branch))
         branches = self._run.branches
-        where = f"at {at / 1e6:.6f} s" + f" of the branch {branches.current.name}" * (len(branches.all) > 1)
-        text = (
-            f"back {where}: space plays it again, a command starts a branch" if at < self._run.end else f"now {where}"
-        )
-        if self._run.rushing_to is not None and at >= self._run.end:
-            self._voice.say("")  # The header shows the way there, and the arrival.
-            return f"going to {where.removeprefix('at ')}"
+        instant = f"{at / 1e6:.6f} s" + f" of the branch {branches.current.name}" * (len(branches.all) > 1)
+        if at < self._run.end:
+            text = f"back at {instant}: space plays it again, a command starts a branch"
+        elif self._run.rushing_to is not None:
+            self._voice.say("")  # The header tells of the jump, and unlike a message it stops at the arrival.
+            return f"going to {instant}"
+        else:
+            text = f"now at {instant}"
         self._voice.say(text)
         return text
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from rich.cells import cell_len
 
-from playground.status.values import RECOVERING, Health, Status
+from playground.status.values import Health, Status
 from playground.status.words import listed
 from tui.dashboard.followed import SIGNS
 from tui.dashboard.layout import RESULT
@@ -73,19 +73,22 @@ def _failure(picture: Picture) -> str:
 
 
 def _health(picture: Picture) -> tuple[Status, str]:
-    """The worst status of the services that are shown, and who has it."""
+    """The worst status of the services that are shown, and who has it, in the words of their tiles if those agree."""
     monitor = picture.run.monitor
     statuses = {name: monitor.status(name) for name in picture.shown}
     worst = max(statuses.values(), key=_severity)
-    names = [picture.called(name) for name, each in statuses.items() if _severity(each) == _severity(worst)]
-    word = "starting" if worst.is_starting else "healthy" if worst.health is Health.OK else worst.health.value
-    if all(each.headline == RECOVERING for each in statuses.values() if _severity(each) == _severity(worst)):
-        word = RECOVERING
+    names = [name for name, each in statuses.items() if _severity(each) == _severity(worst)]
     if worst.health is Health.OK and all(
         each.latest.health is Health.OK for name, each in monitor.services.items() if name not in statuses
     ):
-        return worst, "all healthy" if len(monitor.services) > 1 else word
-    return worst, f"{listed(names) if len(names) < 3 else f'{len(names)} services'} {word}"
+        return worst, "all healthy" if len(monitor.services) > 1 else "healthy"
+    who = listed([picture.called(each) for each in names]) if len(names) < 3 else f"{len(names)} services"
+    if worst.is_starting or worst.health is Health.OK:
+        return worst, f"{who} {'starting' if worst.is_starting else 'healthy'}"
+    if all(statuses[each].headline == worst.headline for each in names):
+        return worst, f"{who}: {worst.headline}"
+    # "Down" would be taken for machines that are down, and some parts of such a service may well work.
+    return worst, f"{who} {'serve no client' if worst.health is Health.DOWN else 'degraded'}"
 
 
 def _severity(status: Status) -> int:

@@ -71,16 +71,20 @@ def _lane(lane: Canvas, picture: Picture, service: str, span: int) -> None:
             color, meaning = mix(lane.ground, color, TO_COME), f"{meaning}, after the moment shown"
         lane.explain(sign, color, f"on the timeline: {meaning}")
         x = lane.text(x, 0, sign * count, color)
-    for at, sort in seen.faults:
-        if sort in FAULTS and at > 0:
-            color = colors.dim if at > run.now else colors.bright
-            lane.sign(at * width // span, 0, FAULTS[sort][0], color, f"on the timeline: {FAULTS[sort][1]}")
-    for at in seen.losses[service]:
-        lane.sign(at * width // span, 0, "!", colors.vermilion, "on the timeline: data was lost or stale")
+    marks = [(at, *FAULTS[sort], colors.dim if at > run.now else colors.bright) for at, sort in seen.faults
+             if sort in FAULTS and at > 0]  # fmt: skip
+    marks += [(at, "!", "data was lost or stale", colors.vermilion) for at in seen.losses[service]]
     if (parting := run.branches.diverges_at) is not None:
-        meaning = "on the timeline: from here on, this is not the saved run"
-        lane.sign(parting * width // span, 0, "≠", colors.gold, meaning)
-    lane.sign(run.now * width // span, 0, lane.look.glyphs.head, colors.bright, "on the timeline: the moment shown")
+        marks.append((parting, "≠", "from here on, this is not the saved run", colors.gold))
+    head = lane.look.glyphs.head
+    marks.append((run.now, head, "the moment shown", colors.bright))
+    taken: dict[int, str] = {}
+    for at, sign, meaning, color in sorted(marks, key=lambda mark: mark[0]):
+        x = at * width // span
+        x = min(width - 1, x + (taken.get(x, sign) != sign))  # A heal, or the present, must not hide the cut before it.
+        if taken.get(x) != head:
+            taken[x] = sign
+            lane.sign(x, 0, sign, color, f"on the timeline: {meaning}")
     lane.target(0, 0, width, "instant", str(span))
 
 

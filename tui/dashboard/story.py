@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from itertools import islice
+from itertools import islice, pairwise
 
 from playground.status.values import Line
 from tui.dashboard.about import wrapped
@@ -15,6 +15,11 @@ NEW = 1.5
 
 MOST_ROWS = 2
 """For one sentence."""
+
+LATEST = 200
+"""The panel chooses among so many lines."""
+
+GAP = "┆"
 
 
 def draw_story(canvas: Canvas, picture: Picture) -> None:
@@ -33,11 +38,24 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
     room = inner.width - when - who - 2
     while len(lines) > 1 and sum(len(wrapped(line.text, room, MOST_ROWS)) for line in lines) > inner.height:
         lines = _window(picture, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
-    y = 0
+    y, gaps = 0, _after_gaps(picture, lines)
+    if gaps and is_boxed:
+        draw_hint(canvas, 0, f"{GAP} lines are left out" + "; click here and scroll with ↑" * bool(view.keys), after=17)
+        canvas.target(0, 0, canvas.width, "line", f"{gaps[0].at} {gaps[0].text}")
     for line in lines:
         texts = wrapped(line.text, room, min(MOST_ROWS, inner.height - y))
         _line(inner.part(0, y, inner.width, len(texts)), picture, line, texts, when, who)
+        if line in gaps:
+            canvas.sign(
+                1 if is_boxed else 0, y + is_boxed, GAP, canvas.colors.text, "lines before this one are left out"
+            )
         y += len(texts)
+
+
+def _after_gaps(picture: Picture, lines: list[Line]) -> list[Line]:
+    """The lines that did not come right after the one above them."""
+    earlier = dict(pairwise(islice(lines_of(picture.run, picture.view.tiles), LATEST)))
+    return [line for above, line in pairwise(lines) if earlier.get(line, above) != above]
 
 
 def draw_message(canvas: Canvas, view: Viewpoint) -> None:
@@ -55,10 +73,11 @@ def _message(canvas: Canvas, view: Viewpoint) -> list[str]:
 
 def _window(picture: Picture, rows: int) -> list[Line]:
     """The lines around the selected one. Otherwise the latest, but first what one needs to understand the picture: the
-    actions that the services react to, each one's latest outcome since, its latest reaction, and the other outcomes.
+    actions that the services react to, each one's latest outcome since (the selected service's first), its latest
+    reaction, and the other outcomes.
     """
     view = picture.view
-    latest = list(islice(lines_of(picture.run, view.tiles), 200 if view.line is None else None))
+    latest = list(islice(lines_of(picture.run, view.tiles), LATEST if view.line is None else None))
     if view.line in latest:
         first = max(0, min(latest.index(view.line) - rows // 2, len(latest) - rows))
         return latest[first : first + rows][::-1]
@@ -79,7 +98,8 @@ def _window(picture: Picture, rows: int) -> list[Line]:
             outcomes.setdefault(line.service, place)
             earlier.append(place)
     causes, last = actions[: max(rows // 2, min(2, rows - 1))], [*newest.values()][:1]
-    wanted = dict.fromkeys((*causes, *last, *outcomes.values(), *newest.values(), *earlier, *range(len(latest))))
+    own = [outcomes[view.service]] if view.service in outcomes and rows > 2 else []
+    wanted = dict.fromkeys((*causes, *own, *last, *outcomes.values(), *newest.values(), *earlier, *range(len(latest))))
     return [latest[place] for place in sorted(islice(wanted, rows), reverse=True)]
 
 

@@ -21,7 +21,7 @@ WALL = "a partition: no message between servers crosses it"
 NEARLY_OUT = 0.2
 """Below this share, a timer is drawn as a warning."""
 
-SHORTER = (("pre-votes", "agree"), ("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"))
+SHORTER = (("votes for", "for"), ("promised", "for"), ("writing to disk", "writing"))
 
 
 class Tally(NamedTuple):
@@ -83,9 +83,13 @@ def leaders(canvas: Canvas, state: ServiceState, word: str = "leader") -> dict[s
 
 
 def candidate(canvas: Canvas, name: str, caption: str, tally: Tally | None = None) -> Member:
-    """A server that is trying to become the leader."""
-    sign = canvas.look.glyphs.roles[Role.CANDIDATE]
-    return Member(name, caption, sign, "a candidate in an election", loud=True, tally=tally)
+    """A server that is trying to become the leader. One that is paused counts nothing."""
+    if canvas.machines[name].paused:
+        return Member(name, "paused", ill=True)
+    meaning = "a candidate in an election"
+    if caption.endswith("pre-votes"):
+        meaning = "a server that asks for pre-votes: it begins an election only if enough others miss the leader too"
+    return Member(name, caption, canvas.look.glyphs.roles[Role.CANDIDATE], meaning, loud=True, tally=tally)
 
 
 def with_timers(scene: Scene, members: Sequence[Member]) -> list[Member]:
@@ -113,6 +117,7 @@ def fitting(text: str, width: int) -> str:
     """A caption or a remark in its longest wording that fits. Only one that has no shorter wording loses letters."""
     tight = text.partition(", ")[0].replace(" of ", "/")
     wordings = (text, text.partition(", ")[0], tight, *(tight.replace(*each) for each in SHORTER))
+    wordings += ("pre-vote",) if tight.endswith("pre-votes") else ()  # A bare count would be taken for votes.
     wordings += (tight.split()[0],) if tight[:1].isdigit() and "/" in tight else ()
     return next((each for each in wordings if cell_len(each) <= width), clip(text, width))
 

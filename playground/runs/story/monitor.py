@@ -226,7 +226,7 @@ class ServiceMonitor:
             self.narrator.say(status.sentence, list(requests.waiting(self._world.now)), Health.DOWN)
         elif self._outage is not None and requests.succeeded > self._outage[1]:
             lasted = lasting(self._world.now - self._outage[0])
-            self.narrator.say(f"Clients are served again, after {lasted}.", is_outcome=True)
+            self.narrator.say(f"A request succeeds, after {lasted} in which none did.", is_outcome=True)
             self._outage = None
 
     def status(self) -> Status:

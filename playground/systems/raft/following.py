@@ -34,6 +34,13 @@ class RaftLogs(StoreLogs):
         reached = leading.match_indexes() if leading is not None else {}
         return [name for name in self.voters(leader) if reached.get(name, 0) >= place]
 
+    def deciding(self, leader: str, place: int) -> int:
+        """Copies of an older term's entry prove nothing (Raft 5.4.2, figure 8)."""
+        state = self._state(leader)
+        entries = enumerate(state.log.entries, state.log.first_index)
+        own = (index for index, entry in entries if index >= place and entry.term == state.current_term)
+        return next(own, state.log.last_index + 1)
+
     def voters(self, node: str) -> Sequence[str]:
         configuration = self._state(node).configuration
         return tuple(dict.fromkeys((*configuration.voters, *configuration.old_voters)))

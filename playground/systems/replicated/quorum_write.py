@@ -51,6 +51,10 @@ class Logs(ABC):
         """How many voters make a quorum."""
         return len(self.voters(node)) // 2 + 1
 
+    def deciding(self, leader: str, place: int) -> int:
+        """The place whose copies this leader counts in order to commit `place`."""
+        return place
+
     def name(self, place: int) -> str:
         """`entry 21`."""
         return f"entry {place}"
@@ -96,6 +100,8 @@ class QuorumWrite:
         if node in self._places:
             self.leader, self.place, self._confirmed = node, self._places[node][0], ()
             fate = "so the write survives" if self.is_committed else "and can still commit it"
+            if not self.is_committed and self._logs.deciding(node, self.place) != self.place:
+                fate = "but may commit it only along with an entry of its own term"
             text += f" It has {self._logs.name(self.place)}, {fate}."
         elif self._places and not self._logs.places(node):  # Paxos may learn of it from the deciding promise.
             text += " Its log does not have the write."
@@ -150,18 +156,19 @@ class QuorumWrite:
     def _look_at_quorum(self, node: str) -> None:
         logs, place = self._logs, self._places[node][0]
         is_leader = bool(self._leaders[node])
+        deciding = logs.deciding(node, place) if is_leader else place
+        confirmed = logs.confirmed(node, deciding) if is_leader else ()
         if logs.committed(node) >= place:
-            self._commit(node, place, logs.confirmed(node, place) if is_leader else ())
+            self._commit(node, place, deciding, confirmed)
         elif is_leader and node == self.leader:
-            confirmed = logs.confirmed(node, place)
             new = [each for each in confirmed if each not in self._confirmed and each != node]
             self._confirmed = confirmed
             if new and len(confirmed) < self._needed:
                 that = f"With {node} itself, that" if node in confirmed else "That"
                 count = f"{that} makes {len(confirmed)} of {len(self._voters)}, and {self._needed} are needed"
-                self._trail.tell(f"{new[0]} confirms that {logs.name(place)} is on its disk. {count}.", node)
+                self._trail.tell(f"{new[0]} confirms that {logs.name(deciding)} is on its disk. {count}.", node)
 
-    def _commit(self, node: str, place: int, confirmed: Sequence[str]) -> None:
+    def _commit(self, node: str, place: int, deciding: int, confirmed: Sequence[str]) -> None:
         logs, name = self._logs, self._logs.name(place)
         last = [each for each in confirmed if each not in self._confirmed]
         self.is_committed, self.leader, self.place, self._confirmed = True, node, place, confirmed
@@ -176,6 +183,8 @@ class QuorumWrite:
             count = f"{they(others, 'confirms', 'confirm')} it: {count}"
         else:
             count = f"{node}'s own disk has it: {count}" if last else f"It is on the disks of {count}"
+        if deciding != place:
+            name = f"{logs.name(deciding)}, and with it {name},"
         text = f"{count}. So {node} {logs.commits} {name} and {self._effect}. Now the write is safe."
         self._trail.tell(text, node, *confirmed, tone="good")
 

@@ -19,8 +19,7 @@ from algorithms.ring.view import RingClientView
 from nodes.world import World
 from playground.session.probe import Probe
 from playground.status.servers import SPLIT
-from playground.status.state import Member, ServiceState
-from playground.status.timeline import Timeline
+from playground.status.state import Member, Past, ServiceState
 from playground.status.values import SENTENCE, Health, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.ring.lookup import servers, table
@@ -43,7 +42,7 @@ class RingState(ServiceState):
     title = "the ring"
     blocking = ("file-put", "file-get")  # A large file takes long in a healthy ring; `_transfer` looks at its chunks.
 
-    def __init__(self, timeline: Timeline) -> None:
+    def __init__(self, timeline: Past) -> None:
         super().__init__(timeline)
         self.states = servers(self.world, self.service)
         rings = (state.ring for state in self.states.values())
@@ -126,7 +125,7 @@ class RingState(ServiceState):
         if undecided := [name for name in self.missing if name not in self.dead]:
             return self._detection(undecided)
         if not self.missing and (cut := self.servers.broken_link(self.present)):
-            return Status(Health.DEGRADED, self.servers.short_cuts(self.present), f"{cut}, but other nodes reach both.")
+            return Status(Health.DEGRADED, self.servers.short_cuts(self.present), f"{cut}, but other nodes can relay.")
         if self.owed:
             return self._hand_off()
         if self.missing:
@@ -154,20 +153,20 @@ class RingState(ServiceState):
                 return Status(Health.OK, "healthy", f"{view.name} {verb} a file, chunk by chunk.")
         return None
 
-    def _next_verdicts(self, names: list[str]) -> dict[str, int]:
-        """For each of these nodes that is suspected, when the first suspicion of it ends."""
-        watchers = [name for side in self.sides for name in side]
-        timers = ((self.world.timer(each, self.service, f"suspicion {it}"), it) for it in names for each in watchers)
-        return dict(sorted(((name, timer.due) for timer, name in timers if timer is not None), reverse=True))
+    def _verdicts(self, names: list[str]) -> list[tuple[int, str, str]]:
+        """When each suspicion of one of these nodes ends, who has it, and of whom; the earliest first."""
+        pairs = ((watcher, name) for side in self.sides for watcher in side for name in names)
+        timers = ((self.world.timer(each, self.service, f"suspicion {it}"), each, it) for each, it in pairs)
+        return sorted((timer.due, watcher, name) for timer, watcher, name in timers if timer is not None)
 
     def _split(self) -> Status:
         if len(self.sides[0]) < self.settings.w:
             return Status(Health.DEGRADED, SPLIT, f"No side has the {self.settings.w} nodes that a write needs.")
         if not self.is_estranged:
             running = [name for side in self.sides for name in side]
-            due = max(self._next_verdicts(running).values(), default=0)
-            if one_way := next((it for it in self.servers.cuts(running) if self.servers.hears(*it[::-1])), None):
-                sentence = f"{one_way[0]} cannot hear {one_way[1]}, so neither gets an answer from the other."
+            due = max({name: due for due, _, name in reversed(self._verdicts(running))}.values(), default=0)
+            if any(self.servers.hears(speaker, listener) for listener, speaker in self.servers.cuts(running)):
+                sentence = f"{self.servers.broken_link(running)}, so requests fail both ways."
                 episode = "failure detection" if due else ""  # Gossip crosses one way, so a verdict may never come.
                 return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
             sentence = "Not every side has declared the others dead yet."
@@ -182,14 +181,15 @@ class RingState(ServiceState):
         return Status(Health.DEGRADED, SPLIT, sentence)
 
     def _detection(self, undecided: list[str]) -> Status:
-        due, name = min(((due, name) for name, due in self._next_verdicts(undecided).items()), default=(0, ""))
-        if name and due > self.world.now:
-            sentence = f"{name} is suspected, and counts as dead in {lasting(due - self.world.now)}."
+        """Each node has its own view, and one that restarts begins anew. So the sentence says whose view it is."""
+        due, watcher, name = next(iter(self._verdicts(undecided)), (0, "", ""))
+        if due > self.world.now:
+            sentence = f"{watcher} suspects {name}, and declares it dead in {lasting(due - self.world.now)}."
         elif any(map(self.servers.runs, undecided)):
             return self._absence()  # Other nodes vouch for it, so it may never count as dead.
         else:
             is_noticed = any(name in self.suspected for name in undecided)
-            sentence = f"{self.servers.absence(undecided)}{'' if is_noticed else '; no probe has noticed that yet'}."
+            sentence = f"{self.servers.absence(undecided)}{'' if is_noticed else '; no running node knows that yet'}."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, "failure detection", due=due)
 
     def _absence(self) -> Status:

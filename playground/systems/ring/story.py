@@ -34,7 +34,7 @@ from playground.session.events.happening import Sort
 from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites
 from playground.status.values import Health
-from playground.status.words import lasting, listed, they
+from playground.status.words import listed, they
 from playground.systems.ring.state import KEY_CELL as KEY_CELL
 from playground.systems.ring.state import RingState
 
@@ -131,8 +131,8 @@ class RingNarrator(Narrator):
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
         self._ring = RingState(self.timeline).ring
-        self._copies = 0
-        """The copies that move in this epoch."""
+        self._copies = self._by_modulo = 0
+        """The copies that move in this epoch, and those that hash mod n would move."""
         self._suspected: list[str] = []
         self._dead: list[str] = []
         self._hinted: list[str] = []
@@ -181,14 +181,18 @@ class RingNarrator(Narrator):
         by = (turn.node,) if turn is not None else ()
         if ring.coming:
             change = self.timeline.memory = state.change()  # The picture must show the same figures.
-            self._copies, total = change.movement.moved, change.movement.copies
+            self._copies, self._by_modulo = change.movement.moved, change.movement.by_modulo
+            total = change.movement.copies
             moves = f", so {self._copies:,} of the {total:,} copies of keys must move" if total > 1 else ""
             self.say(f"{_change(ring, self.settings.placement == 'modulo')}{moves}.", by, Health.DEGRADED)
         elif before.coming and ring.members == before.members:
             self.say("The change of members is taken back, and the keys stay where they were.", by, is_outcome=True)
         elif before.coming:
             moved = "1 copy has" if self._copies == 1 else f"{self._copies:,} copies have"
-            self.say(f"The keys are on {counted(len(ring.members), 'node')} now; {moved} moved.", by, is_outcome=True)
+            text = f"The keys are on {counted(len(ring.members), 'node')} now; {moved} moved."
+            if self.settings.placement == "ring" and self._by_modulo > self._copies and before.names != ring.names:
+                text += f" Without a ring (node = hash mod {len(ring.names)}), {self._by_modulo:,} would have."
+            self.say(text, by, is_outcome=True)
         self._ring = ring
 
     def _tell_suspicion(self, state: RingState) -> None:
@@ -204,8 +208,9 @@ class RingNarrator(Narrator):
         if stuck and not self._hinted:
             holders, targets = state.holders(stuck), state.targets(stuck)
             text = f"{they(holders, 'stands', 'stand')} in for {listed(targets)}: the missed writes are kept as hints."
-            if state.is_split:
-                text = "A side keeps the writes that it cannot deliver to another side as hints."
+            if state.is_split:  # No side stands in for the ring, so this speaks of one node.
+                holders, targets = holders[:1], state.targets(pair for pair in stuck if pair[0] == holders[0])
+                text = f"{holders[0]} cannot reach {listed(targets)}, and keeps the missed writes as hints."
             self.say(text, (*holders, *targets), Health.DEGRADED)
             self._has_delivered = False
         hinted = {*self._hinted, *(target for _, target in stuck)}
@@ -235,8 +240,8 @@ class RingNarrator(Narrator):
         self._suspected = [name for name in self._suspected if name in (*state.missing, *state.suspected, *state.dead)]
         dead = [name for name in state.ring.everyone if name in self._suspected and name in state.dead]
         if dead and len(dead) == len(self._suspected):
-            doubt = f"{they(dead, 'has', 'have')} been suspected for {lasting(self.settings.suspicion_time)}"
-            text = f"{doubt}, and {'is' if len(dead) == 1 else 'are'} declared dead."
+            text = f"{they(dead, 'has', 'have')} stayed silent, and {'are' if dead[1:] else 'is'}"
+            text += " declared dead."
             self.say(text, (state.dead[self._suspected[-1]], *dead), Health.DEGRADED, is_outcome=True)
             self._suspected, self._dead = [], [*self._dead, *dead]
 

@@ -7,6 +7,7 @@ placeholder gives its check an argument, and parentheses only group.
 import re
 from functools import cache
 
+PATIENCE, SECOND = 100_000, 1_000_000
 NAME = r"(?:n|c|app)\d+"
 SOME = rf"{NAME}(?:(?:, | and | or |\+){NAME})*"
 
@@ -76,8 +77,10 @@ def count_absent(f, count, why):
 
 
 COMMON = {
-    "healthy": lambda f: True,
-    "starting|recovering|catching up": anything,
+    "healthy": lambda f: f.running and all(f.world.now - at < SECOND for at in f.waiting.values()),
+    "starting": lambda f: f.world.now < 3 * SECOND,
+    "recovering": lambda f: f.running and f.world.now - f.answered_at >= PATIENCE,
+    "catching up": lambda f: len(f.running) > 1,
     "(The (old leader|primary) )?<ns> ({is} )?<why>( from <ns>)?": lambda f, *values: f.is_absent(*values),
     "The leader <n> is <why>( from <ns>)?": lambda f, name, *values: (
         f.is_absent([name], *values) and (name not in f.up or f.leads(name))
@@ -85,20 +88,26 @@ COMMON = {
     "<#> nodes? <why>": count_absent,
     "network is split": lambda f: len(f.ring_sides if f.service == "ring" else f.sides()) > 1,
     "<#> links? {is} cut": lambda f, count: count == broken_links(f),
-    "<n> cannot hear <n>(, but other nodes reach both|, so neither gets an answer .*)?": lambda f, one, other: (
-        not f.hears(one, other)
+    "<ns> cannot hear <ns>(, but other nodes can relay|, so requests fail both ways)?": lambda f, deaf, unheard: all(
+        f.runs(one) and f.runs(other) and not f.hears(one, other) for one in deaf for other in unheard
     ),
     "No (server|node|broker) is running|no (server|node|broker) runs": lambda f: not f.running,
-    "no client is served|requests have failed|(<n> is|<#> clients are) stuck": anything,
+    "no client is served": lambda f: f.world.now - f.answered_at >= PATIENCE,
+    "requests have failed": lambda f: any(f.world.now - at < SECOND for at in f.failed_at.values()),
+    "(<n> is|<#> clients are) stuck": lambda f, name, count: name in f.stuck if name else count <= len(f.stuck),
     "(<n> leads, but no|No) request has succeeded for <t>": lambda f, name, time: (
         (not name or f.leads(name)) and f.world.now - f.answered_at >= 0.94 * time
     ),
-    "<n> is not served": anything,
+    "<n> is not served": lambda f, name: name in f.waiting or name in f.failed_at,
     "<n> leads, but <n> cannot reach it": lambda f, name, client: f.leads(name) and not f.talk(name, client),
     "<n> leads now, but the clients have yet to get through": lambda f, name: f.leads(name),
-    "<ns> {has} waited (up to )?<t> for an answer": lambda f, names, _: all(f.machine(name) for name in names),
-    "Requests of <ns> have just failed": anything,
-    "Clients are served again, after <t>": anything,
+    "<ns> {has} waited (up to )?<t> for an answer": lambda f, names, time: (
+        set(names) <= set(f.stuck) and f.world.now - min(f.waiting.values()) >= 0.94 * time
+    ),
+    "Requests of <ns> have just failed": lambda f, names: all(f.world.now - f.failed_at[it] < SECOND for it in names),
+    "A request succeeds, after <t> in which none did": lambda f, time: (
+        f.answered_at == f.world.now and f.world.now - f.answered_before >= 0.94 * time
+    ),
     "<#> (more )?acknowledged writes? {is} lost: <*>": anything,  # These come from the checkers.
     "<#> lost writes? came back with a leader that had kept (it|them)": anything,
     "<n> has read stale data: <*>|That makes <#> stale reads|<n> got the latest": anything,
@@ -128,7 +137,6 @@ ELECTIONS = {
     ),
     "<ns> {is} behind": lambda f, names: all(map(f.runs, names)),
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
-    "<n> is paused, and still thinks that it leads": lambda f, name: f.leads(name) and not f.runs(name),
     "<n> still leads, but hears no {majority} and commits nothing": lambda f, name: f.leads(name) and f.is_leaderless,
     "The leader <n> is cut off from the {majority}": lambda f, name: f.runs(name) and not f.has_majority(name),
     "Only <#> of <#> {voters} can work together, and <#> are needed(, so nothing commits)?": lambda f, count, *rest: (
@@ -173,7 +181,9 @@ ELECTIONS = {
     ),
     "<n> drops the transactions that the new leader has never seen": lambda f, name: f.turn.node == name,
     "The session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: f.leads(f.turn.node),
-    "<n> has no vote: the {voters} change only when someone asks for it": lambda f, name: name not in f.voters,
+    "<ns> {has} no vote(: a new machine stays out until a change of members adds it| without a change of members)": (
+        lambda f, names: not set(names) & set(f.voters)
+    ),
 }
 
 
@@ -206,19 +216,21 @@ RING = {
     "(The sides get no answers from each other, so e|E)ach side takes the others for dead": lambda f: f.is_estranged,
     "Each side keeps its own hints: <#> in all": lambda f, count: count == f.hints().total(),
     "Each side keeps its own hints: <*>": side_hints,
-    "A side keeps the writes that it cannot deliver to another side as hints": lambda f: (
-        len(f.ring_sides) > 1 and f.hints()
+    "<n> cannot reach <ns>, and keeps the missed writes as hints": lambda f, name, targets: (
+        not f.reach(name, targets) and all(f.hints([name], [each]) for each in targets)
     ),
     "The sides have found each other again": lambda f: all_know(f, f.ring_sides[0]),
     "The sides have found each other again, and have handed over their hints": lambda f: (
         all_know(f, f.ring_sides[0]) and not deliverable(f)
     ),
-    "no probe has noticed that yet": anything,
-    "<n> is suspected, and counts as dead in <t>": lambda f, name, time: any(
-        f.timer_in(each, f"suspicion {name}", time) for each in f.running
+    "no running node knows that yet": lambda f: any(
+        not f.runs(name) and all(f.believes(name, "alive", [it]) for it in f.ring_sides[0]) for name in f.ring.everyone
+    ),
+    "<n> suspects <n>, and declares it dead in <t>": lambda f, watcher, name, time: (
+        f.believes(name, "suspected", [watcher]) and f.timer_in(watcher, f"suspicion {name}", time)
     ),
     "<n> answers no probe, so <n> suspects it": lambda f, name, watcher: f.believes(name, "suspected", [watcher]),
-    "<ns> {has} been suspected for <t>, and {is} declared dead": lambda f, names, _: (
+    "<ns> {has} stayed silent, and {is} declared dead": lambda f, names: (
         len(f.ring_sides) == 1 and all(f.believes(name, "dead") for name in names)
     ),
     "<ns> answers? again, and every running node knows it": all_know,
@@ -248,6 +260,9 @@ RING = {
     "the nodes complete the change": lambda f: f.ring.coming,
     "The keys are on <#> nodes now": lambda f, count: count == len(f.ring.names) and not f.ring.coming,
     "<#> cop(y|ies) {has} moved": lambda f, count: count == len(f.moves()),
+    "Without a ring .node = hash mod <#>., <#> would have": lambda f, count, moved: (
+        count == len(f.ring.names) and moved > len(f.moves())
+    ),
     "The change of members is taken back, and the keys stay where they were": lambda f: not f.ring.coming,
 }
 

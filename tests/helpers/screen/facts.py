@@ -6,7 +6,7 @@ It must not use `playground.status`, a system's state or a tracer, whose sentenc
 from collections import Counter, defaultdict
 
 from algorithms.broker.topics import INTERNAL
-from algorithms.machine import Answer, Ok, Received, Send, TimerFired
+from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Received, Send, TimerFired, Unknown
 from algorithms.ring.table import placement
 from nodes.observation import Turn, Watch
 
@@ -24,6 +24,7 @@ class Facts:
         self.votes = defaultdict(set)
         """By Raft's candidate and term: the voters whose yes has reached it."""
         self.answered_at, self.rings, self.keys = 0, {}, {}
+        self.answered_before, self.failed_at, self._open = 0, {}, {}
         self._image = None
         self.world.add_observer(Watch(self._observe, service))
 
@@ -36,8 +37,7 @@ class Facts:
             if getattr(event.message, "vote_granted", False) and not event.message.pre_vote:
                 self.votes[name, event.message.term].add(event.source)
         if name not in self.servers:
-            if any(type(each) is Answer and type(each.result) is Ok for each in turn.effects):
-                self.answered_at = turn.at
+            self._observe_client(turn)
         elif self.service in ("raft", "paxos", "keeper") and self.leads(name):
             self.winners.setdefault(self.term(name), set()).add(name)
         elif self.service == "broker":
@@ -46,6 +46,27 @@ class Facts:
         elif self.service == "ring" and (ring := self.state(name).ring).epoch not in self.rings:
             self.rings[ring.epoch] = ring
             self.keys[ring.epoch] = {key for each in self.up for key in self.state(each).storage.keys}
+
+    def _observe_client(self, turn):
+        for each in (turn.event, *turn.effects):
+            if type(each) in (Asked, Invoke):
+                self._open[turn.node, each.request_id] = turn.at
+            elif type(each) is Answer:
+                self._open.pop((turn.node, each.request_id), None)
+                if type(each.result) in (Failed, Unknown):
+                    self.failed_at[turn.node] = turn.at
+                elif type(each.result) is Ok and turn.at > self.answered_at:
+                    self.answered_before, self.answered_at = self.answered_at, turn.at
+
+    @property
+    def waiting(self):
+        """By client that is up: when its oldest open request began."""
+        opened = ((name, self.world.node(name), at) for (name, _), at in reversed(self._open.items()))
+        return {name: at for name, node, at in opened if node.up and at >= node.booted_at}
+
+    @property
+    def stuck(self):
+        return [name for name, at in self.waiting.items() if self.world.now - at >= 100_000]
 
     # ------------------------------------------------------------ nodes and links
 

@@ -79,6 +79,11 @@ def waits_for(w, names):
     return any(w.f.runs(name) and w.has(name) for name in w.leaders()) and w.lacks(*names)
 
 
+def commits(w, name, index, _):
+    """Raft counts the copies of no entry of an older term."""
+    return w.copies >= 3 and (w.f.service != "raft" or w.f.state(name).log.term_at(index) == w.f.term(name))
+
+
 def ring_waits(w, name, names):
     operations = [each for each in w.f.state(name).operations.values() if each.key == w.token]
     return any(not set(names) & set(each.responses) for each in operations)
@@ -95,12 +100,16 @@ STEPS = {
         w.has_succeeded and (w.lacks(why.split()[2]) if why.startswith("the") else not w.copies)
     ),
     "That message had left <n> before it went down": lambda w, name: not w.f.world.node(name).up,
-    'The message "<*>" from <ns> does not reach <ns>: <*>': anything,
+    'The message "<*>" from <ns> does not reach <ns>: <*>': lambda w, _, sources, targets, why: (
+        "went down" in why or all(any(not w.f.hears(it, source) for source in sources) for it in targets)
+    ),
     "<n> sends (the (write|read)|it) to (the (leader|primary), )?<n>(, the server of its session)?": acts,
     "<n> (has no answer from <n> after <t>|has had no success for <t>), so it sends the same <*>": lambda w, *_: (
         w.outcome is None
     ),
-    "<n> is (not the (leader|primary)|a replica),? and (points to <*>|knows of none)": anything,
+    "<n> is (not the (leader|primary)|a replica),? and (points to <*>|knows of none)": lambda w, name, _: (
+        w.f.heard[w.f.turn.node].get(name) == w.f.world.now
+    ),
     "<n> waits a little, and keeps trying|<n> has no connection, so the <*>": lambda w, *_: w.outcome is None,
     # Replicated logs.
     "<n> (appends the write to its log as|logs the write as|proposes the write for) {entry}(, and sends it to <ns>)?": (
@@ -113,10 +122,13 @@ STEPS = {
     "(<ns> confirms? it:|<n>'s own disk has it:|It is on the disks of) <#> of 5, a majority": (
         lambda w, names, _, count: w.has(*names or ()) and 3 <= count <= w.copies
     ),
-    "So <n> commits {entry} and <*>|<n> learns that {entry} is committed, and <*>": lambda w, *_: w.copies >= 3,
+    "So <n> commits (entry <#>|{entry})(, and with it {entry},)? and <*>": commits,
+    "<n> learns that {entry} is committed, and <*>": lambda w, *_: w.copies >= 3,
     "Now the write is safe|The write survives the loss of any 2 of the 5 servers": lambda w: w.copies >= 3,
     "<n> wins the election, and leads in <*>": lambda w, name, _: w.f.leads(name),
-    "It has ({entry}, (and can still commit it|so the write survives)|the (write|record))": lambda w: w.has(w.subject),
+    "It has ({entry}, (and can still commit it|but may .*|so the write survives)|the (write|record))": lambda w: w.has(
+        w.subject
+    ),
     "(It|Its log) does not have the (write|record)": lambda w: w.lacks(w.subject),
     "<n> (drops {entry}, which was never committed: <*>|is back without <*>|no longer has the write)": (
         lambda w, name, *_: w.lacks(name) or w.f.service != "ring"  # A retry may have brought another copy.
@@ -137,7 +149,10 @@ STEPS = {
     # The ring.
     "<n> has (nothing|1)|<n> takes the newest of these versions, and answers <*>": anything,
     "There is no leader: any machine can coordinate": anything,
-    "<n> hashes <*>|Walking clockwise from there, it meets <*>|Bucket <*>": anything,
+    "<n> hashes <*>": acts,
+    "(Walking clockwise from there, it meets|Bucket .* leads to) <ns>: <*>": lambda w, names, _: any(
+        tuple(names) == w.f.state(each).hash_ring.homes(w.token, w.f.settings.n) for each in w.f.up
+    ),
     "<n> (sends the write to|asks) <ns>, and waits for [WR]=2 of <*> to answer": acts,
     "That is <#> of [WR]=2": lambda w, count: count <= 2,
     "<ns> {has} confirmed it: W=2 is reached, so <n> answers( without waiting for <ns>)?": lambda w, names, _, rest: (
@@ -156,7 +171,9 @@ STEPS = {
     "<n> stops waiting: too few of the replicas that it needs have answered": acts,
     "<ns> lacks? the write": lambda w, names: w.lacks(*names),
     "<ns> keeps? a hint": lambda w, names: w.hint(*names),
-    "Only a repair can bring it": anything,
+    "Only a repair can bring it": lambda w: (
+        not any(w.hint(each) and w.f.hints([each], [w.subject]) for each in w.f.running)
+    ),
     "<n> still waits for <ns>, to repair what is behind": ring_waits,
     # The broker.
     "<n> holds the record until <*>": anything,

@@ -129,8 +129,8 @@ def test_the_monitor_and_the_report_measure_the_same_outage(kind):
     assert watched.recovers()
     outage = watched.monitor.services[kind].requests.outages.longest(watched.session.world.now)
     assert longest_outage(watched.history.operations, watched.system) == outage >= last.stalled
-    assert [line.text.split(",")[0] for line in watched.monitor.story if "served again" in line.text] == [
-        "Clients are served again"
+    assert [line.text.split(",")[0] for line in watched.monitor.story if "none did" in line.text] == [
+        "A request succeeds"
     ]
 
 

@@ -9,6 +9,7 @@ from playground.status.words import listed
 from playground.systems.broker import following as broker
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.primary_backup.following import PrimaryTracer
+from playground.systems.raft.following import RaftLogs
 from playground.systems.redis_server import following as redis
 from playground.systems.ring import story
 from playground.systems.ring.state import RingState
@@ -87,6 +88,15 @@ def lost_in_a_fail_over(name="asynchronous"):
     return hunt
 
 
+def committed_by_the_next_leader():
+    hunt = Hunt("raft")
+    old = hunt.session.leader("raft")
+    hunt.follow()
+    hunt.run(100 * MS, until="gets entry")
+    hunt.do(f"kill {old}", then=600 * MS)
+    return hunt
+
+
 def clients_on_three_sides():
     hunt = Hunt("raft")
     hunt.do("partition n1 | n2 | n3 n4 n5 app1 app2 c1 c2 c3")
@@ -155,6 +165,27 @@ def test_a_resting_write_says_what_holds_now():
     assert (hunt.wrong, hunt.follower.followed().latest.text.split(" the")[0]) == ([], f"{other} has not applied")
 
 
+def test_a_new_leader_commits_an_older_entry_along_with_its_own():
+    hunt = committed_by_the_next_leader()
+    assert not hunt.wrong
+    assert ", and with it entry " in steps_of(hunt)
+
+
+def test_no_pair_speaks_for_all_who_cannot_hear_a_node():
+    hunt = Hunt("ring")
+    hunt.do("mute n3")
+    assert hunt.monitor.status("ring").sentence.startswith("n1, n2, n4 and n5 cannot hear n3")
+
+
+def test_a_node_that_has_restarted_suspects_by_itself():
+    hunt = Hunt("ring")
+    hunt.do("kill n2 n3 n4 n5", then=2_500 * MS)
+    hunt.do("restart n1")
+    while "suspects" not in (sentence := hunt.monitor.status("ring").sentence):
+        hunt.run(50 * MS)
+    assert (hunt.wrong, sentence.startswith("n1 suspects ")) == ([], True)
+
+
 def test_each_of_three_sides_is_named():
     assert "3 sides: n1; n2; n3, n4, n5 and their clients." in story_of(clients_on_three_sides())
 
@@ -186,6 +217,9 @@ PLANTED = {
     "a lost write stays ok": (PrimaryTracer, "loss", lambda _: "", lost_in_a_fail_over, "a lost write is corrected"),
     "a write that Redis has lost stays ok": (
         redis.WriteTracer, "loss", lambda _: "", lambda: lost_in_a_fail_over("redis"), "a lost write is corrected",
+    ),
+    "an older entry commits by its copies": (
+        RaftLogs, "deciding", lambda _, __, place: place, committed_by_the_next_leader, "commits entry",
     ),
     "a side is 5 more": (actions, "_side", lambda names, _: listed(names), clients_on_three_sides, "names all sides"),
 }  # fmt: skip

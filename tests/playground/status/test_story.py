@@ -61,7 +61,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
         sorted(told["ring"], key=lambda line: "hints" not in line),
         rf".* in for {old}: the missed writes are kept as hints.",
         rf"{old} answers no probe, so n\d suspects it.",
-        f"{old} has been suspected for 800 ms, and is declared dead.",
+        f"{old} has stayed silent, and is declared dead.",
     )
     assert told["broker"][0].startswith(f"{old} is down, so nothing commits in ")
     assert told["broker"][-1].endswith("so every partition is led.")
@@ -77,7 +77,7 @@ def test_a_leader_in_the_minority_steps_down_and_drops_what_it_could_not_commit(
     after(session, monitor, "put x 1", 100 * MS)
     session.do(f"partition {old} c1 | {' '.join(name for name in session.spec.nodes if name != old)}")
     told = after(session, monitor, "put x 2", SECOND)["raft"]
-    assert any(line.endswith(f"{old} still thinks that it leads.") for line in told)
+    assert not any("still" in line for line in told), "A line stays on the screen when that is no longer so."
     assert f"{old} has heard no majority for too long and steps down." in told
     assert told.count(f"{old} calls an election, but reaches only 1 of 5 voters and cannot win.") == 1
     told = after(session, monitor, "heal", SECOND)["raft"]
@@ -90,10 +90,10 @@ def test_a_join_says_how_many_copies_move_and_what_the_machine_is_to_the_others(
     assert told[""] == ["Added the machine n6."]
     assert told["ring"] == [
         "n6 joins the ring, so 161 of the 720 copies of keys must move.",
-        "The keys are on 6 nodes now; 161 copies have moved.",
+        "The keys are on 6 nodes now; 161 copies have moved. Without a ring (node = hash mod 6), 370 would have.",
     ]
     assert told["broker"] == ["n6 is a broker now. It gets existing partitions only on request."]
-    assert told["raft"] == ["n6 has no vote: the voters change only when someone asks for it."]
+    assert told["raft"] == ["n6 has no vote: a new machine stays out until a change of members adds it."]
 
 
 @pytest.mark.slow

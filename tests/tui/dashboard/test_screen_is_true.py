@@ -140,7 +140,7 @@ def test_on_three_sides_partitions_say_what_they_wait_for_and_labels_fit():
     assert len(re.findall(r"p\d.*(waits for|needs) n\d", broker)) == 6
     assert "lag 0" not in broker
     assert "…" not in raft
-    assert re.search(r"2/5 (agree|pre-votes)", raft)
+    assert re.search(r"pre-vote\b|2/5 pre-votes", raft)
 
 
 def test_a_crown_on_a_leader_that_cannot_commit_is_noticed(monkeypatch):

@@ -47,10 +47,10 @@ def test_a_join_shows_the_copies_that_have_really_arrived_and_what_modulo_would_
     assert f"{held(board, 'n6')} of 161" in board.text("ring")
     board.do(then=3_000 * MS)
     after = board.text("ring")
-    assert re.search("n6 [━╸─]+ 161 keys", after)
+    assert re.search("n6 [━╸─]+ 161 ", after)
     position = board.run.session.world.machine("n1", "ring").state.storage.position
     homes = [[{(position(f"k{key}") + step) % n for step in range(3)} for n in (5, 6)] for key in range(1, 241)]
-    assert f"161 copies moved (hash mod n: {sum(len(new - old) for old, new in homes)})" in after
+    assert f"hash mod 6), {sum(len(new - old) for old, new in homes)} would have" in board.text("story", (130, 8))
     assert "161 of 720 copies moved" in board.text("ring", (27, 14)), "A figure is never cut short."
 
 
@@ -167,9 +167,33 @@ def test_one_way_and_partial_cuts_look_different_from_each_other_and_from_a_part
 @pytest.mark.slow
 def test_what_happened_keeps_the_fault_and_each_systems_latest_reaction(board):
     board.do("kill n3", then=1_500 * MS)
-    who = [line.split()[3] for line in board.text("story", (120, 6)).splitlines()[1:-1]]
+    story = board.text("story", (120, 6))
+    assert "┆ lines are left out" in story
+    who = [line[2:].split()[2] for line in story.splitlines()[1:-1]]
     assert who[0] == "you"
     assert sorted(who[1:]) == ["Raft", "broker", "ring"]
+
+
+@pytest.mark.slow
+def test_the_selected_service_keeps_its_outcome_among_the_lines_of_others(board):
+    board.view.service = "raft"
+    board.do("when n2 receives RequestVote kill it", "pause n3", then=1_500 * MS)
+    assert " wins term " in board.text("story", (120, 6))
+
+
+def test_neither_the_present_nor_a_heal_hides_a_cut_on_the_timeline(board):
+    board.do("cut n1 n2")
+    assert "╳◉" in board.text("lanes", (120, 1))
+    board.do(then=MS)
+    board.do("heal", then=400 * MS)
+    assert "╳↺" in board.text("lanes", (120, 1))
+
+
+def test_a_paused_candidate_shows_no_tally(board):
+    board.do("kill n1 n2 n3", then=400 * MS)
+    assert "pre-vote" in board.text("raft", (120, 24))
+    board.do("pause n4 n5")
+    assert not re.search("pre-vote|would vote", board.text("raft", (120, 24)))
 
 
 SCENARIOS = (

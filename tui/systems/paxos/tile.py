@@ -35,10 +35,10 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
 
 
 def _take(canvas: Canvas, scene: Scene) -> Consensus:
-    leading = leaders(canvas, scene.state)
+    leading, runs = leaders(canvas, scene.state), scene.state.servers.runs
     machines = {name: scene.world.machine(name, scene.spec.name) for name in scene.moment.servers}
     states = {name: each.state for name, each in machines.items() if isinstance(each, PaxosMachine)}
-    campaigns = [_campaign(scene, each) for each in states.values() if _is_preparing(each)]
+    campaigns = [_campaign(scene, each) for name, each in states.items() if _is_preparing(each) and runs(name)]
     refusals = refusals_of(scene, campaigns, REASONS)
     members = [refusing(_member(canvas, scene, states, leading, name), refusals) for name in scene.moment.servers]
     spokes = [Spoke(name, state.leader) for name, state in states.items() if state.leader and state.leader in leading]
@@ -70,7 +70,7 @@ def _tally(state: State) -> Tally:
 
 def _campaign(scene: Scene, state: State) -> Campaign:
     timer = scene.world.node(state.name).timers.get((scene.spec.name, "election"))
-    goal = "consent to a new ballot" if state.preparation is None else f"promises of ballot {state.ballot}"
+    goal = "pre-votes for a new ballot" if state.preparation is None else f"promises of ballot {state.ballot}"
     return Campaign(state.name, goal, _tally(state), scene.world.now if timer is None else timer.set_at)
 
 
@@ -85,7 +85,7 @@ def _member(
         member = leading[name]
     elif _is_preparing(state):
         tally = _tally(state)
-        noun = "agree" if state.preparation is None else "promises"
+        noun = "pre-votes" if state.preparation is None else "promises"
         member = candidate(canvas, name, tally.words(noun), tally)
     elif timer is None or not state.may_count():
         member = Member(name, "acceptor" if state.may_count() else "no vote")

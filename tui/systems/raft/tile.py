@@ -43,18 +43,23 @@ def _take(canvas: Canvas, scene: Scene) -> Consensus:
     leading = leaders(canvas, scene.state)
     machines = {name: scene.world.machine(name, scene.spec.name) for name in scene.moment.servers}
     states = {name: each.state for name, each in machines.items() if isinstance(each, RaftMachine)}
-    campaigns = [_campaign(scene, each) for each in states.values() if each.role in ("candidate", "pre_candidate")]
+    campaigns = [_campaign(scene, each) for each in _campaigning(scene, states)]
     refusals = refusals_of(scene, campaigns, REASONS)
     members = [refusing(_member(canvas, scene, states, leading, name), refusals) for name in scene.moment.servers]
     return Consensus(
         states,
-        Graph(members, _spokes(states, leading), _words),
+        Graph(members, _spokes(states, leading, campaigns), _words),
         campaigns,
         refusals,
         cache(lambda: logs_of(scene, states)),
         lambda: columns_of(scene, states),
         lambda name: _about(states[name]),
     )
+
+
+def _campaigning(scene: Scene, states: Mapping[str, State]) -> list[State]:
+    runs = scene.state.servers.runs
+    return [each for name, each in states.items() if each.role in ("candidate", "pre_candidate") and runs(name)]
 
 
 def _voters(state: State) -> set[str]:
@@ -111,19 +116,15 @@ def _follower(scene: Scene, states: Mapping[str, State], state: State) -> Member
     chosen = states.get(state.voted_for or name, state)
     if state.leader is None and chosen.current_term == state.current_term and chosen.role in ("candidate", "leader"):
         return voting(Member(name, timer=timer.fraction), f"votes for {chosen.name}", _tally(chosen))
-    if any(each.role == "pre_candidate" and each.votes.get(name) for each in states.values()):
+    if any(each.role == "pre_candidate" and each.votes.get(name) for each in _campaigning(scene, states)):
         return Member(name, timer=timer.fraction, remark="would vote")
     return Member(name, timer=timer.fraction)
 
 
-def _spokes(states: Mapping[str, State], leading: Mapping[str, Member]) -> list[Spoke]:
+def _spokes(states: Mapping[str, State], leading: Mapping[str, Member], campaigns: list[Campaign]) -> list[Spoke]:
     """Followers are tied to their leader while it leads, and voters to their candidate."""
     follows = [Spoke(name, state.leader) for name, state in states.items() if state.leader and state.leader in leading]
-    campaigning = (state for name, state in states.items() if name not in leading)
-    return [
-        *follows,
-        *(Spoke(name, each.name, True) for each in campaigning for name, yes in each.votes.items() if yes),
-    ]
+    return [*follows, *(Spoke(name, each.name, True) for each in campaigns for name in each.tally.granted)]
 
 
 def _words(flight: Flight) -> str:

@@ -59,10 +59,9 @@ def draw_change(canvas: Canvas, spread: Spread, move: Move) -> int:
 
 
 def moved_words(spread: Spread, width: int) -> str:
-    """The copies that the latest change moves in all, beside those that hash mod n would move."""
+    """The copies that the latest change moves in all."""
     assert spread.beats is not None, "There is a change."
     movement, verb = spread.beats.movement, "must move" if spread.is_moving else "moved"
     part = f"{movement.moved:,} cop{'y' if movement.moved == 1 else 'ies'} {verb}"
     whole = f"{movement.moved:,} of {movement.copies:,} copies {verb}"
-    rival = f" (hash mod n: {movement.by_modulo:,})" if spread.has_rival else ""
-    return next((each for each in (whole + rival, part + rival, whole) if len(each) <= width), part)
+    return whole if len(whole) <= width else part

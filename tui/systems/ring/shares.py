@@ -1,4 +1,4 @@
-"""A row for each node: its share of the hash values, a bar of the keys that it holds, and its hints."""
+"""A row for each node: its share of the hash values, a bar of the copies that it holds, and its hints."""
 
 from __future__ import annotations
 
@@ -21,30 +21,33 @@ MOST_ROWS = 6
 
 
 def rows_of_shares(scene: Scene, width: int) -> int:
-    """The least height of `draw_shares`, in which a wide canvas has two columns."""
-    return min(MOST_ROWS, -(-len(scene.moment.servers) // (2 if width > 2 * COLUMN else 1)))
+    """The least height of `draw_shares`, with its heading, in which a wide canvas has two columns."""
+    return 1 + min(MOST_ROWS, -(-len(scene.moment.servers) // (2 if width > 2 * COLUMN else 1)))
 
 
 def draw_shares(canvas: Canvas, scene: Scene, spread: Spread, move: Move) -> None:
-    """With a row to spare, the columns have headings. The shares change when the arcs do."""
-    names = scene.moment.servers
-    columns = 2 if canvas.width > 2 * COLUMN and canvas.height < len(names) else 1
-    width, rows = min(40, (canvas.width + 2) // columns - 2), min(canvas.height, -(-len(names) // columns))
+    """A heading says what the figures count. The shares change when the arcs do."""
+    names, height = scene.moment.servers, canvas.height - 1
+    columns = 2 if canvas.width > 2 * COLUMN and height < len(names) else 1
+    width, rows = min(40, (canvas.width + 2) // columns - 2), min(height, -(-len(names) // columns))
     owned, left = _owned(spread, move, names, width), max(map(len, names)) + 1
-    is_headed = columns == 1 and canvas.height > rows and width >= WITH_SHARE
-    if is_headed:
-        canvas.text(left + len(owned[names[0]]) - 4, 0, "owns  holds" if width >= ROOMY else "owns holds")
+    has_shares, has_bars = not COLUMN <= width < WITH_SHARE, width >= COLUMN
+    bars = left + (len(owned[names[0]]) + 1 + (width >= ROOMY) if has_shares else 0)
+    for x in range(0, columns * (width + 2), width + 2) if has_shares else ():
+        canvas.text(x + left + len(owned[names[0]]) - 4, 0, "owns")
+        canvas.text(x + bars, 0, "copies held" if has_bars else "")
+    if not has_shares:
+        canvas.fitted(0, 0, f"copies held: {sum(map(len, spread.stored.values())):,} in all")
     for place, name in enumerate(names[: rows * columns]):
-        row = canvas.part(place // rows * (width + 2), place % rows + is_headed, width, 1)
+        row = canvas.part(place // rows * (width + 2), place % rows + 1, width, 1)
         if place == rows * columns - 1 < len(names) - 1:
             row.text(0, 0, f"+{len(names) - place} more")
             break
         row.name(0, 0, name)
-        x = left
-        if width >= WITH_SHARE or width < COLUMN:
-            x = row.text(x, 0, owned[name], row.colors.text) + (2 if width >= ROOMY else width > 8)
+        if has_shares:
+            row.text(left, 0, owned[name], row.colors.text)
             row.explain("%", row.colors.text, "the share of all hash values for which a node is the first replica")
-        _held(row.part(x, 0, width, 1), spread, name)
+        _held(row.part(bars - (width <= 8), 0, width, 1), spread, name)
 
 
 def _owned(spread: Spread, move: Move, names: tuple[str, ...], width: int) -> dict[str, str]:
@@ -58,32 +61,32 @@ def _owned(spread: Spread, move: Move, names: tuple[str, ...], width: int) -> di
 
 
 def _held(row: Canvas, spread: Spread, name: str) -> None:
-    """The bar with its number, then the hints. All rows leave the same room for each, so that the bars compare."""
+    """The bar with its number, then the hints. The bar's room and scale stay the same when hints or nodes come."""
     colors, mark = row.colors, row.look.glyphs.kinds[Kind.HINT]
     if not row.is_up(name):
         row.text(0, 0, "down" if row.width >= 4 else "", colors.vermilion)
         return
-    count, most, hints = len(spread.stored[name]), max(1, *map(len, spread.stored.values())), max(spread.hints.values())
-    digits, x = len(f"{most:,}"), 0
-    room = row.width - digits - len(" keys") - 1
-    tails = (" {} {:,} hint{}", " {}{:,}", " {}") if hints else ("",)
-    tail = next((each for each in tails if room - len(each.format(mark, hints, "s")) >= 4), tails[-1])
-    room -= len(tail.format(mark, hints, "s"))
+    counts, count, x = [len(each) for each in spread.stored.values()], len(spread.stored[name]), 0
+    # A full bar is a copy of every key, unless the nodes are so many that all bars would be short.
+    full = max(1, *counts, min(len(spread.keys), 4 * sum(counts) // len(counts)))
+    digits, tail = len(f"{full:,}"), " {} {:,} hint{}" if row.width >= 24 else " {}{:,}" if row.width >= 18 else " {}"
+    room = row.width - digits - 1 - len(tail.format(mark, 100, "s"))
     if room >= 2:
-        x = row.bar(0, 0, room, count / most, row.color_of(name)) + 1
+        x = row.bar(0, 0, room, count / full, row.color_of(name)) + 1
         row.explain(row.look.glyphs.bar_full, row.color_of(name), "the keys of which a node holds a copy")
-    if room >= -1:
-        x = row.text(x, 0, f"{count:>{digits},} key{' ' if count == 1 else 's'}") + 1
+        x = row.text(x, 0, f"{count:>{digits},}") + 1
     if own := spread.hints[name]:
         row.text(x, 0, tail.format(mark, own, "s" * (own != 1)).lstrip(), colors.gold)
         row.explain(mark, colors.gold, "hints: writes that a node keeps for a replica that it cannot reach")
 
 
 def hint_words(canvas: Canvas, spread: Spread) -> str:
-    """The hints in one row, for a table that has room for their marks only."""
-    mark = canvas.look.glyphs.kinds[Kind.HINT]
-    each = f"{mark} hints: " + ", ".join(f"{name} {count:,}" for name, count in spread.hints.items() if count)
-    return each if len(each) <= canvas.width else f"{mark} {counted(sum(spread.hints.values()), 'hint')}"
+    """Who keeps hints, for a table that has room for their marks only. Like the sentence, it counts running nodes."""
+    mark, machines = canvas.look.glyphs.kinds[Kind.HINT], canvas.machines
+    kept = {name: n for name, n in spread.hints.items() if n and machines[name].up and not machines[name].paused}
+    each = f"{mark} hints: " + ", ".join(f"{count:,} on {name}" for name, count in kept.items())
+    total = f"{mark} {counted(sum(kept.values()), 'hint')}"
+    return "" if not kept else each if len(each) <= canvas.width else total
 
 
 def members_of(canvas: Canvas, scene: Scene, spread: Spread) -> list[Member]:

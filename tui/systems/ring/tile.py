@@ -69,8 +69,8 @@ class _Tile:
             draw_shares(canvas.part(width - side, top, side, height - max(0, top)), scene, spread, self._move)
         note = canvas.part(0, height, width, 1)
         is_wanted = bool(scene.chosen or scene.followed) and not spread.is_moving
-        if not is_wanted and any(spread.hints.values()):
-            note.fitted(0, 0, hint_words(note, spread), note.colors.gold)
+        if not is_wanted and (hints := hint_words(note, spread)):
+            note.fitted(0, 0, hints, note.colors.gold)
         elif not is_wanted and spread.moves:
             note.fitted(0, 0, moved_words(spread, width), note.colors.text)
         elif self._key is not None:

@@ -32,7 +32,7 @@ FLIGHT = 0.9
 OUTSIDE, INSIDE = -2.2, 2.5
 """The lanes of the keys and of the walk, in columns from the ring."""
 
-TOKEN = 3.0
+TOKEN = 4.0
 """A ring names all of its tokens if it has so many columns for each."""
 
 DETOURS = sorted(product(range(-4, 5), (0, -2, 2, 4)), key=lambda way: abs(way[0]) + 1.8 * abs(way[1] + 0.1))
@@ -230,4 +230,6 @@ class Wheel:
         noun, copies = "key" if count == "1" else "keys", min(spread.settings.n, len(self._new.nodes))
         keys, tokens = f"{count} {noun}", counted(len(self._new.bounds), "token")
         each = f"{copies} cop{'y' if copies == 1 else 'ies'} each"
-        return (keys, each, tokens), (keys, tokens if self._is_crowded else each), (keys,), (count, noun)
+        if self._is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.
+            return (keys, each, tokens), (keys, tokens), (keys,), (count, noun)
+        return (keys, each), (keys,), (count, noun)

@@ -9,7 +9,7 @@ from algorithms.broker.groups.group import ASSIGNING, COMPLETING, REBALANCING, G
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
-from playground.status.timeline import Timeline
+from playground.status.state import Past
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed
 from playground.systems.broker.language.consumers import subscribed_topics
@@ -26,7 +26,7 @@ class GroupState:
     """`coordinator` is the broker that the metadata name. `ends` has each partition's first and readable end offset."""
 
     def __init__(
-        self, timeline: Timeline, group: Group, coordinator: State, ends: Mapping[TopicPartition, tuple[int, int]]
+        self, timeline: Past, group: Group, coordinator: State, ends: Mapping[TopicPartition, tuple[int, int]]
     ) -> None:
         self._timeline, self._servers, self._coordinator, self._ends = timeline, timeline.servers, coordinator, ends
         self.group, self.name, self.coordinator = group, group.name, coordinator.name

@@ -92,7 +92,7 @@ def test_hundreds_of_tokens_are_all_drawn_with_each_nodes_share_and_keys():
         shares = true_shares(servers["n1"].hash_ring)
         assert "320 tokens" in text
         for name, share in shares.items():
-            assert re.search(rf"{name} +(\d+→)?{share:.0%} +[━╸─]+ +{len(servers[name].storage)} keys", text), text
+            assert re.search(rf"{name} +(\d+→)?{share:.0%} +[━╸─]+ +{len(servers[name].storage)}\b", text), text
         plain = drawn(board, "ring", (44, 30), look=Look(monochrome=True)).page.plain().splitlines()[:22]
         marks = Counter("".join(re.findall(r"(?<![(\w])\d+(?![)\w]| \w)", "\n".join(plain))))
         assert all(marks[name[-1]] / marks.total() == pytest.approx(shares[name], abs=0.06) for name in shares)
@@ -145,17 +145,17 @@ def test_the_walk_passes_a_dead_node_and_ends_where_the_hint_really_goes(board):
 
 
 @pytest.mark.slow
-def test_keys_label_each_bar_and_hints_have_their_own_mark(board):
+def test_copies_label_each_bar_and_hints_have_their_own_mark(board):
     board.do("kill n5", then=2_000 * MS)
     hints = {name: sum(count for _, count in each.hints.counts()) for name, each in states(board).items()}
     assert any(hints.values())
     for size in (TILE, HIGH):
         text = text_of(board, "ring", size)
         for name, state in states(board).items():
-            found = re.search(rf"{name} +(?:\d+% +)?[━╸─]+ +{len(state.storage)} keys ?(◪ ?(\d*))?", text)
+            found = re.search(rf"{name} +(?:\d+% +)?[━╸─]+ +{len(state.storage)} ?(◪ ?(\d*))?", text)
             assert found, text
             assert bool(found[1]) == bool(hints[name])
-            assert found[2] == str(hints[name]) or f"{name} {hints[name]}" in text or not hints[name], text
+            assert found[2] == str(hints[name]) or f"{hints[name]} on {name}" in text or not hints[name], text
 
 
 def test_the_count_on_the_ring_is_that_of_the_sentence_in_every_frame():

@@ -1,0 +1,45 @@
+"""Who leads a service or a shard, and the times at which nobody has. Times are microseconds of true time."""
+
+from algorithms.machine import Record
+
+
+class Vacancy(Record, frozen=True):
+    """No leader worked from `began` to `ended`. `why` says what prevented an election; empty if nothing did."""
+
+    began: int
+    ended: int
+    why: str
+
+
+class Seat:
+    """Who has worked as the leader of a service or a shard, and how long nobody has."""
+
+    def __init__(self, at: int) -> None:
+        self.leader = ""
+        """Empty while the seat is vacant."""
+        self.since = at
+        self.last = ""
+        """The present leader, or else the one before."""
+        self.changes = 0
+        """How often another server took over."""
+        self.why = ""
+        self._vacant = 0
+        self._longest = Vacancy(0, 0, "")
+
+    def give(self, leader: str, at: int) -> None:
+        """From `at` on this server leads, or nobody."""
+        if leader == self.leader:
+            return
+        self._vacant, self._longest = self.time_vacant(at), self.longest_vacancy(at)
+        if leader and self.last not in ("", leader):
+            self.changes += 1
+        self.leader, self.last, self.since, self.why = leader, leader or self.last, at, ""
+
+    def time_vacant(self, now: int) -> int:
+        """The total time without a leader."""
+        return self._vacant if self.leader else self._vacant + now - self.since
+
+    def longest_vacancy(self, now: int) -> Vacancy:
+        """The longest time without a leader, which may be the present one."""
+        is_longer = not self.leader and now - self.since > self._longest.ended - self._longest.began
+        return Vacancy(self.since, now, self.why) if is_longer else self._longest
