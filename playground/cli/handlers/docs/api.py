@@ -13,15 +13,15 @@ import playground
 
 def described(exports: Mapping[str, str]) -> str:
     """A section in Markdown for each name. The members of a class are listed only if the class is stable."""
-    return "\n".join("\n\n".join(_section(name, place)) + "\n" for name, place in exports.items())
+    return "\n".join("\n\n".join(_section(name)) + "\n" for name in exports)
 
 
-def _section(name: str, place: str) -> Iterator[str]:
+def _section(name: str) -> Iterator[str]:
     value = getattr(playground, name)
     yield f"### {name}"
     if not inspect.isclass(value):
         yield f"`{_signature(name, value)}`"
-    yield f"{_summary(value)} Also importable as `{place.replace(':', '.')}`."
+    yield _summary(value)
     if inspect.isclass(value) and name in playground.STABLE and (members := list(_members(value))):
         yield "\n".join(members)
 

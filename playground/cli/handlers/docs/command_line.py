@@ -4,17 +4,23 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping
 
 import click
 
+from playground.cli.commands import RUN
 from playground.cli.contents import MainCommands, summary
 
 Table = Callable[[Iterable[str], Iterable[Iterable[str]]], str]
+Row = tuple[str, str]
+
+SHARED_BY = 3
+"""An option that means the same in this many commands is explained only once."""
 
 
 def command_line(table: Table) -> str:
-    """A table of all commands, and then a section for each, with its description and its options."""
+    """A table of all commands, and then a section for each, with its description and its own options."""
     app = click.get_current_context().find_root().command
     assert isinstance(app, MainCommands), "It describes the program that is running."
     root = click.Context(app, info_name="playground")
@@ -24,26 +30,42 @@ def command_line(table: Table) -> str:
         for heading, commands in groups
         for place, (name, command) in enumerate(commands.items())
     )
-    parts = [table(("purpose", "command", "what it does"), rows)]
+    shared = _shared(each for _, commands in groups for each in commands.values())
+    parts = [table(("purpose", "command", "what it does"), rows), "## Shared options\n", *_paragraphs(RUN)]
+    parts.append(table(("option", "meaning"), (shared[name] for name in sorted(shared))))
     for heading, commands in groups:
         parts.append(f"## {heading}\n")
         for name, command in commands.items():
-            parts += _section(click.Context(command, root, name), table)
+            parts += _section(click.Context(command, root, name), table, shared)
     return "\n".join(parts)
 
 
-def _section(context: click.Context, table: Table) -> Iterator[str]:
+def _shared(commands: Iterable[click.Command]) -> dict[str, Row]:
+    """By an option's name: its most frequent row. A command in which the name means something else keeps its own."""
+    counts = Counter(each for command in commands for each in _options(command).items())
+    return dict(each for each, count in reversed(counts.most_common()) if count >= SHARED_BY)
+
+
+def _options(command: click.Command) -> dict[str, Row]:
+    return {
+        each.opts[0]: _option(each) for each in command.params if isinstance(each, click.Option) and not each.hidden
+    }
+
+
+def _section(context: click.Context, table: Table, shared: Mapping[str, Row]) -> Iterator[str]:
     command = context.command
     path = " ".join(reversed([each.info_name or "" for each in _lineage(context)]))
     yield f"### {path}\n"
     yield f"`{' '.join((path, *command.collect_usage_pieces(context)))}`\n"
     yield from _paragraphs(command.help)
-    options = [each for each in command.params if isinstance(each, click.Option) and not each.hidden]
-    if options:
-        yield table(("option", "meaning"), (_option(each) for each in options))
-    yield from _paragraphs(command.epilog)
+    options = _options(command)
+    if own := [row for name, row in options.items() if shared.get(name) != row]:
+        yield table(("option", "meaning"), own)
+    if others := [f"`{name}`" for name, row in options.items() if shared.get(name) == row]:
+        yield f"[Shared options](#shared-options): {', '.join(others)}.\n"
+    yield from _paragraphs((command.epilog or "").removeprefix(RUN))
     for name, each in command.commands.items() if isinstance(command, click.Group) else ():
-        yield from _section(click.Context(each, context, name), table)
+        yield from _section(click.Context(each, context, name), table, shared)
 
 
 def _lineage(context: click.Context | None) -> Iterator[click.Context]:
@@ -62,7 +84,7 @@ def _paragraphs(text: str | None) -> Iterator[str]:
             yield f"{_as_markdown(paragraph.strip())}\n"
 
 
-def _option(option: click.Option) -> tuple[str, str]:
+def _option(option: click.Option) -> Row:
     """Click's own text for an option is not used, because it differs between its versions."""
     choices = "|".join(option.type.choices) if isinstance(option.type, click.Choice) else ""
     is_number = isinstance(option.type, click.types.IntParamType | click.types.FloatParamType)

@@ -37,6 +37,8 @@ from playground.session.spec import service_of
 from playground.teaching.lessons.glossary import general_terms
 
 BLOCK = re.compile(r"(<!-- generated: (.+?) -->\n).*?(<!-- end -->)", re.DOTALL)
+REQUEST = "[SERVICE:] "
+"""How the form of a client's request begins."""
 
 
 def stale(folder: Path) -> dict[Path, str]:
@@ -65,15 +67,10 @@ def table(columns: Iterable[str], rows: Iterable[Iterable[str]]) -> str:
 # ---------------------------------------------------------------- the command language
 
 
-def language(what: str) -> str:
-    """The rows from which help and completion are made as well."""
-    forms: dict[str, Iterable[Form | Question]] = {
-        "command": COMMANDS,
-        "selector": SELECTORS,
-        "step": STEPS,
-        "question": QUESTIONS,
-    }
-    return table((what, "", "example"), ((f"`{each.form}`", each.help, f"`{each.example}`") for each in forms[what]))
+def language(what: str, forms: Iterable[Form | Question]) -> str:
+    """The rows from which help and completion are made as well. The page says once what every request can have."""
+    rows = ((each.form.removeprefix(REQUEST).replace(" [on CLIENT]", ""), each) for each in forms)
+    return table((what, "meaning", "example"), ((f"`{form}`", each.help, f"`{each.example}`") for form, each in rows))
 
 
 def reserved_words() -> str:
@@ -83,9 +80,8 @@ def reserved_words() -> str:
 
 def terms() -> str:
     """The terms that lessons explain: the general ones, and a section for each system with terms of its own."""
-    rows = {name: [(*each, "") for each in system_of(name).glossary.items()] for name in BUILT_IN}
-    columns = "term", "meaning", "also called"
-    sections = (f"## The {name}\n\n{table(columns, own)}" for name, own in rows.items() if own)
+    rows = {name: system_of(name).glossary.items() for name in BUILT_IN}
+    sections = (f"## The {name}\n\n{table(('term', 'meaning'), own)}" for name, own in rows.items() if own)
     return "\n".join((general_terms(), *sections))
 
 
@@ -109,15 +105,16 @@ def _settings_of(system: str, shown: dict[type[Record], str]) -> str:
             parts.append(f"`{where}` has the settings of `{shown[record]}`.\n")
         else:
             shown[record] = where
-            parts.append(table((f"`{where}`", "default", "values", ""), _rows(record, ranges)))
+            parts.append(table((f"`{where}`", "default", "meaning"), _rows(record, ranges)))
     return "\n".join(parts)
 
 
-def _rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, str, str, str]]:
+def _rows(record: type[Record], ranges: Ranges) -> Iterable[tuple[str, str, str]]:
     kinds, texts = get_type_hints(record, include_extras=True), docstrings(record)
     for each in msgspec.structs.fields(record):
         kind = kinds[each.name]
-        yield f"`{each.name}`", _default(each.default, kind), _values(ranges, each.name, kind), texts[each.name]
+        default, others = _default(each.default, kind), _values(ranges, each.name, kind, each.default)
+        yield f"`{each.name}`", f"{default} ({others})" if others else default, texts[each.name]
 
 
 def docstrings(record: type[Record]) -> Mapping[str, str]:
@@ -142,15 +139,16 @@ def _default(default: Any, kind: Any) -> str:
     return f"`{msgspec.json.encode(default).decode()}`"
 
 
-def _values(ranges: Ranges, name: str, kind: Any) -> str:
-    """The choices, or the bounds of the range if they are not the usual ones."""
+def _values(ranges: Ranges, name: str, kind: Any, default: Any) -> str:
+    """The other choices, or the bounds of the range if they are not the usual ones."""
     if get_origin(kind) is Literal:
-        return ", ".join(f"`{msgspec.json.encode(each).decode()}`" for each in get_args(kind))
+        return "or " + ", ".join(_default(each, kind) for each in get_args(kind) if each != default)
     if kind not in (int, float, Microseconds):
         return ""
     is_time = kind == Microseconds
     allowed, usual = range_of(ranges, name, is_time), TIME if is_time else COUNT
-    ends = (("from", allowed.least, usual.least), ("to", allowed.most, usual.most))
+    to = "up to" if allowed.least == usual.least else "to"
+    ends = (("from", allowed.least, usual.least), (to, allowed.most, usual.most))
     return " ".join(f"{word} {_amount(end, is_time)}" for word, end, expected in ends if end != expected)
 
 
@@ -205,10 +203,11 @@ def corrections() -> str:
 
 TABLES: Mapping[str, Callable[[], str]] = {
     "command line": lambda: command_line(table),
-    "commands": lambda: language("command"),
-    "selectors": lambda: language("selector"),
-    "steps": lambda: language("step"),
-    "questions": lambda: language("question"),
+    "commands": lambda: language("command", (each for each in COMMANDS if not each.form.startswith(REQUEST))),
+    "requests": lambda: language("request", (each for each in COMMANDS if each.form.startswith(REQUEST))),
+    "selectors": lambda: language("selector", SELECTORS),
+    "steps": lambda: language("step", STEPS),
+    "questions": lambda: language("question", QUESTIONS),
     "reserved words": reserved_words,
     "settings": settings,
     "terms": terms,
