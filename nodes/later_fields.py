@@ -32,7 +32,8 @@ class LaterFields:
     def __init__(self) -> None:
         self._defaults: dict[tuple[Any, ...], dict[str, bytes | None]] = {}
         """By a record's tag and all its keys: the encoded default of each later field, or None for any value."""
-        self._tags: re.Pattern[bytes] | None = None
+        self._tags = b""
+        """The pattern that finds those records. `re` compiles it at the first search, and so not for each kind."""
         self.kinds_seen = 0
 
     def learn(self, kind: type[Record]) -> None:
@@ -50,11 +51,11 @@ class LaterFields:
         }
         # With the first key, since a frequent message may have the same tag, and would be decoded for nothing.
         tags = dict.fromkeys(re.escape(encode(name) + encode(key)) for name, _, key, *_ in self._defaults)
-        self._tags = re.compile(re.escape(encode("type")) + b"(?:%b)" % b"|".join(tags))
+        self._tags = re.escape(encode("type")) + b"(?:%b)" % b"|".join(tags)
 
     def occur_in(self, encoded: bytes | bytearray) -> bool:
         """Whether some record in here may have a later field. Most runs have none, and this is all that they pay."""
-        return self._tags is not None and self._tags.search(encoded) is not None
+        return bool(self._tags and re.search(self._tags, encoded))
 
     def left_out(self, encoded: bytes) -> bytes:
         """One value, as it was encoded before its records had the later fields that are at their defaults."""

@@ -6,7 +6,6 @@ deleted without a successor. Later releases have no such list: they offer what `
 
 from __future__ import annotations
 
-from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -19,7 +18,7 @@ LISTS = sorted((Path(__file__).parent / "surface").glob("*.names"))
 
 def missing(module, *names):
     try:
-        found = import_module(module)
+        found = __import__(module, fromlist=[*names, "__name__"])  # As `from` does, which also finds submodules.
     except ModuleNotFoundError as error:  # An optional library, or one of another operating system, may be absent.
         return [module] if error.name.partition(".")[0] in PACKAGES else []
     return [f"{module}:{name}" for name in names if not hasattr(found, name)]

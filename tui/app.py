@@ -23,7 +23,7 @@ from textual.worker import WorkerFailed
 
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BUG, BadInput, nearest
-from playground.io.garbage import with_lazy_collector
+from playground.io.garbage import freeze_loaded_code, with_lazy_collector
 from playground.io.terminal import Outlet, is_served, say
 from playground.runs.scenario import Scenario
 from playground.session.default_cluster import showcase
@@ -351,6 +351,7 @@ def prepared(
     if what_if is not None:
         changed = what_if.applied()
         scenario, spec = (changed, changed.spec) if isinstance(changed, Scenario) else (None, changed)
+    freeze_loaded_code()
     ending, heading = Ending(), what_if.heading if what_if else _title(recording, saved_run)
     with crash_handler(spec, seed) as handler, ending.watched():
         if when_ready:

@@ -6,7 +6,7 @@ from typing import Any
 
 from algorithms.machine import Record, counted
 from playground.checks.histories.history import Operation, Value, VerbatimOperation
-from playground.checks.histories.reader import NO_KEY, plain
+from playground.checks.histories.values import NO_KEY, plain
 from playground.checks.model import NEVER, element, end_of, value_text
 from playground.checks.witness import Witness
 from playground.io.escaping import brief

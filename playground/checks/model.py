@@ -20,9 +20,8 @@ from typing import Any
 
 import msgspec
 
-from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Compound, Operation
-from playground.checks.histories.reader import as_value, plain
+from playground.checks.histories.values import BadLine, as_value, plain, shown
 
 NEVER = 1 << 62
 """The position of the end of an operation whose end is unknown."""

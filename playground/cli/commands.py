@@ -69,7 +69,7 @@ class Commands(click.Group):
         """Raises BadInput for an unknown command."""
         name = arguments[0]
         if name not in self.commands and not name.startswith("-") and not context.resilient_parsing:
-            hint = nearest(name, self.commands) or f"; there are {', '.join(self.commands)}"
+            hint = nearest(name, self.commands) or f"; there are {', '.join(self.list_commands(context))}"
             raise BadInput(f'there is no command "{name}"{hint}')
         return super().resolve_command(context, arguments)
 

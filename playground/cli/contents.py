@@ -1,8 +1,11 @@
-"""The list of commands in `playground --help`, grouped by what a person wants to do."""
+"""The commands of `playground`: where each is defined, and how `--help` groups them by what a person wants to do."""
 
 from __future__ import annotations
 
+from collections import UserDict
 from collections.abc import Iterator
+from importlib import import_module
+from typing import Any
 
 import click
 
@@ -20,6 +23,33 @@ GROUPS = {
 }
 """Every command that is not hidden is in one group."""
 
+ELSEWHERE = {
+    "ask": "control:ask",
+    "blame": "causes:blame",
+    "check": "check:check",
+    "completion": "completion:completion",
+    "coverage": "museum:coverage",
+    "do": "control:do",
+    "events": "events:events",
+    "explore": "explore:explore",
+    "export": "browser:export",
+    "grade": "grade:grade",
+    "history": "sweep:history",
+    "lab": "lab:lab",
+    "learn": "learn:learn",
+    OWN_CODE: "harness:harness",
+    "museum": "museum:museum",
+    "placement": "placement:placement",
+    "serve": "serve:serve",
+    "shrink": "shrink:shrink",
+    "sweep": "sweep:sweep",
+    "test": "test:test",
+    "trace": "causes:trace",
+    "web": "browser:web",
+    "why": "causes:why",
+}
+"""The module of this package and the function of each command that `main` does not define itself."""
+
 WHOLE_SENTENCE = 200
 """Click would cut off a summary at the edge of the terminal. With this limit it is wrapped instead."""
 
@@ -29,8 +59,26 @@ def summary(command: click.Command) -> str:
     return command.get_short_help_str(WHOLE_SENTENCE)
 
 
+class _LoadedByNeed(UserDict[str, Any]):
+    """Commands by name. For one that is still a text of `ELSEWHERE`, the module is imported when it is asked for."""
+
+    def __getitem__(self, name: str) -> Any:
+        if isinstance(place := self.data[name], str):
+            module, _, function = place.partition(":")
+            self.data[name] = getattr(import_module(f"playground.cli.{module}"), function)
+        return self.data[name]
+
+
 class MainCommands(Commands):
     """The commands of `playground` itself."""
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self.commands = _LoadedByNeed(ELSEWHERE)
+
+    def list_commands(self, context: click.Context) -> list[str]:
+        """In the order of `GROUPS`, and the hidden ones last."""
+        return list(dict.fromkeys([*(name for names in GROUPS.values() for name in names), *self.commands]))
 
     def grouped(self) -> Iterator[tuple[str, dict[str, click.Command]]]:
         """Each heading with its commands."""

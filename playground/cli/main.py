@@ -19,27 +19,11 @@ from typing import Any
 import click
 
 from nodes import is_compiled
-from playground.cli import sweep
-from playground.cli.browser import export, web
-from playground.cli.causes import blame, trace, why
-from playground.cli.check import check
 from playground.cli.commands import PROFILE, RUN, a_seed, plantable, profile_of, settings_option, unfair_option
-from playground.cli.completion import VARIABLE, completion, offer_names
+from playground.cli.completion import VARIABLE, offer_names
 from playground.cli.contents import MainCommands
-from playground.cli.control import ask, do
-from playground.cli.events import events as list_events
-from playground.cli.explore import explore
-from playground.cli.grade import grade
 from playground.cli.habits import json_option, scenarios_argument
-from playground.cli.harness import harness
-from playground.cli.lab import lab
-from playground.cli.learn import learn
-from playground.cli.museum import coverage, museum
 from playground.cli.node_options import node_options
-from playground.cli.placement import placement
-from playground.cli.serve import serve
-from playground.cli.shrink import shrink, shrink_museum
-from playground.cli.test import test
 from playground.io.errors import BUG, DEBUG, BadInput, Recoverable, RunFailed
 from playground.io.escaping import as_command, brief, visible
 from playground.io.garbage import without_collector
@@ -142,6 +126,7 @@ def app(context: click.Context) -> int:
 @plantable
 @unfair_option
 @node_options
+@without_collector()  # For a quick start. `run_all` turns it on again.
 def run(
     scenarios: tuple[str, ...],
     profile: str | None,
@@ -169,9 +154,8 @@ def run(
     NAME is a scenario from `playground list`, or a system such as kafka for its first scenario. Exit code 0 if all
     checks pass, 1 if one fails, 3 if one is undecided. Ctrl-C reports the run up to that moment, with exit code 130.
     """
-    with without_collector():
-        from playground.cli.event_options import EventOptions
-        from playground.cli.handlers.run import Options, run_all
+    from playground.cli.event_options import EventOptions
+    from playground.cli.handlers.run import Options, run_all
 
     if given == "":
         raise BadInput("--input needs the path of a file, not an empty text")
@@ -191,14 +175,6 @@ def list_scenarios(json: bool, words: tuple[str, ...] = ()) -> None:
     from playground.runs.listing import scenario_list
 
     (say_json if json else say)(scenario_list(json, words))
-
-
-app.add_command(check)
-app.add_command(test)
-
-
-app.add_command(sweep.sweep)
-app.add_command(sweep.history)
 
 
 @app.command()
@@ -256,10 +232,6 @@ def diff(first: str, second: str | None, settings: tuple[str, ...], seeds: int |
     return compare(first, second, settings, seeds, jobs)
 
 
-app.add_command(shrink)
-museum.add_command(shrink_museum)
-
-
 @app.command(epilog=RUN)
 @click.argument("run")
 @click.option("--at", metavar="TIME", help='Only up to this moment, such as "2.5s".')
@@ -281,25 +253,6 @@ def open_run(run: str, why: bool, check: str) -> int:
     from playground.cli.handlers.screen import open_recording
 
     return open_recording(run, why, check)
-
-
-app.add_command(why)
-app.add_command(blame)
-app.add_command(trace)
-app.add_command(lab)
-app.add_command(harness)
-app.add_command(export)
-app.add_command(web)
-app.add_command(museum)
-app.add_command(coverage)
-app.add_command(list_events)
-app.add_command(placement)
-app.add_command(serve)
-app.add_command(do)
-app.add_command(ask)
-
-app.add_command(learn)
-app.add_command(grade)
 
 
 @app.command()
@@ -325,10 +278,6 @@ def play(
     systems run side by side, and the screen opens when each has answered a client.
     """
     return open_screen(scenario, seed, speed, glyphs, from_zero, settings=settings)
-
-
-app.add_command(explore)
-app.add_command(completion)
 
 
 @app.command(hidden=True)

@@ -8,6 +8,7 @@ import click
 
 from playground.cli.commands import PROFILE, Commands, a_seed
 from playground.cli.habits import json_option
+from playground.cli.shrink import shrink_museum
 from playground.io.ranges import MOST_JOBS
 from playground.io.terminal import say
 
@@ -64,6 +65,9 @@ def run(**options: Any) -> int:
     from playground.cli.handlers.museum import hunt_bugs
 
     return hunt_bugs(**options)
+
+
+museum.add_command(shrink_museum)
 
 
 @click.command()

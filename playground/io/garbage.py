@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 
 
 @contextmanager
@@ -31,3 +32,13 @@ def with_lazy_collector() -> Iterator[None]:
         gc.set_threshold(*usual)
         if not was_enabled:
             gc.disable()
+
+
+@cache
+def freeze_loaded_code() -> None:
+    """Hide all that exists from it for good. Call this between the imports of a command and its first cluster.
+
+    Modules and classes are never garbage, but each full collection would visit them, for a tenth of a second. Only the
+    first call counts, because at a later one there may be clusters, which must still be freed.
+    """
+    gc.freeze()

@@ -24,7 +24,6 @@ from playground.io.ranges import PERIOD, STEPS
 from playground.io.tables import Table, read_toml
 from playground.runs.chaos.drawing import SwarmDraw, draw, draw_for_programs
 from playground.runs.chaos.profiles import CHOICES, PROFILES, PROGRAMS, UNIFORM, Chaos, profile_of, with_profile
-from playground.runs.chaos.schedule import random_faults
 from playground.runs.chaos.subject import kinds_for, survived_kinds
 from playground.runs.script import Line
 from playground.runs.titles import LABS, SUFFIX, built_in, source_of
@@ -116,6 +115,8 @@ class Scenario(Record, frozen=True, metaclass=AcceptsOldField):
         """The fault schedule generated from this seed; empty if the scenario has no chaos."""
         if self.chaos is None:
             return iter(())
+        from playground.runs.chaos.schedule import random_faults  # Most runs need none of the schedules.
+
         asked = tuple(ask for line in self.lines for ask in requests(line.step))
         return random_faults(self.chaos, seed, self.spec, asked, self.under(seed).swarm_draw)
 

@@ -13,8 +13,9 @@ from itertools import compress, islice, pairwise
 from operator import gt
 from typing import Any
 
-from playground.checks.histories.events import NEMESIS, BadLine, Events, Line, Remarks
+from playground.checks.histories.events import Events, Line, Remarks
 from playground.checks.histories.history import Operation
+from playground.checks.histories.values import NEMESIS, BadLine
 
 LATEST = 10**30
 """Times from here on, and negative ones, are placeholders."""

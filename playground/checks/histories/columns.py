@@ -10,8 +10,9 @@ from functools import lru_cache
 from typing import Any
 
 from playground.checks.histories import edn
-from playground.checks.histories.events import EXAMPLE, NEMESIS, BadLine, Events, Keywords, Line, Lines, Remarks
+from playground.checks.histories.events import EXAMPLE, Events, Keywords, Line, Lines, Remarks
 from playground.checks.histories.stores import HEAD, stated_in
+from playground.checks.histories.values import NEMESIS, BadLine
 from playground.io.escaping import brief
 
 TYPE = "(?:invoke|ok|fail|info)"

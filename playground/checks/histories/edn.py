@@ -17,6 +17,7 @@ from typing import Any
 
 import msgspec
 
+from playground.checks.histories.values import KEYWORD_MARK
 from playground.io.escaping import brief
 
 TOKEN = re.compile(r"""[\[\](){}]|"(?:[^"\\]++|\\.)*+"|".*|;[^\n]*|\#[{_]|\#<[^>]*>|\\.\w*|[^\s,\[\](){}";]+""", re.S)
@@ -27,8 +28,6 @@ CLOSING = {"[": "]", "(": ")", "{": "}", "#{": "}"}
 CONSTANTS = {"nil": None, "true": True, "false": False}
 HEXADECIMAL = re.compile(r"[-+]?0[xX][0-9a-fA-F]{1,800}N?")
 RATIO = re.compile(r"([-+]?[0-9]{1,300})/([1-9][0-9]{0,300})")
-KEYWORD_MARK = "\ufdd0"
-"""What a caller can have put in front of each keyword to tell it from a string. Unicode keeps it for such uses."""
 ESCAPED_MARK = json.dumps(KEYWORD_MARK)[1:-1]
 DISCARD = "#_"
 DEEPEST = 100

@@ -13,13 +13,10 @@ from typing import Any
 
 import msgspec
 
-from playground.checks.histories.edn import KEYWORD_MARK
 from playground.checks.histories.stores import StoreFacts
-from playground.io.errors import BadInput, nearest
+from playground.checks.histories.values import KEYWORD_MARK, NEMESIS, BadLine, shown
+from playground.io.errors import nearest
 from playground.io.escaping import brief
-
-NEMESIS = "nemesis"
-"""Jepsen's process for actions on the cluster that are not client requests."""
 
 EXAMPLE = '{"process": 0, "type": "invoke", "f": "get", "key": "x", "value": null}'
 KINDS = {
@@ -41,13 +38,6 @@ MOST_NAMED = 8
 WITH_TEXT, QUOTE = frozenset((str, list, dict)), ord('"')
 
 _encode = msgspec.json.Encoder().encode
-
-
-class BadLine(BadInput):
-    """Raised for a line of a history that cannot be used. Whoever knows the file's name puts it in front."""
-
-    def __init__(self, number: int, what: str) -> None:
-        super().__init__(f"line {number}: {what}{'' if what.endswith('?') else '.'}")
 
 
 class Line(msgspec.Struct, gc=False):
@@ -98,11 +88,6 @@ class Remarks:
         names = [*map(shown, self.unused)][: MOST_NAMED + 1]
         listed = ", ".join(names[:MOST_NAMED]) + (" and others" if names[MOST_NAMED:] else "")
         return [*self.notes, *([f"These fields are ignored: {listed}."] if names else [])]
-
-
-def shown(value: Any) -> str:
-    """A decoded value for an error message."""
-    return brief(msgspec.json.encode(value).decode().replace(KEYWORD_MARK, ""))
 
 
 def event(number: int, found: Any, remarks: Remarks | None = None) -> Line:

@@ -16,8 +16,9 @@ import msgspec
 from playground.checks.histories import edn
 from playground.checks.histories.columns import ETCD_LOG, column_events
 from playground.checks.histories.edn import UNREADABLE
-from playground.checks.histories.events import NEMESIS, BadLine, Events, Keywords, Line, Lines, Remarks, event, shown
+from playground.checks.histories.events import Events, Keywords, Line, Lines, Remarks, event
 from playground.checks.histories.porcupine import is_porcupines, porcupine_events
+from playground.checks.histories.values import BadLine, shown
 
 __all__ = [
     "EDN",
@@ -25,13 +26,10 @@ __all__ = [
     "JSON",
     "JSON_LINES",
     "LOG",
-    "NEMESIS",
-    "BadLine",
     "Events",
     "Line",
     "detect",
     "event",
-    "shown",
 ]
 
 JSON_LINES, JSON, EDN, LOG = "JSON lines", "JSON", "EDN", "Jepsen's log"

@@ -7,8 +7,8 @@ from typing import Any
 
 import msgspec
 
-from playground.checks.histories.formats import NEMESIS
 from playground.checks.histories.history import Compound, NotDone, Operation, VerbatimOperation
+from playground.checks.histories.values import NEMESIS
 
 
 def write_lines(operations: Iterable[Operation]) -> Iterator[str]:

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from playground.checks.histories.events import BadLine, Events, Line, Remarks, shown
+from playground.checks.histories.events import Events, Line, Remarks
+from playground.checks.histories.values import BadLine, shown
 
 FORMAT = "Porcupine's records"
 OPERATION, EVENT = {"input", "call"}, {"kind", "value", "id"}

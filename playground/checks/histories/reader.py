@@ -8,7 +8,6 @@ these rules are refused with the number of the line. Only transactions may overl
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from functools import lru_cache
 from sys import intern
@@ -18,16 +17,16 @@ import msgspec
 
 from playground.checks.histories.chronology import LATEST, Chronology, in_order_of
 from playground.checks.histories.encodings import text_lines
-from playground.checks.histories.events import NEMESIS, BadLine, Events, Line, Remarks, shown
+from playground.checks.histories.events import Events, Line, Remarks
 from playground.checks.histories.formats import detect
-from playground.checks.histories.history import Argument, Compound, Details, Key, Operation, Process, Value
+from playground.checks.histories.history import Argument, Details, Key, Operation, Process, Value
 from playground.checks.histories.stores import StoreFacts
+from playground.checks.histories.values import NEMESIS, NO_KEY, BadLine, as_argument, as_key, as_value, plain, shown
 from playground.io.errors import nearest
 from playground.io.escaping import brief
 
 TYPES = ("invoke", "ok", "fail", "info")
 WRITES = frozenset(("put", "write", "cas", "append"))
-NO_KEY = ""
 FINAL, REBALANCED, REWOUND = ("final", True), ("rebalanced", True), ("seek-to-beginning?", True)
 """Details of an operation: a read at the end of a test; a poll during which partitions changed hands; an assignment
 that starts from the beginning."""
@@ -37,9 +36,6 @@ OF_COMMITS = frozenset(("commit_offsets", "list_committed_offsets"))
 """Operations for which it matters which server answered."""
 OFFSETS = "offsets"
 """The name of the detail that says where a poll asked to begin."""
-SHORT = 40
-"""Characters up to which equal values share one object."""
-MAY_BE_WHOLE = re.compile(rb"\d(?:\.0|e)")
 
 
 class History(msgspec.Struct):
@@ -287,56 +283,6 @@ def _details(line: Line) -> Details:
     if isinstance(line.offsets, dict):
         details += ((OFFSETS, as_value(line.offsets)),)
     return details + ((REBALANCED,) if line.rebalances else ()) + ((REWOUND,) if line.rewinds else ())
-
-
-# ---------------------------------------------------------------- values
-
-
-def as_value(value: Any) -> Value:
-    """A JSON value in a form that can be compared and hashed."""
-    if value.__class__ is list or value.__class__ is dict:
-        text = msgspec.json.encode(value, order="sorted")
-        return _shared_compound(text) if len(text) <= SHORT else _compound(text)
-    return value  # type: ignore[no-any-return]
-
-
-def _compound(text: bytes) -> Compound:
-    if MAY_BE_WHOLE.search(text):
-        text = msgspec.json.encode(_without_points(msgspec.json.decode(text)))
-    return Compound(text.decode())
-
-
-_shared_compound = lru_cache(maxsize=1 << 16)(_compound)
-
-
-def as_argument(f: str, value: Any) -> Argument:
-    """Like `as_value`, but the two values of a cas stay apart."""
-    if f == "cas" and value.__class__ is list and len(value) == 2:
-        return as_value(value[0]), as_value(value[1])
-    return as_value(value)
-
-
-def as_key(key: Any) -> Key:
-    """A JSON value as a key: a string or a number is itself, anything else is its text."""
-    if key.__class__ is str or key.__class__ is int or key.__class__ is float:
-        return key
-    return NO_KEY if key is None else msgspec.json.encode(key, order="sorted").decode()
-
-
-def plain(value: Argument) -> Any:
-    """The JSON value behind an argument or a result."""
-    if isinstance(value, Compound):
-        return msgspec.json.decode(value.text)
-    return [plain(each) for each in value] if isinstance(value, tuple) else value
-
-
-def _without_points(value: Any) -> Any:
-    """The same JSON with every whole number written without a decimal point."""
-    if value.__class__ is list:
-        return [_without_points(each) for each in value]
-    if value.__class__ is dict:
-        return {key: _without_points(each) for key, each in value.items()}
-    return int(value) if value.__class__ is float and value.is_integer() else value
 
 
 # ---------------------------------------------------------------- keys in values

@@ -11,9 +11,8 @@ from fractions import Fraction
 from typing import Any
 
 from playground.checks.drawing import Proof, short
-from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Operation
-from playground.checks.histories.reader import plain
+from playground.checks.histories.values import BadLine, plain, shown
 from playground.checks.history_result import Guess, HistoryResult, Terms, from_proofs
 from playground.checks.model import exact, number, written
 

@@ -12,16 +12,10 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.checks.drawing import WITH_STEPS, short
 from playground.checks.histories.edn import key_text
-from playground.checks.histories.events import BadLine, Remarks, event, shown
+from playground.checks.histories.events import Remarks, event
 from playground.checks.histories.history import Key, Operation, Value
-from playground.checks.histories.reader import (
-    NO_KEY,
-    WRITES,
-    as_value,
-    has_keys_in_values,
-    paired,
-    take_keys_from_values,
-)
+from playground.checks.histories.reader import WRITES, has_keys_in_values, paired, take_keys_from_values
+from playground.checks.histories.values import NO_KEY, BadLine, as_value, shown
 from playground.checks.history_result import Guess, HistoryResult, OutOfTime, Terms
 from playground.checks.holds import WORST_FIRST, Holds
 from playground.checks.models import kafka

@@ -13,9 +13,8 @@ from math import inf
 
 from playground.checks.drawing import Proof, short
 from playground.checks.histories.edn import key_text
-from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Argument, Operation
-from playground.checks.histories.reader import plain
+from playground.checks.histories.values import BadLine, plain, shown
 from playground.checks.history_result import Terms
 
 COMMIT, LISTING = "commit_offsets", "list_committed_offsets"

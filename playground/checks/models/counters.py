@@ -14,7 +14,8 @@ import msgspec
 from algorithms.machine import counted
 from playground.checks.drawing import Proof
 from playground.checks.histories.history import Operation
-from playground.checks.histories.reader import FINAL, plain
+from playground.checks.histories.reader import FINAL
+from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import end_of, exact, number, written
 from playground.io.errors import BadInput

@@ -7,7 +7,8 @@ from typing import Any
 from msgspec.structs import replace
 
 from playground.checks.histories.history import Compound, Operation
-from playground.checks.histories.reader import FINAL, plain
+from playground.checks.histories.reader import FINAL
+from playground.checks.histories.values import plain
 from playground.checks.models import logs
 from playground.checks.models.siblings import looks_like_siblings
 

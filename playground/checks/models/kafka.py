@@ -19,9 +19,9 @@ from algorithms.machine import counted
 from playground.checks.drawing import WITH_STEPS, Proof, short
 from playground.checks.graph import Graph, cycles, link, realtime_order
 from playground.checks.histories.edn import key_text
-from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Operation
-from playground.checks.histories.reader import FINAL, OFFSETS, REBALANCED, REWOUND, plain
+from playground.checks.histories.reader import FINAL, OFFSETS, REBALANCED, REWOUND
+from playground.checks.histories.values import BadLine, plain, shown
 from playground.checks.history_result import Guess, HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, element
 from playground.checks.models.commits import COMMIT, LISTING, wrong_listings

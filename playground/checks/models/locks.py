@@ -11,7 +11,7 @@ from typing import Any
 
 from playground.checks.drawing import short
 from playground.checks.histories.history import Operation
-from playground.checks.histories.reader import plain
+from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.model import IMPOSSIBLE, end_of, number
 from playground.checks.objects import Specification, linearizable

@@ -13,7 +13,7 @@ from typing import Any
 from algorithms.machine import counted
 from playground.checks.drawing import Proof
 from playground.checks.histories.history import Operation
-from playground.checks.histories.reader import plain
+from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.log_anomalies import (
     DUPLICATE,

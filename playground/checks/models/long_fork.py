@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from itertools import pairwise
 
 from playground.checks.drawing import Proof, short
-from playground.checks.histories.formats import BadLine
 from playground.checks.histories.history import Operation
+from playground.checks.histories.values import BadLine
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, element
 from playground.checks.transactions.analysis import WRITES, altered_steps, steps_of

@@ -20,7 +20,7 @@ import msgspec
 from algorithms.machine import counted
 from playground.checks.drawing import words
 from playground.checks.histories.history import Argument, Key, Operation, Process, Value, VerbatimOperation
-from playground.checks.histories.reader import NO_KEY, plain
+from playground.checks.histories.values import NO_KEY, plain
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.model import IMPOSSIBLE, atom
 from playground.checks.objects import Specification, linearizable

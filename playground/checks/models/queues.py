@@ -8,7 +8,7 @@ from typing import Any
 
 from playground.checks.drawing import Proof, short
 from playground.checks.histories.history import Operation
-from playground.checks.histories.reader import plain
+from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import DEAD, IMPOSSIBLE, NEVER, Atom, atom, elements, end_of
 from playground.checks.objects import Specification, linearizable

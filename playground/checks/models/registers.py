@@ -12,9 +12,8 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.checks.drawing import proof_of, short
 from playground.checks.histories.edn import key_text
-from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Operation
-from playground.checks.histories.reader import NO_KEY, as_value, plain
+from playground.checks.histories.values import NO_KEY, BadLine, as_value, plain, shown
 from playground.checks.history_result import Guess, HistoryResult, Terms, from_proofs
 from playground.checks.linearizability import check_linearizable
 from playground.checks.model import IMPOSSIBLE, NEVER, Atom, arguments, changes, element, end_of, expected, observes

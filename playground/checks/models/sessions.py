@@ -14,8 +14,8 @@ from itertools import islice, pairwise
 
 from playground.checks.drawing import Proof, short, words
 from playground.checks.graph import Graph, components, cycles, link, path, process_order
-from playground.checks.histories.formats import BadLine
 from playground.checks.histories.history import Operation
+from playground.checks.histories.values import BadLine
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, atom, element
 

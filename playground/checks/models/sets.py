@@ -8,7 +8,8 @@ from collections.abc import Iterator
 from algorithms.machine import counted
 from playground.checks.drawing import Proof, short
 from playground.checks.histories.history import Operation
-from playground.checks.histories.reader import FINAL, plain
+from playground.checks.histories.reader import FINAL
+from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, atom, elements, end_of
 from playground.io.errors import BadInput

@@ -14,7 +14,7 @@ from itertools import accumulate
 
 from playground.checks.drawing import Proof, words
 from playground.checks.histories.history import Compound, Operation
-from playground.checks.histories.reader import plain
+from playground.checks.histories.values import plain
 from playground.checks.history_result import HistoryResult, Terms, from_proofs
 from playground.checks.model import Atom, atom, elements, end_of, value_text
 

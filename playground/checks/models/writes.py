@@ -10,9 +10,8 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Argument, Compound, Operation
-from playground.checks.histories.reader import plain
+from playground.checks.histories.values import BadLine, plain, shown
 
 WRITES = frozenset(("put", "cas", "append", "add", "enqueue"))
 

@@ -12,9 +12,8 @@ from typing import Any
 
 from playground.checks.drawing import WITH_STEPS, Proof, short
 from playground.checks.graph import Graph, components, link, process_order, realtime_order
-from playground.checks.histories.formats import BadLine, shown
 from playground.checks.histories.history import Operation
-from playground.checks.histories.reader import plain
+from playground.checks.histories.values import BadLine, plain, shown
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.model import Atom, element
 from playground.checks.objects import UNDECIDED

@@ -17,11 +17,12 @@ from msgspec.structs import replace
 
 from playground.checks.drawing import Proof, words
 from playground.checks.histories import edn
-from playground.checks.histories.formats import EDN, ETCD_LOG, JSON_LINES, LOG, BadLine
+from playground.checks.histories.formats import EDN, ETCD_LOG, JSON_LINES, LOG
 from playground.checks.histories.history import Operation
 from playground.checks.histories.lines import write_lines
 from playground.checks.histories.reader import History, read_history
 from playground.checks.histories.stores import StoreFacts, history_in, stated_beside
+from playground.checks.histories.values import BadLine
 from playground.checks.history_result import HistoryResult, Terms
 from playground.checks.holds import WORST_FIRST, Holds, as_verdict, worst
 from playground.checks.models.catalogue import ALIASES, check_operations, model_named, own_model

@@ -20,6 +20,7 @@ from playground.debug.reports.cases import Suite, annotate, junit, suite_of
 from playground.io.console import Report
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
+from playground.io.garbage import freeze_loaded_code, with_lazy_collector
 from playground.io.output_file import Output, outputs
 from playground.io.signals import interrupts_noted
 from playground.io.terminal import say, say_json, tell
@@ -39,6 +40,9 @@ if TYPE_CHECKING:
     from playground.debug.stored.saving import Notes
 
 Move = Callable[[int], None]
+
+QUICK = 0.2
+"""Real seconds. A shorter run gets no progress bar, which would only flicker and is slow to import."""
 
 
 class Options(msgspec.Struct, frozen=True):
@@ -92,12 +96,13 @@ def run_all(names: list[str], options: Options, profile: str | None = None, sett
     if options.json == "-" and options.events.shown:
         raise BadInput(f"--json - and --events both print; write the events to a file with {FILE} FILE")
     codes, joint = [], JointReports(outputs, tell if options.json == "-" else say)
-    for scenario in scenarios:
-        codes.append(
-            _run_one(msgspec.structs.replace(scenario, typed=scenario.typed + planting()), options, outputs, joint)
-        )
-        if codes[-1] == 130:
-            break
+    freeze_loaded_code()
+    with with_lazy_collector():
+        for scenario in scenarios:
+            as_typed = msgspec.structs.replace(scenario, typed=scenario.typed + planting())
+            codes.append(_run_one(as_typed, options, outputs, joint))
+            if codes[-1] == 130:
+                break
     return max(codes, key=(0, 3, 1, 130).index)
 
 
@@ -167,9 +172,14 @@ def _play(running: Run, name: str) -> bool:
 
     A run stops between two turns, never inside one: half a turn would look like a broken rule.
     """
-    with _bar(name) as move, interrupts_noted() as interrupted:
+    bar_is_due = time.perf_counter() + QUICK
+    move: Move | None = None
+    with contextlib.ExitStack() as shown, interrupts_noted() as interrupted:
         for now in running.go_on():
-            move(now)
+            if move is not None:
+                move(now)
+            elif time.perf_counter() > bar_is_due:
+                move = shown.enter_context(_bar(name))
             if interrupted():
                 return True
     return False

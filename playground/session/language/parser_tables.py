@@ -10,11 +10,11 @@ from __future__ import annotations
 import json
 import re
 from hashlib import sha256
-from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
 import lark
+import msgspec
 from lark import Lark
 from lark.exceptions import GrammarError, LexError
 from lark.grammar import Rule
@@ -26,7 +26,7 @@ from playground.session.language.table import Language
 from playground.session.plugin.catalogue import all_forms, cached_per_language, forget_plugins, forms
 from playground.session.plugin.forms import Forms
 
-GRAMMAR, TABLES = "language.lark", "language.json"
+GRAMMAR, TABLES = Path(__file__).with_name("language.lark"), Path(__file__).with_name("language.json")
 
 
 @cached_per_language
@@ -53,7 +53,7 @@ def _rules(source: str) -> list[str]:
 
 
 def _common() -> str:
-    source = files(__package__).joinpath(GRAMMAR).read_text(encoding="utf-8")
+    source = GRAMMAR.read_text(encoding="utf-8")
     for subject in dict.fromkeys(each.subject for each in BY_RULE.values()):
         alternatives = (f"{each.grammar} -> {rule}" for rule, each in BY_RULE.items() if each.subject == subject)
         source = source.replace(f"%{subject}%", "\n     | ".join(alternatives))
@@ -93,8 +93,7 @@ def _misfit(plugin: str) -> str:
 
 
 def _shipped() -> dict[str, Any]:
-    tables = files(__package__).joinpath(TABLES)
-    found: dict[str, Any] = json.loads(tables.read_text(encoding="utf-8")) if tables.is_file() else {}
+    found: dict[str, Any] = msgspec.json.decode(TABLES.read_bytes()) if TABLES.is_file() else {}
     return found
 
 
@@ -130,4 +129,4 @@ def write_tables() -> None:
         return
     data, memo = make_parser(grammar()).memo_serialize([TerminalDef, Rule])
     tables = json.dumps({"of": fingerprint(grammar()), "data": data, "memo": memo}, separators=(",", ":"))
-    (Path(__file__).parent / TABLES).write_text(f"{tables}\n", encoding="utf-8")
+    TABLES.write_text(f"{tables}\n", encoding="utf-8")

@@ -105,7 +105,10 @@ class Checking:
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
-        """The checkers of one run, in the order of the report."""
+        """The checkers of one run, in the order of the report.
+
+        The screen has only the watcher, so it starts sooner if what the checkers alone need is imported here.
+        """
         return ()
 
     @property

@@ -31,7 +31,6 @@ from playground.session.plugin.system import (
     System,
 )
 from playground.systems.broker import checks
-from playground.systems.broker.checks.coordination import ServiceInvariants
 from playground.systems.broker.checks.reading import BrokerReading, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
 from playground.systems.broker.faults import variations as group_variations
@@ -150,6 +149,8 @@ class BrokerChecking(Checking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        from playground.systems.broker.checks.coordination import ServiceInvariants
+
         assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
         invariants = ServiceInvariants(world, service.name)
         return (*checks.checkers(world, service.name, service.settings, clients), invariants)

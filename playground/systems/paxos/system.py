@@ -25,7 +25,6 @@ from playground.session.plugin.system import (
 )
 from playground.session.workload import KvWorkload
 from playground.systems.paxos.checks import NAMES, PaxosChecker
-from playground.systems.paxos.checks.invariants import PaxosInvariants
 from playground.systems.paxos.checks.watcher import PaxosWatcher
 from playground.systems.paxos.report import PaxosLedger, section_of
 from playground.systems.paxos.state import PaxosState
@@ -130,6 +129,8 @@ class PaxosChecking(LogChecking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        from playground.systems.paxos.checks.invariants import PaxosInvariants
+
         return (
             PaxosChecker(world, service.name),
             SameStore(service.name),

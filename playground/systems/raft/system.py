@@ -30,7 +30,6 @@ from playground.session.plugin.system import (
 )
 from playground.session.workload import KvWorkload
 from playground.systems.raft.checks.checker import CHECKS, AlwaysTrue
-from playground.systems.raft.checks.invariants import RaftProtocolInvariants
 from playground.systems.raft.checks.safety import RaftInvariants
 from playground.systems.raft.state import RaftSettling, RaftState
 from playground.systems.raft.story import RaftLog, RaftNarrator
@@ -126,6 +125,8 @@ class RaftChecking(LogChecking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        from playground.systems.raft.checks.invariants import RaftProtocolInvariants
+
         return (
             AlwaysTrue(RaftInvariants(world, service.name)),
             SameStore(service.name),

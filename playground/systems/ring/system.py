@@ -32,7 +32,6 @@ from playground.session.plugin.system import (
     Welcome,
 )
 from playground.systems.ring import checks
-from playground.systems.ring.checks.invariants import RingInvariants
 from playground.systems.ring.checks.reading import RingReading, answer
 from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
@@ -135,6 +134,8 @@ class RingChecking(Checking):
     def checkers(
         self, world: World, service: ServiceSpec, clients: tuple[str, ...], history: HistoryRecorder
     ) -> tuple[Checker, ...]:
+        from playground.systems.ring.checks.invariants import RingInvariants
+
         assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
         return (*checks.checkers(world, service.name, service.settings, clients), RingInvariants(world, service.name))
 

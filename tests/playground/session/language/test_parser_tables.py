@@ -14,7 +14,7 @@ FOLDER = files("playground.session.language")
 
 
 def test_the_shipped_tables_are_of_the_shipped_grammar() -> None:
-    of = json.loads(FOLDER.joinpath(TABLES).read_text(encoding="utf-8"))["of"]
+    of = json.loads(TABLES.read_text(encoding="utf-8"))["of"]
     assert of == fingerprint(grammar()), "the grammar has changed: run `make tables`"
 
 

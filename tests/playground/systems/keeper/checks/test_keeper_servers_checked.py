@@ -20,7 +20,8 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.session.session import Session
 from playground.session.spec import Spec, service_of
-from playground.systems.keeper.checks import NAMES, KeeperChecker
+from playground.systems.keeper.checks import NAMES
+from playground.systems.keeper.checks.checker import KeeperChecker
 from playground.systems.keeper.checks.names import (
     DURABLE,
     EPHEMERALS,
