@@ -4,6 +4,12 @@
 
 Each verdict is appended to the file of results at once, and a later run continues there. In the end the survivors are
 printed as patches, for a person to read. It needs `fork`, so that a change that loops or eats memory harms nothing.
+
+Some changes survive because they remove a guard that cannot matter:
+
+- Paxos' three timeouts and `BrokerClient._unanswered` test for a cancelled timer, which never calls its handler.
+- In Paxos' `is_chosen`, the next line makes a stricter test.
+- Zab's `commit` tests for the only phase in which it is called.
 """
 
 from __future__ import annotations

@@ -42,8 +42,14 @@ def command_line(table: Table) -> str:
 
 def _shared(commands: Iterable[click.Command]) -> dict[str, Row]:
     """By an option's name: its most frequent row. A command in which the name means something else keeps its own."""
-    counts = Counter(each for command in commands for each in _options(command).items())
+    counts = Counter(each for command in _with_subcommands(commands) for each in _options(command).items())
     return dict(each for each, count in reversed(counts.most_common()) if count >= SHARED_BY)
+
+
+def _with_subcommands(commands: Iterable[click.Command]) -> Iterator[click.Command]:
+    for command in commands:
+        yield command
+        yield from command.commands.values() if isinstance(command, click.Group) else ()
 
 
 def _options(command: click.Command) -> dict[str, Row]:
