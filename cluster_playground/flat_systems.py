@@ -9,15 +9,12 @@ from __future__ import annotations
 from copy import copy
 from functools import partial
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 from msgspec.structs import force_setattr, replace
 
 from cluster_playground.flat_workloads import check_flat_workload, flattened, is_workload
-
-if TYPE_CHECKING:
-    pass
 
 _PARTS = {
     "machines": "server client contacts settings client_settings ranges client_ranges check=validate preset preload"

@@ -270,7 +270,9 @@ MOVED = {
     "playground.systems.replicated.faults:storm": "playground.systems.raft.system:SYSTEM.storm",
     "playground.systems.replicated.system:check_client": "playground.systems.primary_backup.system:SYSTEM.check",
     "tui.terminal": "tui.terminal.driver",
-    "playground.session.plugin.flat": "cluster_playground.flat_systems cluster_playground.flat_workloads",
+    "playground.session.plugin.flat": (
+        "cluster_playground.flat_systems cluster_playground.flat_workloads playground.session.stored_workloads"
+    ),
     "playground.session.plugin.flat:FlatSystem": "playground.session.plugin.system:System",
     "playground.session.plugin.flat:ReleasedWorkload": "playground.session.workload:WorkloadSpec",
     "playground.systems.replicated.system:check_workload": "playground.session.plugin.flat:check_kv_workload",

@@ -6,12 +6,14 @@ value on and is otherwise unset. An unset field is not encoded, and the class do
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 import msgspec
 from msgspec.structs import force_setattr
 
-from cluster_playground.renamed_members import MEMBERS, new_names, with_old_keywords
+from cluster_playground.renamed_members import MEMBERS, new_names
+from playground.io.keywords import old_keywords
 
 
 def _without_last(name: str) -> property:
@@ -21,7 +23,7 @@ def _without_last(name: str) -> property:
 class AcceptsOldField(msgspec.StructMeta):
     """For a record with one renamed field in `MEMBERS`."""
 
-    _new_names: dict[str, str]
+    _create: Callable[..., Any]
 
     __struct_fields__ = _without_last("__struct_fields__")
     __struct_encode_fields__ = _without_last("__struct_encode_fields__")
@@ -44,14 +46,14 @@ class AcceptsOldField(msgspec.StructMeta):
             "__post_init__": hand_on,
             "__repr__": _repr,
             "__struct_fields__": property(lambda record: type(record).__struct_fields__),
-            "_new_names": names,
+            "_create": staticmethod(old_keywords(**names)(msgspec.StructMeta.__call__)),
         }
         kind: Any = super().__new__(cls, name, bases, body, **options)
         slot = vars(kind)[old]
         return kind
 
     def __call__(cls, *given: Any, **named: Any) -> Any:
-        return with_old_keywords(super().__call__, cls._new_names)(*given, **named)
+        return cls._create(cls, *given, **named)
 
 
 def _repr(record: Any) -> str:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from operator import attrgetter
 from types import ModuleType
 from typing import Any
@@ -58,16 +58,13 @@ def add_old_members(module: ModuleType, classes: Mapping[str, str]) -> None:
         for old, new in names.items():
             setattr(kind, old, _alias(new))
         if issubclass(kind, tuple):
-            kind.__new__ = staticmethod(with_old_keywords(kind.__new__, names))
+            from playground.io.keywords import old_keywords  # Not earlier: `playground` imports this module.
+
+            kind.__new__ = staticmethod(old_keywords(**names)(kind.__new__))
 
 
 def _alias(new: str) -> property:
     return property(attrgetter(new), lambda self, value: setattr(self, new, value))
-
-
-def with_old_keywords(function: Callable[..., Any], names: Mapping[str, str]) -> Callable[..., Any]:
-    """`function`, which also takes each keyword by its old name."""
-    return lambda *given, **named: function(*given, **{names.get(key, key): value for key, value in named.items()})
 
 
 def actions_method(faults: Any) -> Any:

@@ -16,7 +16,6 @@ from typing import Any, NamedTuple, get_type_hints
 import msgspec
 
 from algorithms.machine import Microseconds, Record
-from cluster_playground.flat_workloads import restored, stored
 from playground.io.errors import BadInput
 from playground.io.escaping import brief, written
 from playground.io.input_file import RECORDING
@@ -32,6 +31,8 @@ from playground.session.planted_bugs.mutation import planted_now
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ClientSpec, PresetSpec, ServiceSpec, Spec
 from playground.session.spec_tables import read_spec, with_workloads
+from playground.session.stored_workloads import asks_others, stored
+from playground.session.workload import WorkloadSpec
 
 FORMAT = "cluster-playground recording"
 VERSION = 4
@@ -259,7 +260,10 @@ def _with_workloads(recording: Recording, outline: _Services, where: str) -> Rec
     def decoded(values: dict[str, Any]) -> Any:
         for service in recording.spec.services:
             if values.get("service", "") in ("", service.name):
-                return restored(values, system_of(service.kind).workloads.default)
+                default = system_of(service.kind).workloads.default
+                # A plain `WorkloadSpec` has all fields. Work for another system stays in it, and is refused later.
+                kind = type(WorkloadSpec() if asks_others(values, default) else default)
+                return msgspec.convert({key: value for key, value in values.items() if key != "type"}, kind)
         raise BadInput(f"{where}: no scenario could describe the cluster that stands there")
 
     first = None if outline.workload is None else decoded(outline.workload)

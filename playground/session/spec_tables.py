@@ -7,7 +7,6 @@ import json
 import msgspec
 
 from algorithms.machine import Record
-from cluster_playground.flat_workloads import without_strange
 from nodes.draws import Draw
 from nodes.world import USUAL_LATENCY
 from playground.io.amounts import read_latency
@@ -23,6 +22,7 @@ from playground.session.plugin.catalogue import BUILT_IN
 from playground.session.plugin.registry import system_of
 from playground.session.plugin.system import System
 from playground.session.spec import SERVICE_TIME, ClientSpec, DiskSpec, NetworkSpec, PresetSpec, ServiceSpec, Spec
+from playground.session.stored_workloads import without_strange
 from playground.session.workload import RANGES as WORKLOAD
 from playground.session.workload import WorkloadSpec, why_not_only
 

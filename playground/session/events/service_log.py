@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import Any, ClassVar
 
 from algorithms.machine import Append, Invoke, Note, Received, Record, Rule, Save, Send, SetTimer
 from nodes.observation import Turn
 from playground.session.events.chapter import Chapter
 from playground.session.events.happening import Sort
-
-if TYPE_CHECKING:
-    from cluster_playground.templates import Sentences
 
 WAITS = "election"
 """A leader has no timer whose name ends so."""
@@ -31,9 +28,9 @@ class ServiceNotes:
     """The sort of important notes, by the rule they cite."""
     steps_down: ClassVar[tuple[Rule, ...]] = ()
     """Rules that make a leader step down. For other servers, notes with these rules are not important."""
-    sentences: ClassVar[Sentences | None] = None
-    client_sentences: ClassVar[Sentences | None] = None
-    """How plug-ins for 0.2.0 reword their plain notes: all of them, and those of the sort `CLIENT`."""
+    sentences: ClassVar[Any] = None
+    client_sentences: ClassVar[Any] = None
+    """The templates with which plug-ins for 0.2.0 reword their plain notes: all, and those of the sort `CLIENT`."""
     chapters: ClassVar[tuple[Chapter, ...]] = ()
     """The rules whose sentences `playground events` lists."""
     reworded: ClassVar[Mapping[Rule, str]] = {}
