@@ -24,12 +24,13 @@ from playground.checks.stale_reads import stale_reads
 from playground.checks.verdict import LINEARIZABLE, CheckResult
 from playground.io.escaping import visible
 from playground.runs import gist
-from playground.runs.gist import Figures, Gist, Shown
+from playground.runs.gist import Figures, Gist, Leaders, Shown
 from playground.runs.result import STEPS
 from playground.runs.run import Run, allowed_to_fail
 from playground.runs.scenario import Scenario
 from playground.runs.script import Script
-from playground.runs.statistics import latencies, longest_outage, percentile
+from playground.runs.shown import GAP
+from playground.runs.statistics import latencies, longest_outage, longest_wait, percentile
 from playground.session.language import Ask, parse, write_term
 from playground.session.language.conditions import Call
 from playground.session.language.requests import request_of
@@ -40,6 +41,7 @@ from playground.session.recording import Intervention, Recording
 from playground.session.session import Session
 from playground.session.timelines import state_of, title_of
 from playground.status.outages import patience_on
+from playground.status.timeline import Timeline
 from playground.status.words import lasting, listed
 
 LOST = ("lost-write", "acknowledged-writes")
@@ -131,6 +133,7 @@ def _shown(scenario: Scenario, script: Script) -> Iterator[Shown]:
         what = asked.get(block.label)
         question, arguments = (what.function, what.arguments) if isinstance(what, Call) else ("", ())
         about = write_term(arguments[0]) if arguments else ""
+        question = gist.POINT if GAP in block.label else question
         yield from (Shown(question, about, line.removeprefix(f"{block.label}: "), line) for line in block.lines)
 
 
@@ -162,13 +165,16 @@ def conclude(ending: Ending) -> Conclusion:
     run = Run(replace(scenario, spec=recording.spec, lines=(), chaos=None, expect=expect), recording.seed)
     boots = _watch_boots(run.session)
     moved = _replay(run, recording)
-    histories = run.histories
-    leaders = {name: [each.node for each in timeline.leaderships] for name, timeline in run.session.timelines.items()}
+    histories, world = run.histories, run.session.world
+    leaders = {name: _leaders(timeline) for name, timeline in run.session.timelines.items()}
+    waits = {name: longest_wait(each, run.session.system(name), world) for name, each in histories.items()}
     run.finish()
     checks = [each for each in run.result().checks if each.name != STEPS]
     figures = {
         name: _figures(run, name, histories[name], checks, moved.get(name), leaders[name], boots) for name in histories
     }
+    for name, wait in waits.items():  # It includes the requests that were still open at the last step.
+        figures[name] = figures[name]._replace(longest_wait=max(figures[name].longest_wait, wait))
     for name, seen in ending.seen.items():
         each = figures[name]
         figures[name] = each._replace(lost=max(each.lost, seen.lost), stale=max(each.stale, seen.stale))
@@ -183,10 +189,10 @@ def conclude(ending: Ending) -> Conclusion:
     rows = tuple(_rows(list(figures.values()), patience_on(scenario.spec.network.latency)))
     notes += tuple(_service_notes(list(figures.values()), said))
     shown = (each for each in ending.shown if gist.SHOWN_AS_FIGURES.get(each.question, each.question) not in said.told)
-    remarks = (*ending.remarks, *(Cell(f"{each.line[0].upper()}{each.line[1:]}.") for each in shown))
+    remarks = (*ending.remarks, *(Cell(_sentence(each.line, world.names)) for each in shown))
     # A long list of remarks must not push the checks off the screen.
     notes = (*remarks, *notes) if len(remarks) <= FIRST_REMARKS else (*notes, *remarks)
-    sentence = Cell(_sentence(said.text, (*run.session.world.names, *figures)), headline.tone)
+    sentence = Cell(_sentence(said.text, (*world.names, *figures)), headline.tone)
     return Conclusion(headline, tuple(figures), rows, harm, notes, sentence, said.told)
 
 
@@ -234,6 +240,12 @@ def _title(session: Session, service: str) -> str:
     return "the cluster" if title == service and len(session.spec.services) == 1 else title
 
 
+def _leaders(timeline: Timeline) -> Leaders:
+    """Nobody, if each shard has its own."""
+    names = () if timeline.shards else (each.node for each in timeline.leaderships if each.node)
+    return Leaders(tuple(name for name, _ in groupby(names)), timeline.seat.longest_gap)
+
+
 def _watch_boots(session: Session) -> Mapping[str, Sequence[int]]:
     """By node: the instants at which it boots from now on."""
     boots: dict[str, list[int]] = {}
@@ -275,7 +287,7 @@ def _figures(
     history: Sequence[Operation],
     checks: Sequence[CheckResult],
     moved: float | None,
-    leaders: Sequence[str],
+    leaders: Leaders,
     boots: Mapping[str, Sequence[int]],
 ) -> Figures:
     system = run.session.system(service)
@@ -298,17 +310,13 @@ def _figures(
         lost=_total(broken, LOST),
         stale=_total(broken, STALE) or len(stale_reads(history)),
         twice=_total(broken, TWICE),
-        longest_wait=max(
-            [*took[-1:], *(longest_outage(tuple(each), system, 1) for each in by_client.values())], default=0
-        ),
+        longest_wait=max((longest_outage(tuple(each), system, 1) for each in by_client.values()), default=0),
         usual=percentile(took, 50) if took else 0,
         moved=moved,
         broken=broken,
         error=visible(max(errors, key=errors.__getitem__, default="")),
         unit=next((UNITS[each.f] for each, _ in ended if each.f in UNITS), ""),
-        leaders=tuple(name for name, _ in groupby(filter(None, leaders)))
-        if not run.session.timelines[service].shards
-        else (),
+        leaders=leaders,
     )
 
 
@@ -361,7 +369,8 @@ def _rows(figures: Sequence[Figures], patience: int) -> Iterator[Row]:
         cells = (Cell(lasting(each) if each else "-", "waiting" if each >= patience else "plain") for each in durations)
         return Row(label, tuple(cells))
 
-    yield counts(gist.ANSWERED, [each.answered for each in figures], "plain")
+    if any(each.answered or each.failed or each.unknown or each.longest_wait for each in figures):
+        yield counts(gist.ANSWERED, [each.answered for each in figures], "plain")
     if any(each.failed for each in figures):
         yield counts("requests that failed", [each.failed for each in figures], "waiting")
     if any(each.unknown for each in figures):

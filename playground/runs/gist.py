@@ -1,7 +1,7 @@
 """The sentence with which a scenario's result begins: the one thing that a person would report, from the run's figures.
 
-Harm comes first. Without any, it is what the scenario is evidently about: files, data that moved, what it has asked
-with `show`, a change of leader, or else how the clients fared.
+Harm comes first. Without any, it is the scenario's own sentence around an answer of `show`, or else what it is
+evidently about: files, data that moved, what it has asked, a change of leader, or how the clients fared.
 """
 
 from __future__ import annotations
@@ -31,6 +31,15 @@ SHOWN = {
 }
 """Words for the questions that a scenario may ask with `show`."""
 SHOWN_AS_FIGURES = {"lost": LOST, "doubled": TWICE}
+POINT = "point"
+"""Takes the place of the question if a `show` has its own sentence."""
+
+
+class Leaders(NamedTuple):
+    """Who led, in order, and the longest time from one leader to the next (us)."""
+
+    names: tuple[str, ...]
+    gap: int
 
 
 class Figures(NamedTuple):
@@ -51,8 +60,7 @@ class Figures(NamedTuple):
     """The most frequent reason for which a request was not served."""
     unit: str
     """What its clients store, `write` or `record`; empty if they store nothing."""
-    leaders: tuple[str, ...]
-    """Who led, in order."""
+    leaders: Leaders
 
 
 class Shown(NamedTuple):
@@ -102,7 +110,9 @@ def of_broken(who: str, checks: Sequence[CheckResult]) -> Gist:
 
 def of_success(figures: Sequence[Figures], files: int, shown: Sequence[Shown]) -> Gist:
     """For a run without harm, in which `files` reads of a file gave its content back."""
-    text, told = _files(files) or _moved(figures) or _shown(shown) or _leaders(figures) or _clients(figures)
+    points = [each.line.rstrip(".") for each in shown if each.question == POINT]
+    own = Gist("; ".join(points), (POINT,)) if points else None
+    text, told = own or _files(files) or _moved(figures) or _shown(shown) or _leaders(figures) or _clients(figures)
     if unit := next((each.unit for each in figures if each.unit), ""):
         return Gist(f"{text}; no acknowledged {unit} was lost", (*told, LOST))
     return Gist(text, (*told, LOST))
@@ -141,7 +151,9 @@ def _shown(shown: Sequence[Shown]) -> Gist | None:
 
 
 def _leaders(figures: Sequence[Figures]) -> Gist | None:
-    only, leaders = figures[0], figures[0].leaders
+    only, (leaders, gap) = figures[0], figures[0].leaders
+    if len(figures) > 1 and all(each.leaders.gap and not _requests(each) for each in figures):
+        return _compared(figures, lambda each: each.leaders.gap, _time, "the longest time without a leader")
     if len(figures) > 1 or not leaders:
         return None
     if len(leaders) == 1:
@@ -153,9 +165,7 @@ def _leaders(figures: Sequence[Figures]) -> Gist | None:
             if leaders[2:]
             else f"{leaders[1]} took over from {leaders[0]}"
         )
-    if not only.longest_wait:
-        return Gist(text)
-    return Gist(f"{text}, and the longest wait of a client was {lasting(only.longest_wait)}", (LONGEST,))
+    return Gist(f"{text}, after {'up to ' if leaders[2:] else ''}{lasting(gap)} without a leader" if gap else text)
 
 
 def _clients(figures: Sequence[Figures]) -> Gist:
@@ -167,11 +177,11 @@ def _clients(figures: Sequence[Figures]) -> Gist:
         if only.answered < total:
             requests = f"{only.answered:,} of {counted(total, 'request')}"
         return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
-    if any(each.answered < _requests(each) for each in asked) and not any(each.leaders[1:] for each in asked):
+    if any(each.answered < _requests(each) for each in asked) and not any(each.leaders.names[1:] for each in asked):
         return _compared(
             asked, lambda each: each.answered / _requests(each), _percent, "the share of requests answered"
         )
-    gist = _compared(asked, lambda each: each.longest_wait, lambda time: lasting(int(time)), "the longest wait")
+    gist = _compared(asked, lambda each: each.longest_wait, _time, "the longest wait")
     return gist._replace(told=(LONGEST,) if len(figures) == len(asked) <= MOST_COMPARED else ())
 
 
@@ -183,6 +193,10 @@ def _compared(
     if len(clauses) > MOST_COMPARED:
         return Gist(f"{what} ranged from {clauses[0]} to {clauses[-1]}")
     return Gist(f"{what} was {listed(clauses)}")
+
+
+def _time(microseconds: float) -> str:
+    return lasting(int(microseconds))
 
 
 def _percent(share: float) -> str:

@@ -18,6 +18,9 @@ if TYPE_CHECKING:
     from playground.session.plugin.system import Holdings
     from playground.session.session import Session
 
+GAP = "{}"
+"""A label with this is a sentence, and the answer takes its place."""
+
 
 class ReportBlock(Record, frozen=True, tag="Shown"):
     """An optional table followed by lines, as of `at` (microseconds of the scenario)."""
@@ -42,7 +45,9 @@ class Showing:
         if step.what == Word(HOLDINGS):
             return self._holdings(step.label, at)
         label = step.label or write_term(step.what)
-        return [ReportBlock(at, label, (), (), (f"{label}: {tell(look_up(step.what, self.session, bound))}",))]
+        answer = tell(look_up(step.what, self.session, bound))
+        line = label.replace(GAP, answer) if GAP in label else f"{label}: {answer}"
+        return [ReportBlock(at, label, (), (), (line,))]
 
     def _holdings(self, label: str, at: int) -> list[ReportBlock]:
         shown = []

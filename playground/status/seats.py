@@ -22,6 +22,8 @@ class Seat:
         """The present leader, or else the one before."""
         self.changes = 0
         """How often another server took over."""
+        self.longest_gap = 0
+        """The longest time from one leader to the next. The wait for the first does not count."""
         self.why = ""
         self._vacant = 0
         self._longest = Vacancy(0, 0, "")
@@ -31,6 +33,8 @@ class Seat:
         if leader == self.leader:
             return
         self._vacant, self._longest = self.time_vacant(at), self.longest_vacancy(at)
+        if leader and self.last and not self.leader:
+            self.longest_gap = max(self.longest_gap, at - self.since)
         if leader and self.last not in ("", leader):
             self.changes += 1
         self.leader, self.last, self.since, self.why = leader, leader or self.last, at, ""

@@ -69,6 +69,11 @@ async def test_the_mouse_alone_reaches_the_long_list_and_opens_an_entry():
         assert "Nodes and components" in shown(app)
 
 
+def test_each_entry_of_the_short_list_is_found_by_the_line_that_it_shows():
+    for item in (each for shelf in short_list().values() for each in shelf):
+        assert item.name in [each.name for shelf in search(item.line).values() for each in shelf]
+
+
 def test_a_word_is_not_found_inside_another():
     found = [item.name for items in search("lock").values() for item in items]
     assert ("keeper-herd-effect" in found, "clocks-lie" in found) == (True, False)

@@ -7,7 +7,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
+from tui.drawing.canvas import Canvas
+from tui.drawing.flow import Flow
 from tui.drawing.paper import Paper, clip
+from tui.drawing.style import Look
 from tui.drawing.theme import ink
 from tui.widgets.strips import strip_of
 
@@ -61,3 +64,10 @@ def test_a_clipped_text_fits_and_says_that_it_was_clipped(text: str, width: int)
     clipped = clip(text, width)
     assert cell_len(clipped) <= width
     assert clipped == text or clipped.endswith("…")
+
+
+@pytest.mark.parametrize(("rows", "seen"), [(2, "It is short."), (3, "It is short. This one needs two rows.")])
+def test_a_sentence_is_shown_whole_or_not_at_all(rows, seen):
+    canvas = Canvas.blank(16, rows, Look(), {})
+    Flow(canvas).say("It is short.").line().say("This one").say("needs two rows.")
+    assert canvas.page.plain().split() == seen.split()

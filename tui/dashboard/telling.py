@@ -36,6 +36,8 @@ def choose_telling(view: Viewpoint, run: LiveRun, width: int, height: int) -> No
     elif finale is not None and run.is_at_the_end:
         room = room if view.description else width
         view.telling, view.telling_rows = RESULT, max(FEWEST_ROWS if room < width else 0, rows_of_result(finale, room))
+    if view.telling in (OPENING, RESULT) and len(view.message) > room - 4:
+        view.telling_rows += 1  # The border has room for only one row of it.
 
 
 def draw_telling(canvas: Canvas, picture: Picture) -> None:

@@ -14,11 +14,11 @@ PUNCTUATION = ".,:;"
 
 
 class Flow:
-    """Writes from the top of the canvas down. What finds no row is left out."""
+    """Writes from the top of the canvas down. A paragraph whose words find no room is left out."""
 
     def __init__(self, canvas: Canvas) -> None:
         self.canvas = canvas
-        self.x = self.y = self._indent = 0
+        self.x = self.y = self._indent = self._top = 0
 
     @property
     def rows_left(self) -> int:
@@ -29,14 +29,14 @@ class Flow:
         """Begin a new row, unless this one is empty. If it is wrapped, the rest begins in the column `indent`."""
         if self.x:
             self.x, self.y = 0, self.y + 1
-        self._indent = indent
+        self._indent, self._top = indent, self.y
         return self
 
     def gap(self, needed: int = 1) -> Flow:
         """Begin a paragraph, after an empty row if that leaves the `needed` rows."""
         self.line()
         if self.y and self.rows_left > needed:
-            self.y += 1
+            self.y = self._top = self.y + 1
         return self
 
     def say(self, text: str, color: str = "", bold: bool = False) -> Flow:
@@ -44,6 +44,9 @@ class Flow:
         for word in text.split():
             self._make_room(cell_len(word))
             self._word(word, color, bold)
+        if self.y >= self.canvas.height and self._top:  # The first paragraph stays, or nothing would be left.
+            for y in range(self._top, self.canvas.height):
+                self.canvas.text(0, y, " " * self.canvas.width)
         return self
 
     def facts(self, facts: Iterable[tuple[str, str]]) -> Flow:

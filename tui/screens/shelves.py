@@ -107,13 +107,19 @@ def search(words: str) -> Shelves:
     Shelves that are named by the words come first, and on a shelf the items that have them in their title.
     """
     wanted = words.lower().split()
+    lines = {(each.is_lesson, each.name): each.line for some in FIRST_STEPS.values() for each in some}
 
     def has_all(*texts: str) -> bool:
         text = " ".join(texts).lower()
         return all(re.search(rf"(?<![a-z]){re.escape(word)}", text) for word in wanted)
 
     def names(item: Item) -> list[str]:
-        return [item.name, item.title, "lesson" if item.number else "scenario"]
+        return [
+            item.name,
+            item.title,
+            lines.get((item.number > 0, item.name), ""),
+            "lesson" if item.number else "scenario",
+        ]
 
     found = {}
     for heading in sorted(shelves(), key=lambda each: not has_all(*each)):

@@ -241,7 +241,12 @@ STEPS: tuple[Form, ...] = (
         "add a table to the report: how much of the ring each node holds",
         "show holdings",
     ),
-    Form("show", 'show QUESTION ["LABEL"]', "add an answer to the report", 'show keys(n1) "keys of n1 before"'),
+    Form(
+        "show",
+        'show QUESTION ["LABEL"]',
+        "add an answer to the report; a label with {} for the answer is the sentence that begins the screen's result",
+        'show keys(n1) "keys of n1 before"',
+    ),
 )
 """The lines of a scenario other than commands. `it` is the node that the previous command named."""
 

@@ -338,7 +338,7 @@ BROKER = {
     "Every partition has a leader, but <ns> {is} <why>( from <ns>)?": lambda f, *values: (
         all(map(f.is_led, f.partitions())) and f.is_absent(*values)
     ),
-    "<ns> {is} not in sync, and must copy the missing records": lambda f, names: all(lags(f, it) for it in names),
+    "<ns> {is} not yet back among the in-sync replicas": lambda f, names: all(lags(f, it) for it in names),
     "<n> had fallen behind in (<ps>|<#> partitions), and no longer counts as in sync": lambda f, name, numbers, count: (
         set(numbers or ()) <= set(lags(f, name)) and (count or 0) <= len(lags(f, name))
     ),

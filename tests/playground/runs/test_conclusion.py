@@ -53,6 +53,8 @@ def test_the_result_begins_with_one_sentence_and_does_not_repeat_it():
         ("file-on-three-nodes", "Every file came back byte for byte"),
         ("raft-deposed-leader-read", "Raft answered 1 read with an outdated value."),
         ("paxos-happy-path", "The value red was chosen."),
+        ("leaders-shut-down", "The longest time without a leader was "),
+        ("ring-node-dies", "n4 kept 1 write for n1 while n1 was down"),
     ],
 )
 def test_the_sentence_tells_what_the_scenario_is_about(name, start):
@@ -122,6 +124,20 @@ def test_a_service_that_serves_nothing_is_not_green_and_its_error_is_told():
     conclusion = concluded(read_scenario(text, "t", "t"))
     assert conclusion.headline == ("the broker served no request", "waiting")
     assert "there is no topic orders" in conclusion.sentence.text
+
+
+def test_a_request_that_is_still_open_at_the_end_counts_as_a_wait():
+    steps = "wait 1s\nput x 1\nwait 100ms\npause n1 n2 n3 n4 n5\nput x 2 refused\nwait 400ms"
+    assert row(concluded(read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")), "longest wait") == ["400 ms"]
+
+
+def test_a_scenario_that_does_not_go_as_it_expects_does_not_begin_with_its_own_sentence():
+    steps = 'show up(n1) "it is {} that n1 runs"\nexpect '
+    good, bad = (
+        concluded(read_scenario(f"title = 't'\nsteps = '''{steps}{each}'''", "t", "t")).sentence.text
+        for each in ("up(n1)", "not up(n1)")
+    )
+    assert (good, bad) == ("It is true that n1 runs.", "The run did not go as the scenario expects.")
 
 
 def test_a_client_does_not_wait_while_it_is_down():

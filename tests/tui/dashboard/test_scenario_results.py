@@ -189,6 +189,13 @@ def test_a_step_shows_the_answer_to_its_request_and_no_tick_if_there_was_none():
         assert any(each.startswith("! 4 A client writes x = 8: ") for each in rows)
 
 
+def test_what_a_step_has_waited_for_stands_above_the_next_step():
+    with closing(Watched(run=presented(load("primary-backup-lost-write"), 1, Pace(UNLIMITED)))) as board:
+        play(board.run)
+        text = board.text(layout.ABOUT, (120, 20))
+        assert text.index("Kill n1") < text.index("takes over") < text.index("reads x")
+
+
 def test_a_long_list_of_steps_opens_at_its_first_and_counts_the_hidden_ones():
     steps = "wait 1s\nkill n1\nwait 1s\nrestart n1\n" * 5
     scenario = read_scenario(f'title = "t"\nsteps = """{steps}"""', "t", "t")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from algorithms.broker.transactions.transaction import TransactionState
 from algorithms.machine import counted
 from playground.io.escaping import visible
 from playground.systems.broker.state.service import BrokerState
@@ -45,10 +46,14 @@ def draw_notes(
     for group in named[:1]:
         _group(flow.line(), group, is_starved=all(each.trouble for each in partitions))
         draw_members(flow, group, min(rows_of_members(group, canvas.width), flow.rows_left))
-    if not named and (acknowledged := sum(each.produced_records for each in clients_of(scene).values())):
+    transactions = _transactions(state)  # Their markers take offsets, so the log's length would not count records.
+    acknowledged = sum(each.produced_records for each in clients_of(scene).values())
+    if acknowledged and not named and not transactions:
         stored = sum(each.log.log.end_offset for each in partitions if each.log is not None)
         flow.line().say(f"{acknowledged:,} acknowledged, {stored:,} in the log", colors.text)
-    _transactions(flow, state)
+    for each in [each for each in transactions if each.state in OPEN][:2]:
+        words = f"{each.state} in {counted(len(each.partitions), 'partition')}"
+        flow.line().facts([(f"transaction {visible(each.transactional_id)}:", words)])
     for group in named[1:]:
         _group(flow.line(), group, sum(group.reader_of(each) is None for each in group.positions))
     if with_controller and state.leader and flow.rows_left > 1:
@@ -87,9 +92,7 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False) 
     flow.x = x
 
 
-def _transactions(flow: Flow, state: BrokerState) -> None:
+def _transactions(state: BrokerState) -> list[TransactionState]:
     parts = (part for broker in state.states.values() for part in broker.transactions.coordinated.values())
     found = {each.now.transactional_id: each.now for part in parts for each in part.transactions.values()}
-    for each in [each for each in found.values() if each.state in OPEN][:2]:
-        words = f"{each.state} in {counted(len(each.partitions), 'partition')}"
-        flow.line().facts([(f"transaction {visible(each.transactional_id)}:", words)])
+    return list(found.values())

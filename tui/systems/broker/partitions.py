@@ -55,8 +55,9 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
     needs = state.needed(record)
     trouble: tuple[str, ...] = ()
     is_led = state.acts_as_leader(record)
-    if not is_led:
-        trouble = ("no leader", "stuck")
+    if not is_led:  # A new leader hears of it a moment after the controller's decision.
+        is_new = state.servers.runs(leader) and leader not in state.restarting
+        trouble = (f"{leader} takes over", "new leader", "new") if is_new else ("no leader", "stuck")
     elif not state.servers.runs(leader):
         trouble = ("leader paused", "paused", "stuck")
     elif awaited := " ".join(state.awaited(record)):

@@ -147,7 +147,7 @@ def _record(
         style = ink(colors.bright, mix(cell.ground, colors.bright, 0.25), bold=True)
         cell.put(0, 0, glyphs.block if is_safe else glyphs.open_block, style)
     elif batch.control:
-        cell.sign(0, 0, batch.control[0], color, "the marker that commits (C) or aborts (A) a transaction")
+        cell.sign(0, 0, batch.control[0], color, f"the marker that {batch.control.lower()}s a transaction")
     elif is_safe and batch.is_transactional and (verdict := copies[name].verdict(batch)) != "COMMIT":
         sign, whose = ("x", "an aborted") if verdict else ("?", "an undecided")
         cell.sign(0, 0, sign, colors.gold, f"a record of {whose} transaction: hidden from read_committed consumers")
@@ -172,7 +172,10 @@ def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: 
     """The replica's state in the most words that fit, or else the end of its log."""
     record, colors, end = partition.record, row.colors, copies[name].end
     behind = max(each.end for each in copies.values()) if record.leader not in copies else copies[record.leader].end
-    lacks = f", {behind - end:,} behind" if behind > end else ""
+    kept = end
+    while (last := copies[name].batch_at(kept - 1)) and _is_doomed(partition, copies, last, kept - 1):
+        kept -= 1
+    lacks = f", {behind - kept:,} behind" if behind > kept else ""
     if not row.is_up(name):
         words, color = (f"down{lacks}", "down"), colors.vermilion
     elif name == record.leader and not partition.is_led:

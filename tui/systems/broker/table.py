@@ -110,7 +110,7 @@ def _progress(room: Canvas, partition: Partition, group: Group, longest: int) ->
     elif lag is not None:
         _lag(room, lag, max(LAG_SCALE, *group.lags.values()))
     elif log is not None and not group.readers:
-        room.fitted(0, 0, counted(log.high_watermark - log.log.start_offset, "record"))
+        room.fitted(0, 0, f"{log.high_watermark - log.log.start_offset:,} readable")
 
 
 def _hand_over(room: Canvas, owner: Reader | None, heir: Reader) -> None:

@@ -320,9 +320,11 @@ class BrokerState(ServiceState):
         if not (moving := self.moving()):
             return None
         takers = sorted({name: None for each in moving for name in each.adding})
+        keepers = {name: None for each in moving for name in each.replicas if name not in each.removing}
+        if absent := [name for name in self.gone if name in keepers]:
+            sentence = f"The reassignment waits, as {self.servers.absence(absent)}."
+            return Status(Health.DEGRADED, "reassignment is stuck", sentence)
         headline = f"moving {counted(len(moving), 'partition')}"
-        if absent := [name for name in takers if name in self.gone]:
-            return Status(Health.DEGRADED, headline, f"The reassignment waits, as {self.servers.absence(absent)}.")
         pairs = [(each, name) for each in moving for name in each.adding]
         copied = sum(self.end_of(each.partition, name) for each, name in pairs)
         records = sum(self.end_of(each.partition, each.leader) for each, _ in pairs)
@@ -339,7 +341,7 @@ class BrokerState(ServiceState):
             if pairs and not any(self.servers.talk(*each) for each in pairs):
                 return Status(Health.DEGRADED, headline, "{} cannot reach {}, which is not in sync.".format(*pairs[0]))
             if back := sorted({name for leader, name in pairs if self.servers.talk(leader, name)}):
-                sentence = f"{they(back, 'is', 'are', 3)} not in sync, and must copy the missing records."
+                sentence = f"{they(back, 'is', 'are', 3)} not yet back among the in-sync replicas."
                 return Status(Health.DEGRADED, headline, sentence, "repair")
             absence = self.servers.absence(self.out_of_sync(thin))
             return Status(Health.DEGRADED, headline, f"Every partition has a leader, but {absence}.")
