@@ -98,7 +98,7 @@ def _after_kill(now: Situation) -> str:
             return f"{now.state.leader} has won, and leads Raft now. The other two tiles take longer to notice."
         return "Watch the timers run out in Raft's tile. The first machine to lose patience asks for votes."
     if now.servers:
-        return f"Raft needs no election, as {names} did not lead. Watch the other two tiles notice the loss."
+        return f"{names} did not lead Raft, so that causes no election. Watch the other two tiles notice the loss."
     if any(each.name in now.nodes for each in consumers(now.run.session)):
         return f"Only the broker misses {names}. Watch the other consumers wait for it, and then rebalance."
     return f"No server has failed, so nothing has to be repaired. Only the requests of {names} stop."
@@ -166,7 +166,7 @@ def _after_heal(now: Situation) -> str:
 def _after_growth(now: Situation) -> str:
     if any(now.run.monitor.status(name).health is Health.DOWN for name in now.run.watched) or now.topology.is_split:
         return "The new machine gets its share of the data once the services can reach it and agree."
-    return "Watch keys fly to the new machine in the ring, and the broker copy partitions to it."
+    return "Watch keys fly to the new machine in the ring, and read what Raft and the broker do with it."
 
 
 def _before_consumer(now: Situation) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import NamedTuple
@@ -80,7 +81,8 @@ def side_label(state: ServiceState, servers: Names) -> str:
     if state.voters and state.has_quorum(servers) != (word == "majority"):  # Flexible quorums, or a change of members.
         word = "quorum" if word != "majority" else "no quorum"
     label = f"{word}: {count} of {len(voters)}{' voters' if len(voters) < len(state.servers) else ''}"
-    return f"{label}, {len(here) - count} down" if count < len(here) else label
+    troubles = Counter(state.servers.trouble(name) for name in here if not state.servers.runs(name))
+    return ", ".join((label, *(f"{number} {trouble}" for trouble, number in troubles.items())))
 
 
 def topology_of(world: World, servers: Names, clients: Names) -> Topology:

@@ -154,13 +154,14 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
         return
     if log.last < cells[0].index:
         tail, behind = _open_tail(log), logs.last - log.last
-        words = f"{tail} {logs.terms.open}" if tail > IN_TRANSIT else f"{behind} behind"
+        words = f"({tail} may be lost)" if tail > IN_TRANSIT else f"({behind} behind)"  # A bare number is an index.
         words = words if row.width > len(words) + 8 else f"-{behind}"
         cells = _cells(logs._replace(copies={name: log}), min(30, row.width - len(words) - 1), log.last)
         row.fitted(cells[-1].x + cells[-1].width + 1, 0, words, row.colors.gold)
     elif log.last < cells[-1].index and _open_tail(log) > IN_TRANSIT:
         end = next(each.x + each.width + 1 for each in cells if each.index == log.last)
-        row.text(end, 0, logs.terms.open if end + len(logs.terms.open) <= row.width else "", row.colors.gold)
+        words = f"({logs.terms.open})"
+        row.text(end, 0, words if end + len(words) <= row.width else "", row.colors.gold)
     for cell in cells:
         entry = log.entry(cell.index)
         if entry is not None:

@@ -25,6 +25,10 @@ class Losses:
         self._lost = self._stale = self._regained = 0
         self._lost_at = self._stale_at = -GAP
 
+    @property
+    def has_new_stale_read(self) -> bool:
+        return self._harm.stale > self._stale
+
     def tell(self, now: int) -> None:
         """Say what is new. The first line of each kind is an outcome, so that time stands on it."""
         harm, say = self._harm, self._narrator.say

@@ -179,6 +179,8 @@ class ServiceMonitor:
             return
         if seen.node in self._clients:
             self.requests.observe(seen)
+            if self.losses.has_new_stale_read:  # At the next look, a later command would get the blame.
+                self.losses.tell(seen.at)
         for effect in seen.effects:
             if type(effect) is Note and effect.rule in self._cues:
                 self.look(seen)
@@ -265,7 +267,9 @@ class ServiceMonitor:
         ):
             return replace(status, health=Health.DEGRADED)  # Such as a cut-off leader that acknowledges alone.
         if status.health is Health.DOWN or (status.health is not Health.OK and state.has_stuck_shards):
-            return replace(status, stalled=requests.outages.unserved_for(now))
+            stalled = requests.outages.unserved_for(now)
+            is_long = status.health is Health.DOWN or stalled >= requests.outages.patience
+            return replace(status, stalled=stalled if is_long else 0)
         # Requests that were given up before the latest change say nothing about the service as it is now.
         is_tried = bool(requests.clients) or requests.last_asked >= max(self.narrator.last_outcome, self._last_fault)
         if is_tried and (stalled := len(requests.outages.present(now))):

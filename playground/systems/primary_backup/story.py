@@ -61,7 +61,7 @@ class PrimaryBackupNarrator(Narrator):
             self._primary = machine.state.primary
             text = f"{name} gives way to {self._primary} and drops any writes that only it had."
             self.say(text, (name, self._primary), Health.DEGRADED, is_outcome=True)
-        else:
+        elif self.settings.replication != "asynchronous":  # Otherwise it has never waited.
             notes = (each.words for each in turn.effects if type(each) is Note and each.words is not None)
             new = [each.values["backup"] for each in notes if each.rule is rules.GIVE_UP]
             self.say(

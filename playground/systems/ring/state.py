@@ -169,7 +169,8 @@ class RingState(ServiceState):
                 sentence = f"{self.servers.broken_link(running)}, so requests fail both ways."
                 episode = "failure detection" if due else ""  # Gossip crosses one way, so a verdict may never come.
                 return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
-            sentence = "Not every side has declared the others dead yet."
+            who = "Not every" if any(name in self.dead for name in running) else "No"
+            sentence = f"{who} side has declared the others dead yet."
             return Status(Health.DEGRADED, SPLIT, sentence, "failure detection", due=due)
         if not self.hints:
             return Status(Health.DEGRADED, SPLIT, "Each side takes the others for dead.")

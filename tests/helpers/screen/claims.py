@@ -201,6 +201,11 @@ def all_know(f, names):
     return len(f.ring_sides) == 1 and all(map(f.runs, names)) and not doubted
 
 
+def has_verdicts(f):
+    members = [name for side in f.ring_sides for name in side]
+    return any(f.believes(name, "dead", members) for name in members)
+
+
 def deliverable(f, targets=None):
     return sum(count for pair, count in f.hints(targets=targets).items() if f.talk(*pair))
 
@@ -212,7 +217,8 @@ RING = {
     ),
     "no write quorum|A write needs 2 nodes, and only 1 can work together": lambda f: len(f.running) < 3,
     "No side has the <#> nodes that a write needs": lambda f, count: all(len(each) < count for each in f.ring_sides),
-    "Not every side has declared the others dead yet": lambda f: len(f.ring_sides) > 1 and not f.is_estranged,
+    "No side has declared the others dead yet": lambda f: len(f.ring_sides) > 1 and not has_verdicts(f),
+    "Not every side has declared the others dead yet": lambda f: has_verdicts(f) and not f.is_estranged,
     "(The sides get no answers from each other, so e|E)ach side takes the others for dead": lambda f: f.is_estranged,
     "Each side keeps its own hints: <#> in all": lambda f, count: count == f.hints().total(),
     "Each side keeps its own hints: <*>": side_hints,

@@ -108,7 +108,7 @@ STEPS = {
         w.outcome is None
     ),
     "<n> is (not the (leader|primary)|a replica),? and (points to <*>|knows of none)": lambda w, name, _: (
-        w.f.heard[w.f.turn.node].get(name) == w.f.world.now
+        w.f.heard[w.f.turn.node].get(name) == w.f.world.now or (w.f.turn.node == name and not w.f.leads(name))
     ),
     "<n> waits a little, and keeps trying|<n> has no connection, so the <*>": lambda w, *_: w.outcome is None,
     # Replicated logs.

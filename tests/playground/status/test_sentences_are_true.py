@@ -186,6 +186,17 @@ def test_a_node_that_has_restarted_suspects_by_itself():
     assert (hunt.wrong, sentence.startswith("n1 suspects ")) == ([], True)
 
 
+def test_a_stale_read_is_told_before_the_next_command():
+    hunt = Hunt("primary_backup", replication="asynchronous")
+    hunt.do("cut n1 -- n2 n3 n4 n5", "put x 1", then=50 * MS)
+    hunt.do("kill n1", then=1_500 * MS)
+    hunt.session.do("get x")
+    while not hunt.monitor.services["primary_backup"].harm.stale:
+        hunt.session.run_until(hunt.world.next_at())
+    assert "has read stale data" in story_of(hunt)
+    assert "stops waiting" not in story_of(hunt)
+
+
 def test_each_of_three_sides_is_named():
     assert "3 sides: n1; n2; n3, n4, n5 and their clients." in story_of(clients_on_three_sides())
 

@@ -40,7 +40,7 @@ def board():
 
 
 def test_only_the_loss_of_the_leader_brings_an_election(board):
-    assert "needs no election" in board.user(f"kill {board.followers[0]}")
+    assert "causes no election" in board.user(f"kill {board.followers[0]}")
     assert "timers run out" in board.user(f"kill {board.leader}")
     assert "no majority" in board.user(f"kill {board.followers[1]}")
 

@@ -97,4 +97,4 @@ def _store(row: Canvas, scene: Scene, views: Views, primaries: Mapping[str, Memb
 def _tell(flow: Flow, view: PrimaryBackupView) -> None:
     flow.line(2).say(f"{view.name} is primary in epoch {view.epoch}.")
     if given_up := [each.name for each in view.backups if each.given_up]:
-        flow.say(f"It no longer waits for {', '.join(given_up)}.", flow.canvas.colors.gold)
+        flow.say(f"It has given up on {', '.join(given_up)}.", flow.canvas.colors.gold)
