@@ -90,26 +90,19 @@ class Watch(NamedTuple):
 class Audience:
     """The observers of one world, in the order in which they were added. A pickled copy has none."""
 
-    __slots__ = ("_by_machine", "of_losses", "tap", "wants_turns", "watches")
+    __slots__ = ("of_losses", "of_turns", "tap", "watches")
 
     def __init__(self, watches: tuple[Watch, ...] = ()) -> None:
         self.watches = watches
         self.tap: Tap | None = next((each.tap for each in watches if each.tap), None)
-        self.wants_turns = any(each.service != NO_SERVICE for each in watches)
         self.of_losses = [each.observer for each in watches if each.service is None]
-        self._by_machine: dict[str, dict[str, list[Observer]]] = {}
+        self.of_turns: dict[tuple[str, str], list[Observer]] = {}
+        """By node and service: what `choose` has found."""
 
     def __reduce__(self) -> tuple[object, ...]:
         return Audience, ()
 
-    def of_turns(self, node: str, service: str) -> list[Observer]:
+    def choose(self, node: str, service: str) -> list[Observer]:
         """The observers that want the turns of this machine."""
-        try:
-            return self._by_machine[service][node]
-        except KeyError:
-            return self._choose(node, service)
-
-    def _choose(self, node: str, service: str) -> list[Observer]:
-        found = [each.observer for each in self.watches if each.wants(node, service)]
-        self._by_machine.setdefault(service, {})[node] = found
+        found = self.of_turns[node, service] = [each.observer for each in self.watches if each.wants(node, service)]
         return found

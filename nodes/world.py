@@ -7,14 +7,13 @@ whole world can be pickled, without its observers. All times are true time in mi
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from functools import partial
 from heapq import heappop, heappush
 from typing import assert_never
 
 from algorithms.machine import (
     Asked,
-    Effect,
     Event,
     Failed,
     Machine,
@@ -322,8 +321,14 @@ class World(Traffic):
         self.turns += 1
         if node.service_time:
             node.busy_until = self.now + node.service_time
-        if self._audience.wants_turns:
-            self._report_turn(node, service, event, effects)
+        observers = self._audience.of_turns.get((node.name, service))
+        if observers is None:
+            observers = self._audience.choose(node.name, service)
+        if observers:
+            told = [each for each in effects if type(each) is not Note] if self.drop_notes else effects
+            turn = Turn(self.now, node.name, service, event, tuple(told))
+            for observer in observers:
+                observer(turn)
         if effects:
             self._perform(node, service, effects)
         if self._awaited:
@@ -348,14 +353,6 @@ class World(Traffic):
             for fault in when.faults:
                 self.inject(fault)
             self.firing = None
-
-    def _report_turn(self, node: Node, service: str, event: Event, effects: Sequence[Effect]) -> None:
-        if observers := self._audience.of_turns(node.name, service):
-            if self.drop_notes:
-                effects = [each for each in effects if type(each) is not Note]
-            turn = Turn(self.now, node.name, service, event, tuple(effects))
-            for observer in observers:
-                observer(turn)
 
     def _failure(self, node: Node, service: str, event: Event, error: Exception) -> str:
         turns = "\n".join(f"  {at / MICROSECONDS:.6f} s {item}" for at, _, item in self._recent)

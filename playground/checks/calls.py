@@ -9,7 +9,7 @@ from nodes.world import World
 
 def client_of(world: World, node: str, service: str) -> object:
     """The node's machine, without the workload that may be around it."""
-    machine = world.machine(node, service)
+    machine = world.nodes[node].machines.get(service)
     return getattr(machine, "client", machine)
 
 

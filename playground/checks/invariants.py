@@ -250,12 +250,12 @@ class ProtocolInvariants(Generic[S]):
 
     def _must_keep_timers(self, turn: Turn, state: S) -> None:
         """Observers see a turn before the node carries out its effects."""
+        service, running, changed = self.service, self.world.nodes[turn.node].timers, {}
+        for each in turn.effects:
+            if type(each) is SetTimer or type(each) is CancelTimer:
+                changed[each.name] = type(each) is SetTimer
         for name in self.timers(state):
-            is_running = (self.service, name) in self.world.nodes[turn.node].timers
-            for each in turn.effects:
-                if (type(each) is SetTimer or type(each) is CancelTimer) and each.name == name:
-                    is_running = type(each) is SetTimer
-            if not is_running:
+            if not changed.get(name, (service, name) in running):
                 self.broken(turn.node, f'needs its timer "{name}", which is not running', "timers")
 
     # ------------------------------------------------------------ recovery and derived values
@@ -326,7 +326,9 @@ def _differing(sentence: str, what: str, one: object, other: object) -> str:
 
 def sent(turn: Turn, kind: type[M]) -> Iterator[M]:
     """The messages of this type that a turn sends."""
-    return (each.message for each in turn.effects if type(each) is Send and type(each.message) is kind)
+    for each in turn.effects:
+        if type(each) is Send and type(each.message) is kind:
+            yield each.message
 
 
 def source_of(turn: Turn) -> str:

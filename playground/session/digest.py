@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 
-import msgspec
+from msgspec.msgpack import encode
 
 from algorithms.machine import Note
 from nodes.later_fields import later_fields
@@ -24,25 +24,25 @@ class Digest:
 
     def __init__(self) -> None:
         self._hash = hashlib.sha256()
-        self._encode = msgspec.msgpack.Encoder().encode_into
         self._batch: list[Observation] = []
 
     def observe(self, observation: Observation) -> None:
+        if type(observation) is Turn:
+            for effect in observation.effects:
+                if type(effect) is Note:
+                    observation = without_notes(observation)
+                    break
         self._batch.append(observation)
         if len(self._batch) == BATCH:
             self._flush()
 
     def _flush(self) -> None:
         batch, self._batch = self._batch, []
-        buffer, encode = bytearray(), self._encode
-        for each in batch:
-            encode(without_notes(each) if type(each) is Turn else each, buffer, -1)
-        later = later_fields()
-        if later.occur_in(buffer):
-            buffer = bytearray()
-            for each in batch:
-                buffer += later.left_out(msgspec.msgpack.encode(without_notes(each) if type(each) is Turn else each))
-        self._hash.update(buffer)
+        later, encoded = later_fields(), encode(batch)
+        if later.occur_in(encoded):
+            self._hash.update(b"".join([later.left_out(encode(each)) for each in batch]))
+        else:
+            self._hash.update(encoded[1 if len(batch) < 16 else 3 :])  # Without MessagePack's header of the list.
 
     def hexdigest(self) -> str:
         """The digest so far, 64 hexadecimal digits."""
@@ -52,8 +52,5 @@ class Digest:
 
 def without_notes(turn: Turn) -> Turn:
     """The part of a turn that belongs to the history."""
-    for effect in turn.effects:
-        if type(effect) is Note:
-            effects = tuple([each for each in turn.effects if type(each) is not Note])
-            return Turn(turn.at, turn.node, turn.service, turn.event, effects)
-    return turn
+    effects = tuple([each for each in turn.effects if type(each) is not Note])
+    return Turn(turn.at, turn.node, turn.service, turn.event, effects)

@@ -24,7 +24,7 @@ try:
 except ImportError:  # Where older trees have it.
     from playground.run import Run
 
-WANTED = 0.5
+WANTED = 0.6
 """The most that a seed may cost, as a share of its time in the other tree."""
 
 

@@ -23,7 +23,7 @@ PARTS = {
     "Digest.observe": "digest",
     "Run.result": "final checks",
     "Run.look": "checkers",
-    "World._report_turn": "checkers",
+    "observe": "checkers",
     "Environment._report": "checkers",
     "Workload.handle": "clients",
     "BrokerClient.handle": "clients",
@@ -45,7 +45,8 @@ def profile(seeds: Seeds) -> tuple[Counter[str], Counter[str]]:
 
     def sample(_: int, frame: FrameType) -> None:
         names = (each.f_code.co_qualname for each, _ in walk_stack(frame))
-        parts[next((PARTS[name] for name in names if name in PARTS), OTHER)] += 1
+        known = (PARTS.get(name) or PARTS.get(name.rpartition(".")[2]) for name in names)
+        parts[next(filter(None, known), OTHER)] += 1
         modules[frame.f_globals.get("__name__", "eval")] += 1
 
     signal.signal(signal.SIGPROF, sample)

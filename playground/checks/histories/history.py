@@ -146,25 +146,23 @@ class HistoryRecorder:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn:
-            if observation.node in self.clients and observation.service == self.service:
-                self._turn(observation)
-            return
+        if type(observation) is not Turn:
+            self._forget_crashed(observation)
+        elif observation.node in self.clients and observation.service == self.service:
+            if type(event := observation.event) is Asked:
+                self._begin(observation, event.request_id, event.command)
+            for effect in observation.effects:
+                if type(effect) is Invoke:
+                    self._begin(observation, effect.request_id, effect.command)
+                elif type(effect) is Answer:
+                    self._end(observation, effect.request_id, effect.result)
+
+    def _forget_crashed(self, observation: Observation) -> None:
         match observation:
             case Injected(_, Kill(node) | PowerLoss(node) | Restart(node)) | Crashed(_, node) | Booted(_, node):
                 if node in self.clients:
                     self._open[node].clear()
                     self._idle[node].clear()
-
-    def _turn(self, turn: Turn) -> None:
-        event = turn.event
-        if type(event) is Asked:
-            self._begin(turn, event.request_id, event.command)
-        for effect in turn.effects:
-            if type(effect) is Invoke:
-                self._begin(turn, effect.request_id, effect.command)
-            elif type(effect) is Answer:
-                self._end(turn, effect.request_id, effect.result)
 
     def _begin(self, turn: Turn, request_id: int, command: Record) -> None:
         call = self._reading.call(command)

@@ -28,8 +28,8 @@ T = TypeVar("T")
 
 def brokers(world: World, service: str) -> dict[str, State]:
     """The state of each broker that is up, in the order of the world's nodes."""
-    machines = [(name, node.machines.get(service)) for name, node in world.nodes.items()]
-    return {name: machine.state for name, machine in machines if isinstance(machine, BrokerMachine)}
+    nodes = world.nodes.items()
+    return {name: it.state for name, node in nodes if isinstance(it := node.machines.get(service), BrokerMachine)}
 
 
 def clients(world: World, service: str) -> dict[str, BrokerClient]:
@@ -74,9 +74,14 @@ def record_of(world: World, service: str, partition: TopicPartition) -> Partitio
     return image.partitions.get(partition) if image is not None else None
 
 
-def leading_replica(world: World, service: str, partition: TopicPartition) -> Replica | None:
-    """The replica of the leader that the newest metadata name; None if that broker is down or does not lead."""
-    record = record_of(world, service, partition)
+def leading_replica(
+    world: World, service: str, partition: TopicPartition, image: Image | None = None
+) -> Replica | None:
+    """The replica of the leader that the newest metadata name; None if that broker is down or does not lead.
+
+    A caller that asks about many partitions passes the `newest_image`.
+    """
+    record = record_of(world, service, partition) if image is None else image.partitions.get(partition)
     machine = world.machine(record.leader, service) if record is not None and record.leader in world.nodes else None
     return machine.state.leading(partition) if isinstance(machine, BrokerMachine) else None
 
@@ -88,7 +93,7 @@ def leading_replicas(world: World, service: str, topic: str) -> dict[TopicPartit
         return None
     found: dict[TopicPartition, Replica] = {}
     for record in image.of_topic(topic):
-        replica = leading_replica(world, service, record.partition)
+        replica = leading_replica(world, service, record.partition, image)
         if replica is None:
             return None
         found[record.partition] = replica

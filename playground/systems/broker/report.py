@@ -72,7 +72,7 @@ class BrokerLedger:
         if self._fault_at is not None:
             self._forget_crashed(self._fault_at)
             self._fault_at = None
-        if observation.__class__ is Turn:
+        if type(observation) is Turn:
             if observation.service == self._service and observation.node in self._clients:
                 self._turn(observation)
         elif isinstance(observation, Injected | Crashed):
@@ -140,12 +140,13 @@ class BrokerLedger:
             return
         consumer, client = machine.consumer, turn.node
         self._unread.look(client, consumer, turn.at)
-        if self._had.get(client, consumer.group) != consumer.group:
+        group, has_partitions = consumer.group, consumer.partition_count > 0
+        if self._had.get(client, group) != group:
             self._leave(client, turn.at)
-        if consumer.group and consumer.partition_count:
-            self._had[client] = consumer.group
-            self._stopped.setdefault(consumer.group, 0)
-        if consumer.partition_count or consumer.state_word == "stable":
+        if group and has_partitions:
+            self._had[client] = group
+            self._stopped.setdefault(group, 0)
+        if has_partitions or consumer.state_word == "stable":
             self._resume(client, turn.at)
         elif client in self._had:
             self._without.setdefault(client, turn.at)

@@ -83,12 +83,12 @@ def client_of_session(state: State, session_id: int) -> str:
 def carried(message: Record) -> Record | None:
     """The content of a message, without the segments around it; None for an acknowledgement."""
     inner: Record | None = message
-    while isinstance(inner, zab.PeerSegment | Segment | zab.Forwarded):
-        match inner:
-            case zab.PeerSegment(segment):
-                inner = segment
-            case zab.Forwarded(forwarded):
-                inner = forwarded
-            case _:
-                inner = inner.carried
-    return inner
+    while True:
+        if type(inner) is Segment:
+            inner = inner.carried
+        elif type(inner) is zab.PeerSegment:
+            inner = inner.segment
+        elif type(inner) is zab.Forwarded:
+            inner = inner.message
+        else:
+            return inner

@@ -46,8 +46,8 @@ class KeeperLedger:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn and observation.service == self._service:
-            machine = self._world.machine(observation.node, self._service)
+        if type(observation) is Turn and observation.service == self._service:
+            machine = self._world.nodes[observation.node].machines.get(self._service)
             if isinstance(machine, KeeperMachine):
                 self._turn(observation, machine.state)
 

@@ -15,9 +15,6 @@ from playground.status.timeline import Timeline
 from playground.systems.replicated.lookup import log_views
 from playground.systems.replicated.report import vacancy_section
 
-TELLING = frozenset((Accept, Prepare))
-"""The types of messages that give information."""
-
 
 class PaxosLedger:
     """Records the ballots that were started, and the slots that were filled with no-ops."""
@@ -37,12 +34,12 @@ class PaxosLedger:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if not isinstance(observation, Turn) or observation.service != self._service:
+        if type(observation) is not Turn or observation.service != self._service:
             return
         if type(observation.event) is Received and type(observation.event.message) is Refused:
             self.refused += 1
         for effect in observation.effects:
-            if type(effect) is Send and effect.message.__class__ in TELLING:
+            if type(effect) is Send and (type(effect.message) is Accept or type(effect.message) is Prepare):
                 self._sent(effect.message)
 
     def _sent(self, message: Record) -> None:

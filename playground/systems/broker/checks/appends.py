@@ -59,8 +59,8 @@ class Appends:
     def client_turn(self, node: str) -> None:
         """Check a turn of a client in `awaited`. It must know that a batch may be written, if it was."""
         client, requests = self.awaited[node]
-        for number in [each for each in requests if each not in client.producer.sender.requests]:
-            for batch in requests.pop(number):
+        for number in [*requests]:
+            for batch in () if number in client.producer.sender.requests else requests.pop(number):
                 if not batch.is_done and not batch.perhaps_written:
                     what = f"believes that its batch for {batch.partition} was not written, but the leader appended it"
                     self._broken(node, what, "KIP-98")

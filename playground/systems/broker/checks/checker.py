@@ -7,7 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from algorithms.broker.messages import FetchRequest, ProduceRequest
 from algorithms.broker.settings import BrokerSettings
+from algorithms.machine import Received
 from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks import log_anomalies
@@ -64,16 +66,22 @@ class BrokerChecker:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        is_of_client = type(observation) is Turn and observation.node in self._clients
-        if not is_of_client:
-            self.joiners.observe(observation)
+        if type(observation) is not Turn:
             self.replication.observe(observation)
-            if type(observation) is Turn and observation.service == self._service:
-                self._written.turn(observation)
-        self.groups.observe(observation)
-        if is_of_client or type(observation) is not Turn:
+            self.groups.observe(observation)
+            self.collector.observe(observation)
+        elif observation.node in self._clients:
+            self.groups.observe(observation)
             self.collector.observe(observation)
             self.real.observe(observation)
+        elif observation.service == self._service:
+            message = observation.event.message if type(observation.event) is Received else None
+            if type(message) is FetchRequest:
+                self.joiners.observe(observation)
+            elif type(message) is ProduceRequest:
+                self._written.produced(observation, message)
+            self.replication.observe(observation)
+            self.groups.observe(observation)
 
     def look(self, world: World) -> None:
         """Compare logs and groups, at most every `LOOK`."""

@@ -123,7 +123,7 @@ class Collector:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn:
+        if type(observation) is Turn:
             if observation.node in self._life and observation.service == self._service:
                 self._turn(observation)
         elif isinstance(observation, Booted) and observation.node in self._life:

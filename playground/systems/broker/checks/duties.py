@@ -47,18 +47,27 @@ def snapshot(image: Image) -> Iterator[Derived]:
         yield Derived(f"{name.replace('_', ' ')} in a snapshot", getattr(spare, name), getattr(image, name))
 
 
-def timers(state: State) -> list[str]:
+def timers(state: State) -> Iterator[str]:
     """The timers that the periodic tasks and the waiting requests need."""
-    needed = ["controller"] if state.active.epoch else []
-    if not state.is_shut_down:
-        needed += ["checkpoint", "isr", "retention", *(["heartbeat"] if state.broker_epoch >= 0 else [])]
-        needed += (f"controller {number}" for number in state.asked)
-        needed += (f"fetcher {leader}" for leader, each in state.fetchers.items() if each.partitions)
-        needed += (f"fetch {client} {number}" for client, number in state.parked)
-        waiting = (each for replica in state.replicas.values() if replica.leading for each in replica.leading.delayed)
-        if any(each.deadline >= 0 for each in waiting):
-            needed.append("expire")
-    return needed
+    if state.active.epoch:
+        yield "controller"
+    if state.is_shut_down:
+        return
+    yield from ("checkpoint", "isr", "retention")
+    if state.broker_epoch >= 0:
+        yield "heartbeat"
+    for number in state.asked:
+        yield f"controller {number}"
+    for leader, fetcher in state.fetchers.items():
+        if fetcher.partitions:
+            yield f"fetcher {leader}"
+    for client, number in state.parked:
+        yield f"fetch {client} {number}"
+    for replica in state.replicas.values():
+        for each in replica.leading.delayed if replica.leading is not None else ():
+            if each.deadline >= 0:
+                yield "expire"
+                return
 
 
 def producers(replica: Replica) -> Iterator[Derived]:

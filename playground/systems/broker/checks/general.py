@@ -38,7 +38,7 @@ from playground.systems.broker.checks import duties, metadata_changes
 
 def _fetches(turn: Turn, state: State, disk: Held, request: FetchRequest) -> str | None:
     """A follower's fetch acknowledges everything before its offset. Only those that follow a write are news."""
-    if not any(type(each) is Append for each in turn.effects):
+    if Append not in map(type, turn.effects):
         return None
     for each in request.partitions:
         replica = state.replicas.get(each.partition)

@@ -89,7 +89,7 @@ class GroupRules:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation: a client's answer, or any turn of a coordinator."""
-        if observation.__class__ is not Turn:
+        if type(observation) is not Turn:
             if isinstance(observation, Booted):
                 self._forget_unconfirmed()
             return

@@ -36,7 +36,7 @@ class Joiners:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation, in which a leader may request another ISR."""
-        if observation.__class__ is not Turn or observation.service != self._service:
+        if type(observation) is not Turn or observation.service != self._service:
             return
         if type(observation.event) is not Received or type(observation.event.message) is not FetchRequest:
             return  # A request that is repeated was decided earlier, and the high watermark has waited since then.

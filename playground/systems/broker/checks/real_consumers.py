@@ -41,15 +41,15 @@ class RealConsumers:
 
     def observe(self, seen: Observation) -> None:
         """Take one observation."""
-        if seen.__class__ is not Turn or seen.node not in self._clients or seen.service != self._service:
+        if type(seen) is not Turn or seen.node not in self._clients or seen.service != self._service:
             return
         for effect in seen.effects:
-            if effect.__class__ is Send and isinstance(request := effect.message, FetchRequest):
-                if request.partitions and isinstance(request.partitions[0], ExternalFetchPartition):
+            if type(effect) is Send and type(request := effect.message) is FetchRequest:
+                if request.partitions and type(request.partitions[0]) is ExternalFetchPartition:
                     earlier = self._fetching.get(request.client_id)
                     since = earlier.since if earlier else seen.at
                     self._fetching[request.client_id] = Fetching(seen.node, request, seen.at, since)
-            elif effect.__class__ is Answer and seen.event.__class__ is Received:
+            elif type(effect) is Answer and type(seen.event) is Received:
                 self._passed_on(seen.event.message)
 
     def _passed_on(self, response: object) -> None:

@@ -76,7 +76,7 @@ class Replication:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn:
+        if type(observation) is Turn:
             if observation.service == self._service:
                 machine = self._world.nodes[observation.node].machines.get(self._service)
                 if isinstance(machine, BrokerMachine):

@@ -78,7 +78,7 @@ class Setbacks:
     def of(self, send: Send) -> tuple[Received | TimerFired, str] | None:
         """The next bad ending for a request of this type, and words for it; None if all have been tried."""
         request, kind = send.message, type(send.message)
-        if isinstance(request, MetadataRequest) and not self._tried[kind]:
+        if type(request) is MetadataRequest and not self._tried[kind]:
             self._tried[kind] = 1
             stale = MetadataResponse(f"{request.client_id} earlier", request.correlation_id)
             return Received(send.target, stale), "an answer to its earlier life arrives"

@@ -15,7 +15,7 @@ from algorithms.units import SECOND
 from nodes.world import World
 from playground.checks.findings import Findings
 from playground.systems.broker.checks.real_consumers import RealConsumers
-from playground.systems.broker.lookup import clients, leading_replica
+from playground.systems.broker.lookup import clients, leading_replica, newest_image
 
 STALLED = "no-stalled-reader"
 NAMES = (STALLED,)
@@ -49,9 +49,9 @@ class Readers:
     def look(self) -> None:
         """Compare the position of every consumer with its previous one."""
         before, self._waiting = self._waiting, {}
-        now = self._world.now
+        now, image = self._world.now, newest_image(self._world, self._service)
         for place in self._places():
-            replica = leading_replica(self._world, self._service, place.partition)
+            replica = leading_replica(self._world, self._service, place.partition, image)
             if replica is None or not 0 <= place.offset < _end(place, replica) or self._is_apart(place.node, replica):
                 continue
             offset, since = before.get((place.consumer, place.partition), (place.offset, now))

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from algorithms.broker.messages import ProduceRequest
 from algorithms.broker.records import ExternalBatch, RecordBatch
-from algorithms.machine import Append, Received
+from algorithms.machine import Append
 from nodes.observation import Turn
 
 
@@ -23,10 +23,8 @@ class WrittenValues:
         """The values that have reached a broker, and that none has appended."""
         return {value: None for value, is_written in self._is_written.items() if not is_written}
 
-    def turn(self, turn: Turn) -> None:
-        """Take a turn of a broker. A leader appends a batch in the turn in which it arrives, or not at all."""
-        if type(turn.event) is not Received or type(request := turn.event.message) is not ProduceRequest:
-            return
+    def produced(self, turn: Turn, request: ProduceRequest) -> None:
+        """A broker has received this. A leader appends a batch in the turn in which it arrives, or not at all."""
         for each in request.batches:
             if type(each.batch) is not ExternalBatch:
                 for value in _values(each.batch):

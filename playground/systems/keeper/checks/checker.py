@@ -23,7 +23,7 @@ from algorithms.keeper.messages import (
     WriteResource,
 )
 from algorithms.keeper.zxid import ZERO, Zxid
-from algorithms.machine import Received, Record
+from algorithms.machine import Received, Record, Started
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -90,7 +90,7 @@ class KeeperChecker:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn and observation.node in self._clients:
+        if type(observation) is Turn and observation.node in self._clients:
             if type(observation.event) is Received:
                 self.servers.origins.server = observation.event.source
             self._tapes.observe(observation)
@@ -100,8 +100,7 @@ class KeeperChecker:
             self.read_only.client_turn(observation)
             return
         self.servers.observe(observation)
-        self.locks.observe(observation)
-        if observation.__class__ is Turn:
+        if type(observation) is Turn:
             self._server_turn(observation)
             return
         self._tapes.observe(observation)
@@ -115,15 +114,16 @@ class KeeperChecker:
 
     def _server_turn(self, turn: Turn) -> None:
         sequence, event = self.servers.sequence, turn.event
+        request = event.message if type(event) is Received else None
+        if type(request) is WriteResource or type(event) is Started:
+            self.locks.observe(turn)
         while self._committed < len(sequence.order):
             zxid, txn = sequence.order[self._committed], sequence.txns[self._committed]
             self._committed += 1
             self.writes.committed(zxid, txn)
             self.commands.committed(zxid, txn)
-        if type(event) is Received:
-            request = event.message
-            if (type(request) is WriteResource or type(request) is ReadResource) and turn.service == self._service:
-                self.resources.asked(turn, request)
+        if (type(request) is WriteResource or type(request) is ReadResource) and turn.service == self._service:
+            self.resources.asked(turn, request)
 
     def _asked(self, client: str, command: Record) -> None:
         self.recipes.begun(client, command)

@@ -40,9 +40,10 @@ class _Line:
             self.early[segment.sequence] = segment.carried
         found = []
         while self.expected in self.early:
-            found.append(self.early.pop(self.expected))
+            if type(payload := self.early.pop(self.expected)) is not Fragment:
+                found.append(payload)
             self.expected += 1
-        return [each for each in found if not isinstance(each, Fragment)]
+        return found
 
 
 class Tapes:
@@ -58,7 +59,7 @@ class Tapes:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn:
+        if type(observation) is Turn:
             if observation.node in self._clients and observation.service == self._service:
                 machine = client_of(self._world, observation.node, self._service)
                 if machine is not None:
@@ -110,7 +111,7 @@ class Tapes:
 
     def _send(self, client: str, line: _Line, effect: Send) -> None:
         segment = effect.message
-        if segment.__class__ is not Segment or effect.target != line.server:
+        if type(segment) is not Segment or effect.target != line.server:
             return
         if segment.connection == line.connection and segment.sequence > line.sent:
             line.sent = segment.sequence

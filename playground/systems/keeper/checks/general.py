@@ -143,17 +143,22 @@ def _children(tree: DataTree) -> Mapping[str, object]:
 # ---------------------------------------------------------------- timers
 
 
-def timers(state: State) -> list[str]:
+def timers(state: State) -> Iterator[str]:
     """The timers that a server needs in this state."""
     zab, leadership = state.zab.state, state.leadership
-    needs = (
-        ("zab notification", zab.role == "looking"),
-        ("zab finalize", zab.role == "looking" and zab.electing.finalizing),
-        ("zab ping", zab.leading is not None),
-        ("zab silence", zab.following is not None),
-        ("zab limit", zab.phase in ("discovery", "synchronisation")),
-        ("keeper touch", state.touched),
-        ("keeper expire", leadership is not None and leadership.tracker.expires_at),
-        ("keeper clean", leadership is not None and state.tree.has_removable),
-    )
-    return [timer for timer, is_needed in needs if is_needed]
+    if zab.role == "looking":
+        yield "zab notification"
+        if zab.electing.finalizing:
+            yield "zab finalize"
+    if zab.leading is not None:
+        yield "zab ping"
+    if zab.following is not None:
+        yield "zab silence"
+    if zab.phase in ("discovery", "synchronisation"):
+        yield "zab limit"
+    if state.touched:
+        yield "keeper touch"
+    if leadership is not None and leadership.tracker.expires_at:
+        yield "keeper expire"
+    if leadership is not None and state.tree.has_removable:
+        yield "keeper clean"

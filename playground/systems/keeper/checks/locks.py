@@ -86,7 +86,7 @@ class LockRules:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn and observation.service == self._service:
+        if type(observation) is Turn and observation.service == self._service:
             self._turn(observation)
 
     def _turn(self, turn: Turn) -> None:

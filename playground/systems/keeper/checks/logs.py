@@ -78,7 +78,7 @@ class LogRules:
                 self._trim(turn, effect)
         if type(event) is Received and type(event.message) is PeerSegment:
             carried = event.message.segment.carried
-            if carried.__class__ is Ack:
+            if type(carried) is Ack:
                 known = self._acknowledged.get(event.source, 0)
                 if carried.zxid.number > known:
                     self._acknowledged[event.source] = carried.zxid.number

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections import deque
+from collections import defaultdict, deque
+from functools import partial
 
 from algorithms.keeper.zxid import zxid_of
 from nodes.world import World
@@ -19,13 +20,13 @@ class EventOrigins:
         self._world = world
         self.server = ""
         """The sender of the message that a client is taking right now."""
-        self._deliveries: dict[str, deque[tuple[int, int]]] = {}
+        self._deliveries: defaultdict[str, deque[tuple[int, int]]] = defaultdict(partial(deque, maxlen=KEPT))
         """By server: the zxid up to which it had delivered, with the time, oldest first."""
         self._connected: dict[str, int] = {}
 
     def delivered(self, server: str, zxid: int) -> None:
         """The server has just delivered everything up to this zxid."""
-        self._deliveries.setdefault(server, deque(maxlen=KEPT)).append((zxid, self._world.now))
+        self._deliveries[server].append((zxid, self._world.now))
 
     def connected(self, client: str) -> None:
         """A server has just accepted the client's connection."""

@@ -28,7 +28,7 @@ class Endings:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn:
+        if type(observation) is Turn:
             if observation.node in self._clients and observation.service == self._service:
                 self._turn(observation)
         elif isinstance(observation, Booted):

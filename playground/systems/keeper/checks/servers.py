@@ -55,9 +55,9 @@ class ServerRules:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is Turn:
+        if type(observation) is Turn:
             if observation.service == self._service:
-                machine = self._world.machine(observation.node, self._service)
+                machine = self._world.nodes[observation.node].machines.get(self._service)
                 if isinstance(machine, KeeperMachine):
                     self._turn(observation, machine.state)
             return
@@ -86,7 +86,7 @@ class ServerRules:
         event = turn.event
         if type(event) is Received and type(event.message) is PeerSegment:
             carried = event.message.segment.carried
-            if carried.__class__ is AckNewLeader:
+            if type(carried) is AckNewLeader:
                 source = event.source
                 self._acknowledged[source] = max(self._acknowledged.get(source, 0), carried.epoch)
 

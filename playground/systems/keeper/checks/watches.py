@@ -206,8 +206,10 @@ class WatchRules:
         """The index of that change among those of the path; -1 if there is none."""
         kind, path = key
         changes = self._sequence.changes.get(path, NOTHING)
-        places = range(bisect_right(changes.zxids, since), len(changes.zxids))
-        return next((place for place in places if changes.events[place] in FIRES[kind]), -1)
+        for place in range(bisect_right(changes.zxids, since), len(changes.zxids)):
+            if changes.events[place] in FIRES[kind]:
+                return place
+        return -1
 
     def _check_persistent(self, client: str, kind: str, path: str, since: int, zxid: int) -> None:
         recursive = kind == "persistent_recursive"

@@ -28,8 +28,11 @@ class Disks:
 
         Those whose snapshot covers the slot count too, with `NO_BALLOT`.
         """
-        found = {name: self._held_in(name, slot, value) for name in acceptors if name in self._world.nodes}
-        return {name: ballot for name, ballot in found.items() if ballot is not None}
+        found = {}
+        for name in acceptors:
+            if name in self._world.nodes and (ballot := self._held_in(name, slot, value)) is not None:
+                found[name] = ballot
+        return found
 
     def _held_in(self, name: str, slot: int, value: Value) -> Ballot | None:
         disk = self._world.nodes[name].disk
@@ -53,17 +56,25 @@ class Disks:
 def _held_elsewhere(disk: Disk, service: str, slot: int, value: Value) -> Ballot | None:
     """Look for a snapshot that covers the slot, and among the writes that the disk claims to have."""
     snapshot = disk.durable.cells.get((service, "snapshot"))
-    if isinstance(snapshot, Snapshot) and snapshot.last_included_slot >= slot:
+    if type(snapshot) is Snapshot and snapshot.last_included_slot >= slot:
         return NO_BALLOT
-    appends = [write for owner, write in disk.lied_about() if owner == service and isinstance(write, Append)]
-    return _ballot_of((each for write in reversed(appends) for each in write.records), slot, value)
+    for owner, write in reversed(disk.lied_about()):
+        if (
+            owner == service
+            and type(write) is Append
+            and (ballot := _ballot_of(write.records, slot, value)) is not None
+        ):
+            return ballot
+    return None
 
 
 def _ballot_of(records: Iterable[object], slot: int, value: Value) -> Ballot | None:
     """The ballot of the first such proposal. Search from the end, because a value that has just been chosen is near
     it."""
-    in_slot = (each for each in records if type(each) is Proposal and each.slot == slot)
-    return next((each.ballot for each in in_slot if each.value == value), None)
+    for each in records:
+        if type(each) is Proposal and each.slot == slot and each.value == value:
+            return each.ballot
+    return None
 
 
 def promised_on(disk: Disk, service: str) -> Ballot:

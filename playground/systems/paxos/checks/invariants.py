@@ -113,9 +113,10 @@ class PaxosInvariants(ReadInvariants[State]):
         if tenure is None:
             return
         if answer.ballot == state.ballot:
-            tenure.hear(source, answer.round if isinstance(answer, HeartbeatReply) else 0)
-            if isinstance(answer, Accepted):
-                tenure.acknowledged[source] = max(answer.last_slot, tenure.acknowledged.get(source, 0))
+            if type(answer) is HeartbeatReply:
+                tenure.hear(source, answer.round)
+            elif type(answer) is Accepted and answer.last_slot > tenure.acknowledged.get(source, 0):
+                tenure.acknowledged[source] = answer.last_slot
             return
         slots = range(answer.first_slot, answer.last_slot + 1) if isinstance(answer, Accepted) else ()
         unheard = (slot for slot in slots if slot > tenure.acknowledged.get(source, 0))

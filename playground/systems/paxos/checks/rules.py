@@ -117,7 +117,7 @@ class PaxosRules:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is not Turn or observation.service != self.service:
+        if type(observation) is not Turn or observation.service != self.service:
             return
         if type(observation.event) is Started:
             self._begin(observation.node)
@@ -162,7 +162,7 @@ class PaxosRules:
             self._heard_of[message.ballot] = None
             if message.ballot is not watched.promised and message.ballot < watched.promised:
                 self._check_answer(turn, watched, message)
-        elif watched.leases and message.__class__ is ClientRequest:
+        elif watched.leases and type(message) is ClientRequest:
             self._check_read(turn, watched, message)
 
     def _hear_client(self, turn: Turn) -> None:

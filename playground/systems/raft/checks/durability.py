@@ -17,7 +17,7 @@ def durable_on(disk: Disk, service: str, index: int, term: int) -> bool:
     journal = disk.durable.journals.get((service, "log"))
     if journal is not None and 0 <= index - journal.first < len(journal.records):
         record = journal.records[index - journal.first]
-        if record.__class__ is Entry and record.term == term:
+        if type(record) is Entry and record.term == term:
             return True
     snapshot = disk.durable.cells.get((service, "snapshot"))
     if type(snapshot) is Snapshot and snapshot.last_included_index >= index:

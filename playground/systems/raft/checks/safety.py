@@ -117,7 +117,7 @@ class RaftInvariants:
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""
-        if observation.__class__ is not Turn or observation.service != self.service:
+        if type(observation) is not Turn or observation.service != self.service:
             return
         if type(observation.event) is Started:
             self._begin(observation.node)

@@ -8,12 +8,12 @@ from __future__ import annotations
 from typing import TypeVar
 
 from algorithms import kv
-from algorithms.machine import TimerFired
+from algorithms.machine import Send, TimerFired
 from algorithms.replicated.messages import ChangeConfiguration, ClientRequest, ClientResponse
 from algorithms.replicated.server import NEVER, Server
 from nodes.observation import Turn
 from nodes.world import World
-from playground.checks.invariants import ProtocolInvariants, sent
+from playground.checks.invariants import ProtocolInvariants
 from playground.systems.replicated.checks.tenure import Electorates, Tenure
 
 S = TypeVar("S", bound=Server)
@@ -77,16 +77,17 @@ class ReadInvariants(ProtocolInvariants[S]):
         if state.commit_index != self.commit_indexes[node]:
             self.committed(turn, state, self.commit_indexes[node])
             self.commit_indexes[node] = state.commit_index
-        if self._reads[node] and turn.effects:
-            self._answered(turn, state)
-        if node in self._changing:
-            self._ends_change(turn)
-        if node in self._heard_at and (self.world.nodes[node].clock.wrong or turn.event == TIMED_OUT):
-            del self._heard_at[node]
         if (tenure := self.tenures.get(node)) is not None:
             tenure.follow(state)
-            if tenure.has_reads:
-                self._must_prove_reads(turn, state, tenure)
+        must_prove = tenure is not None and bool(tenure.reads)
+        if must_prove or self._reads[node] or node in self._changing:
+            for each in turn.effects:
+                if type(each) is Send and type(each.message) is ClientResponse:
+                    self._answers(node, state, each.message)
+        if must_prove:
+            self.tenures[node].electorates = self.electorates(state)
+        if node in self._heard_at and (self.world.nodes[node].clock.wrong or turn.event == TIMED_OUT):
+            del self._heard_at[node]
         if state.leading is not self._has_led[node]:
             self._has_led[node] = state.leading
             self.tenures.pop(node, None)
@@ -94,13 +95,24 @@ class ReadInvariants(ProtocolInvariants[S]):
                 self.tenures[node] = Tenure(state)
                 self.tenures[node].follow(state)
 
-    def _must_prove_reads(self, turn: Turn, state: S, tenure: Tenure) -> None:
-        electorates = self.electorates(state)
-        for each in sent(turn, ClientResponse):
-            if tenure.lacks_proof((each.client_id, each.sequence), state, electorates) and each.status == "ok":
-                what = "answers a read, though no quorum has confirmed since its arrival that this server leads"
-                self.broken(turn.node, what, "Ongaro's dissertation 6.4")
-        tenure.remember(electorates)
+    def _answers(self, node: str, state: S, response: ClientResponse) -> None:
+        identity, is_ok = (response.client_id, response.sequence), response.status == "ok"
+        if copies := self._reads[node].get(identity):
+            least = copies.pop(0 if is_ok else -1)
+            if not copies:
+                del self._reads[node][identity]
+            if is_ok and state.commit_index < least:
+                what = f"answers a read at index {state.commit_index}, though {least} was committed when it arrived"
+                self.broken(node, what, "Ongaro's dissertation 6.4")
+        if identity == self._changing.get(node) and response.status != "in_progress":
+            del self._changing[node]
+            if response.status in ("ok", "refused") and not response.retriable:
+                self._ended[node][identity] = response.status
+        tenure = self.tenures.get(node)
+        is_read = tenure is not None and identity in tenure.reads
+        if is_read and self.tenures[node].lacks_proof(identity, state, self.electorates(state)) and is_ok:
+            what = "answers a read, though no quorum has confirmed since its arrival that this server leads"
+            self.broken(node, what, "Ongaro's dissertation 6.4")
 
     def _asked_to_change(self, turn: Turn, state: S, message: ChangeConfiguration) -> None:
         identity, change = (message.client_id, message.sequence), getattr(state.leading, "change", None)
@@ -115,13 +127,6 @@ class ReadInvariants(ProtocolInvariants[S]):
                     turn.node, f"begins to make {' '.join(message.voters)} the members, though {why}", "at most once"
                 )
 
-    def _ends_change(self, turn: Turn) -> None:
-        for each in sent(turn, ClientResponse):
-            if (each.client_id, each.sequence) == self._changing.get(turn.node) and each.status != "in_progress":
-                identity = self._changing.pop(turn.node)
-                if each.status in ("ok", "refused") and not each.retriable:
-                    self._ended[turn.node][identity] = each.status
-
     def _asked(self, turn: Turn, state: S, message: ClientRequest) -> None:
         request = message.request
         if type(request.command) is not kv.Get or state.settings.reads in ("local", "log"):
@@ -130,16 +135,8 @@ class ReadInvariants(ProtocolInvariants[S]):
             self.tenures[turn.node].take_read((request.client_id, request.sequence))
         if state.settings.reads != "lease":
             # Those that are down do not count: an operator may have forced the others to go on without them.
-            known = max(index for name, index in self.commit_indexes.items() if self.world.nodes[name].up)
+            known, nodes = 0, self.world.nodes
+            for name, index in self.commit_indexes.items():
+                if index > known and nodes[name].up:
+                    known = index
             self._reads[turn.node].setdefault((request.client_id, request.sequence), []).append(known)
-
-    def _answered(self, turn: Turn, state: S) -> None:
-        for each in sent(turn, ClientResponse):
-            reads, identity = self._reads[turn.node], (each.client_id, each.sequence)
-            copies = reads.pop(identity, [0])
-            least = copies.pop(0 if each.status == "ok" else -1)
-            if copies:
-                reads[identity] = copies
-            if each.status == "ok" and state.commit_index < least:
-                what = f"answers a read at index {state.commit_index}, though {least} was committed when it arrived"
-                self.broken(turn.node, what, "Ongaro's dissertation 6.4")

@@ -30,14 +30,10 @@ class Tenure:
         self._began: deque[tuple[int, int]] = deque(maxlen=REMEMBERED)
         """Heartbeat rounds, each with the local time at which it began."""
         self._answered: dict[str, int] = {}
-        self._reads: dict[tuple[str, int], tuple[int, int]] = {}
+        self.reads: dict[tuple[str, int], tuple[int, int]] = {}
         """By client and sequence: the last round before the read arrived, and how many copies of it are unanswered."""
-        self._electorates: Electorates = []
+        self.electorates: Electorates = []
         """As they were before this turn, which may answer a read and then change the members."""
-
-    @property
-    def has_reads(self) -> bool:
-        return bool(self._reads)
 
     def follow(self, state: Server) -> None:
         """Note the heartbeat rounds that a turn has begun."""
@@ -51,26 +47,26 @@ class Tenure:
             self._answered[follower] = round
 
     def take_read(self, identity: tuple[str, int]) -> None:
-        before, copies = self._reads.get(identity, (self._round, 0))
-        self._reads[identity] = before, copies + 1
+        before, copies = self.reads.get(identity, (self._round, 0))
+        self.reads[identity] = before, copies + 1
 
     def lacks_proof(self, identity: tuple[str, int], state: Server, electorates: Electorates) -> bool:
         """Forget a read that is being answered. Returns whether nothing shows that the server led after it arrived."""
-        if identity not in self._reads:
-            return False
-        before, copies = self._reads.pop(identity)
+        before, copies = self.reads.pop(identity)
         if copies > 1:
-            self._reads[identity] = before, copies - 1
-        confirmed = max(self._confirmed(state.name, each) for each in (electorates, self._electorates) if each)
+            self.reads[identity] = before, copies - 1
+        confirmed = self._confirmed(state.name, electorates)
+        if self.electorates != electorates:
+            confirmed = max(confirmed, self._confirmed(state.name, self.electorates))
         return confirmed <= before and not self._has_lease(state, confirmed)
-
-    def remember(self, electorates: Electorates) -> None:
-        self._electorates = electorates
 
     def _confirmed(self, leader: str, electorates: Electorates) -> int:
         rounds = {**self._answered, leader: self._round}
-        reached = ((sorted(rounds.get(name, 0) for name in group), needed) for group, needed in electorates)
-        return min(each[-needed] if needed <= len(each) else 0 for each, needed in reached)
+        confirmed = []
+        for group, needed in electorates:
+            reached = sorted([rounds.get(name, 0) for name in group])
+            confirmed.append(reached[-needed] if needed <= len(reached) else 0)
+        return min(confirmed, default=0)
 
     def _has_lease(self, state: Server, confirmed: int) -> bool:
         settings = state.settings

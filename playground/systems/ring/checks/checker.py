@@ -107,7 +107,7 @@ class RingChecker:
         """Take one observation."""
         if self._damage:
             self._look_at_damage()
-        if observation.__class__ is Turn:
+        if type(observation) is Turn:
             if observation.service != self.evidence.service:
                 return
             if observation.node in self.evidence.clients:
@@ -175,7 +175,7 @@ class RingChecker:
                 self._hold(turn, effect.cell, None)
 
     def _save(self, turn: Turn, cell: str, value: Record) -> None:
-        if isinstance(value, Ring):
+        if type(value) is Ring:
             self._table(turn.node, value)
         elif (held := versions_in(value)) is not None:
             self._hold(turn, cell, held)

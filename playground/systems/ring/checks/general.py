@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from algorithms.machine import Received
 from algorithms.ring.hints import Hint
@@ -76,13 +76,23 @@ def _holds(turn: Turn, state: State, disk: Held, answer: Fetched) -> str | None:
     targets = state.hints.targets()
     if not targets and found is disk.cell(KEY + key):
         return None
-    hints = [hint.versions for target in targets if (hint := state.hints.get(target, key))]
-    if not all(_knows_all(found, each) for each in (state.storage.get(key), *hints)):
+    is_whole = _knows_all(found, state.storage.get(key))
+    for target in targets:
+        is_whole &= (hint := state.hints.get(target, key)) is None or _knows_all(found, hint.versions)
+    if not is_whole:
         return f"only some of the versions of {key} that it holds"
-    cells = [versions_in(disk.cell(cell)) for cell in (KEY + key, *(f"{HINT}{each}/{key}" for each in targets))]
-    if not all(any(held and knows(held.clock, each.dot) for held in cells) for each in found.siblings):
-        return f"a value of {key} that it has not synced"
-    return None
+    return None if _is_synced(disk, key, found, targets) else f"a value of {key} that it has not synced"
+
+
+def _is_synced(disk: Held, key: str, found: Versions, targets: Iterable[str]) -> bool:
+    """Whether each sibling is in the key's own cell, as it mostly is, or in a hint for one of the `targets`."""
+    own = versions_in(disk.cell(KEY + key)) or NOTHING
+    for each in found.siblings:
+        if not knows(own.clock, each.dot):
+            hints = [versions_in(disk.cell(f"{HINT}{target}/{key}")) or NOTHING for target in targets]
+            if not any(knows(held.clock, each.dot) for held in hints):
+                return False
+    return True
 
 
 def _takes(turn: Turn, state: State, disk: Held, answer: KeysFetched) -> str | None:

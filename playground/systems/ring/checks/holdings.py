@@ -24,9 +24,9 @@ def key_of(cell: str) -> str | None:
 
 def versions_in(value: Record | None) -> Versions | None:
     """The versions in a cell of a key or a hint."""
-    if isinstance(value, Hint):
-        return value.versions
-    return value if isinstance(value, Versions) else None
+    if type(value) is Versions:
+        return value
+    return value.versions if type(value) is Hint else None
 
 
 class Holdings:

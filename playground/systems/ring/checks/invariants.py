@@ -116,7 +116,7 @@ class RingInvariants(ProtocolInvariants[State]):
         elif seen.node not in self.states and type(client_of(self.world, seen.node, self.service)) is RingClient:
             self._clients.turn(seen)
         else:
-            super().observe(seen)
+            ProtocolInvariants.observe(self, seen)
 
     def booted(self, name: str, state: State) -> None:
         before, self._known[name] = self._known.get(name), Known(state)

@@ -87,7 +87,7 @@ class Transfers(Part):
             return
         own = state.storage.keys
         for key, theirs in offer.keys.items():
-            if own.get(key) != theirs and _is_exchanged(state, offer, key):
+            if (ours := own.get(key)) is not theirs and ours != theirs and _is_exchanged(state, offer, key):
                 is_gone = any(copies.has_erased(offer.peer, KEY + key, each) for each in theirs.siblings)
                 if not is_gone and not copies.has_had(turn.node, KEY + key, theirs):
                     self.broken(turn.node, f"ends an exchange without {offer.peer}'s versions of {key}", "Dynamo 4.7")
