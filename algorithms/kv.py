@@ -115,7 +115,8 @@ class Store:
 
     def snapshot(self) -> Pairs:
         """The whole store as a value."""
-        return Pairs(tuple([Pair(key, self._values[key]) for key in sorted(self._values)]))
+        keys = sorted(self._values)
+        return Pairs(tuple(map(Pair, keys, map(self._values.get, keys))))
 
     def restore(self, pairs: Pairs) -> None:
         """Replace the contents by those of a snapshot."""

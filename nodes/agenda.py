@@ -116,10 +116,9 @@ class Agenda:
 
     def push(self, at: int, item: Item) -> None:
         """Plan an item for the instant `at`, after those that are planned for it already."""
-        if self._seed is None:  # What `ticket` does then, without a call for every packet.
-            self._count = ticket = self._count + 1
-        else:
-            ticket = self.ticket(at, item)
+        self._count = ticket = self._count + 1  # What `ticket` does, without a call for every packet.
+        if self._seed is not None:
+            ticket |= self._place(at, item) << 64
         heappush(self.timers if type(item) is TimerDue else self.heap, (at, ticket, item))
 
     def ticket(self, at: int, item: Item) -> int:

@@ -81,7 +81,7 @@ class Image:
 
     def of_topic(self, topic: str) -> tuple[PartitionRecord, ...]:
         """The partitions of a topic, in order; none if there is no such topic."""
-        return tuple(self.partitions[partition] for partition in self._of_topic.get(topic, ()))
+        return tuple([self.partitions[partition] for partition in self._of_topic.get(topic, ())])
 
     def topic_id(self, topic: str) -> int:
         """The id of the topic that has this name now; `NO_TOPIC_ID` if there is none."""

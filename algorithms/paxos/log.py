@@ -87,6 +87,8 @@ class Configurations:
 
     def since(self, slot: int) -> tuple[Configuration, ...]:
         """The one that counts for `slot`, and all later ones."""
+        if self._known[-1].slot <= slot:
+            return (self._known[-1].configuration,)
         return (self.at(slot), *(each.configuration for each in self._known if each.slot > slot))
 
     def from_slot(self, slot: int) -> tuple[ConfigurationFrom, ...]:

@@ -281,7 +281,8 @@ class Workload(WallClock):
         return [Invoke(-self._count, command), *self._answered(effects, now)]
 
     def _pause(self, loop: str, passed: int = 0) -> SetTimer:
-        return SetTimer(loop, max(0, self._gap // 2 - passed), max(0, self._gap + self._gap // 2 - passed))
+        gap = self._gap
+        return SetTimer(loop, max(0, gap // 2 - passed), max(0, gap + gap // 2 - passed))
 
     def _answered(self, effects: Sequence[Effect], now: int) -> Sequence[Effect]:
         """The client's effects, and the next operation of each loop whose last one has ended."""

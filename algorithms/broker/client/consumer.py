@@ -236,6 +236,8 @@ class Consumer:
         Before the first assignment, a topic that stays unknown for two request timeouts does not exist, and the request
         fails. One that is deleted later does not keep the others from being read; it may be created again.
         """
+        if all(map(self._session.topics.get, self._topics)):
+            return True
         missing = [topic for topic in self._topics if not self._session.partitions(topic)]
         gone = [topic for topic in missing if topic in self._session.unknown_topics]
         patience = 2 * self._session.settings.request_timeout
@@ -244,7 +246,7 @@ class Consumer:
             return False
         if gone:
             self._session.refresh_soon()
-        return not missing or self._waiting is None
+        return self._waiting is None
 
     def _assign_all(self) -> None:
         """Without a group: read every partition, from where `auto.offset.reset` says."""

@@ -38,10 +38,10 @@ class Delivery:
         if self.is_held or self.is_busy:
             return
         positions = self._fetcher.positions
-        fresh = tuple(each.partition for each in positions.values() if each.buffer and each.is_fresh)
-        records = self.poll_now()
-        if not records:
+        buffered = [each for each in positions.values() if each.buffer]
+        if not buffered or not (records := self.poll_now()):
             return
+        fresh = tuple(each.partition for each in buffered if each.is_fresh)
         for partition in fresh:
             positions[partition].is_fresh = False
         command = Poll(group)

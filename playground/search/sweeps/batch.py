@@ -17,6 +17,7 @@ from nodes.observation import Observer
 from playground.debug.reports.cases import complaint_of
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import visible_lines
+from playground.io.garbage import with_lazy_collector
 from playground.io.release import hash_of_files, this_release
 from playground.runs.effort import Effort
 from playground.runs.measuring import ProgramWatcher, effort_of
@@ -120,6 +121,7 @@ def run_profile(scenario: Scenario, seed: int, profile: str) -> tuple[SeedResult
     return result._replace(scenario=scenario.typed, profile=profile), behaviours.reach()
 
 
+@with_lazy_collector()
 def run_seed(scenario: Scenario, seed: int, observers: Sequence[Observer] = ()) -> SeedResult:
     """Run and check one seed."""
     began = process_time()

@@ -104,15 +104,15 @@ class LogRules:
     def _append(self, turn: Turn, append: Append, accepted_epoch: int) -> None:
         """An append replaces the entries from its index on. Writing the same transactions again loses nothing."""
         log = self._logs[turn.node]
-        again = dict(enumerate(append.records, append.index))
         while log and log[-1].number >= append.index:
             gone = log.pop()
-            new = again.get(gone.number)
+            place = gone.number - append.index
+            new = append.records[place] if place < len(append.records) else None
             if not isinstance(new, Transaction) or (new.zxid.number, new.txn) != (gone.zxid, gone.txn):
                 self._excused[turn.node] = min(gone.zxid, self._excused.get(turn.node, gone.zxid))
                 if accepted_epoch >= self._epoch_of_commit(gone.zxid):
                     self._gone(turn, gone, "dropped" if new is None else "overwrote")
-        for index, each in again.items():
+        for index, each in enumerate(append.records, append.index):
             assert isinstance(each, Transaction), f"a keeper's log holds {each}"
             log.append(HeldEntry(index, each.zxid.number, each.txn))
 

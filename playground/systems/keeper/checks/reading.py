@@ -18,7 +18,7 @@ class KeeperReading(history.Reading):
     """Implements `history.Reading`. A key is a path or the name of a resource."""
 
     def call(self, command: Record) -> tuple[str, history.Key, history.Argument] | None:
-        if type(command) not in REQUESTS or isinstance(command, QUIET):
+        if type(command) not in REQUESTS or type(command) in QUIET:
             return None
         f = REQUESTS[type(command)].verb.removesuffix(" PATH")
         match command:
