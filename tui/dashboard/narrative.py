@@ -26,8 +26,8 @@ SEARCHED = 2_000
 
 def lines_of(run: LiveRun, services: tuple[str, ...]) -> Iterator[Line]:
     """The sentences about these services and about what was done to the cluster, the latest first."""
-    told = (line for line in reversed(run.monitor.story) if not line.service or line.service in services)
-    return merge(told, _commands(run), key=lambda line: -line.at)
+    told = ((line, 0) for line in reversed(run.monitor.story) if not line.service or line.service in services)
+    return (line for line, _ in merge(told, _commands(run), key=lambda each: (each[0].at, each[1]), reverse=True))
 
 
 def is_request(line: Line) -> bool:
@@ -35,15 +35,18 @@ def is_request(line: Line) -> bool:
     return not line.service and line.text.startswith(RAN)
 
 
-def _commands(run: LiveRun) -> Iterator[Line]:
+def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:
+    """Each with 1 if it follows a fault of the same instant, and else with -1. A new machine has its own line."""
     done = run.session.interventions
-    faults = {line.at for line in run.monitor.story if not line.service} if done else set()
-    typed = (each for each in reversed(done[-SEARCHED:]) if not is_socket_line(each.text))
-    for command in islice(typed, RECENT):
-        if command.at not in faults:
+    told = {line.at for line in run.monitor.story if not line.service} if done else set()
+    added = {line.at for line in run.monitor.story if line.text.startswith("Added the machine")} if told else set()
+    typed = list(islice((each for each in reversed(done[-SEARCHED:]) if not is_socket_line(each.text)), RECENT))
+    for place, command in enumerate(typed):
+        if command.at not in told or (command.is_request and command.at not in added):
             client = command.text.rpartition(" on ")[2]
             nodes = (client,) if client in run.session.spec.clients else ()
-            yield Line(command.at, "", _sentence(command.typed or command.text, client), nodes)
+            is_later = any(each.at == command.at and not each.is_request for each in typed[place + 1 :])
+            yield Line(command.at, "", _sentence(command.typed or command.text, client), nodes), 1 if is_later else -1
 
 
 def _sentence(command: str, client: str) -> str:

@@ -266,3 +266,9 @@ def test_in_a_scenario_the_users_command_is_told_apart_from_a_step():
         board.do(then=20 * MS)
         board.do("kill n2")
         assert re.findall(r"(\w+) +Killed (n\d)", board.text("story", (120, 8))) == [("step", "n1"), ("you", "n2")]
+
+
+def test_requests_in_the_instant_of_a_fault_are_told_in_the_order_of_the_commands(board):
+    board.do("raft: put x 1", "kill n1", "add consumer")
+    text = board.text("story", (120, 14))
+    assert text.index("put x 1") < text.index("Killed n1.") < text.index("Added the consumer c3.")

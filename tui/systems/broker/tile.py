@@ -100,8 +100,8 @@ def _panel(canvas: Canvas, scene: Scene, is_detailed: bool, is_alone: bool) -> N
     state, width, height = _state(scene), canvas.width, canvas.height
     partitions = partitions_of(state, scene.everything)
     if not partitions:
-        words = "No topic exists yet." if state.leader else "No controller has loaded the topics."
-        Flow(canvas.part(0, height // 2, width, height)).say(words if state.states else "No broker is running.")
+        words = "No topic is known yet." if state.states else "No broker is running."
+        Flow(canvas.part(0, height // 2, width, height)).say(words)
         return
     canvas.marks.items += [each.name for each in partitions]
     groups, shown = groups_of(scene, state), _in_full(scene, partitions, is_detailed or len(partitions) <= 2)
