@@ -50,7 +50,7 @@ def _by_template(system: str, sort: Sort, node: str, text: str) -> str | None:
     log = log_of(system)
     for table in (log.sentences, log.client_sentences if sort is Sort.CLIENT else None):
         if table and (found := table.sentence(text, subject(node), " " in node)):
-            return found
+            return str(found)
     return None
 
 
