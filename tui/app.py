@@ -23,7 +23,7 @@ from textual.worker import WorkerFailed
 
 from playground.checks.verdict import CheckResult
 from playground.io.errors import BUG, BadInput, nearest
-from playground.io.garbage import freeze_loaded_code, with_lazy_collector
+from playground.io.garbage import freeze_loaded_code, with_short_collections
 from playground.io.terminal import Outlet, is_served, say
 from playground.runs.scenario import Scenario
 from playground.session.default_cluster import showcase
@@ -104,7 +104,7 @@ class PlaygroundApp(App[int]):
         )
         self.push_screen(self.main)
         self._tell_saved_run(self._saved_run)
-        collecting = asyncio.get_running_loop().call_later(START, self._collect_lazily)
+        collecting = asyncio.get_running_loop().call_later(START, self._resume_collector)
         self._until_closed.callback(collecting.cancel)
 
     def _tell_saved_run(self, lines: Sequence[str]) -> None:
@@ -115,8 +115,8 @@ class PlaygroundApp(App[int]):
             self.main.run.branches.diverges_at = lines.diverges_at if isinstance(lines, Account) else 0
             self.push_screen(SavedRun(self.main.controls, lines))
 
-    def _collect_lazily(self) -> None:
-        self._until_closed.enter_context(with_lazy_collector())
+    def _resume_collector(self) -> None:
+        self._until_closed.enter_context(with_short_collections())
 
     def on_resize(self) -> None:
         """Make sure that the screens get the new size.

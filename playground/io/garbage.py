@@ -23,8 +23,21 @@ def without_collector() -> Iterator[None]:
 @contextmanager
 def with_lazy_collector() -> Iterator[None]:
     """Run it inside the block, but a thirtieth as often, for work whose many objects are gone a moment later."""
+    with _collecting(20_000, 3, 3):
+        yield
+
+
+@contextmanager
+def with_short_collections() -> Iterator[None]:
+    """Run it inside the block on few objects at a time, so that no key waits for it. A full collection stays rare."""
+    with _collecting(3_000, 0, 60):
+        yield
+
+
+@contextmanager
+def _collecting(*thresholds: int) -> Iterator[None]:
     usual, was_enabled = gc.get_threshold(), gc.isenabled()
-    gc.set_threshold(20_000, 3, 3)
+    gc.set_threshold(*thresholds)
     gc.enable()
     try:
         yield

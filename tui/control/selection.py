@@ -70,7 +70,8 @@ class Selection:
 
     def _select_by(self, distance: int) -> None:
         session = self._playback.run.session
-        names = [name for name in session.world.names if name == self.node or name not in idle_clients(session)]
+        idle = idle_clients(session)
+        names = [name for name in session.world.names if name == self.node or name not in idle]
         self.select(names[(names.index(self.node) + distance) % len(names)])
 
     def _keep_node_valid(self, run: LiveRun) -> None:

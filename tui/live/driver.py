@@ -14,6 +14,12 @@ from tui.live.live import LiveRun
 SLICE = 0.001
 """Real seconds per slice."""
 
+ROUNDS = 5
+"""A slice runs in every so many rounds of the event loop.
+
+A key takes several rounds from the terminal to its picture, and would otherwise wait for a slice in each of them.
+"""
+
 SHARE = 0.7
 """The world's share of the time between two frames."""
 
@@ -46,9 +52,12 @@ class Driver:
     def _plan(self) -> None:
         if not self._planned:
             self._planned = True
-            self._loop.call_soon(self._slice)
+            self._loop.call_soon(self._slice, ROUNDS)
 
-    def _slice(self) -> None:
+    def _slice(self, rounds: int) -> None:
+        if rounds > 1:
+            self._loop.call_soon(self._slice, rounds - 1)
+            return
         self._planned = False
         if self.run.closed:
             return

@@ -317,14 +317,14 @@ class LiveRun:
             began = perf_counter()
             if began >= end:
                 return False
-            is_at_horizon = self.pump.run(end - began)
+            before, is_at_horizon = self.now, self.pump.run(end - began)
             took = perf_counter() - began
+            self._stride.learn(self.now - before, took, is_jump=seconds >= MOMENT)
             self._work_until_keyframe -= took
             if is_at_horizon and not self.closed:
                 self._keep_keyframe()
             if is_at_horizon and not self._go_on():
                 return True
-            self._stride.learn(took, is_jump=seconds >= MOMENT)
         return True
 
     def _go_on(self) -> bool:

@@ -26,6 +26,7 @@ WANTED = (
     "tui/dialogs/*.py",
     "tui/systems/*/display.py",
     "playground/debug/stored/*.py",
+    "playground/runs/chaos/schedule.py",
     "playground/runs/conclusion.py",
     "playground/runs/console/*.py",
     "playground/systems/*/system.py",

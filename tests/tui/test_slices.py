@@ -1,0 +1,39 @@
+"""The world runs in slices so short, and so seldom, that a key does not wait for it."""
+
+import asyncio
+from types import SimpleNamespace
+
+from tui.live.driver import ROUNDS, Driver
+from tui.live.stride import STRIDE_SECONDS, Stride
+
+
+def test_a_stride_grows_only_after_a_whole_one_was_quick():
+    stride = Stride()
+    first = stride.length
+    for covered in (0, first - 1):
+        stride.learn(covered, 0.0, is_jump=False)
+        assert stride.length == first
+    stride.learn(first, 0.0, is_jump=False)
+    assert stride.length == 2 * first
+
+
+def test_a_slow_stride_is_halved_even_if_the_goal_of_a_frame_has_cut_it_short():
+    stride = Stride()
+    stride.length = 10_000_000
+    stride.learn(33_000, 3 * STRIDE_SECONDS, is_jump=False)
+    assert stride.length == 16_500
+
+
+def test_work_of_several_rounds_of_the_event_loop_waits_for_one_slice_at_most():
+    slices = []
+    run = SimpleNamespace(closed=False, advance=lambda seconds: None, work=slices.append)
+
+    async def key():
+        driver = Driver(run, asyncio.get_running_loop())
+        driver._last -= 1  # The frame is long, so the world has time left.
+        driver.frame()
+        for _ in range(ROUNDS):
+            await asyncio.sleep(0)
+        return len(slices)
+
+    assert asyncio.run(key()) == 1
