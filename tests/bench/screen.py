@@ -20,6 +20,7 @@ import termios
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from random import Random
 from resource import RUSAGE_CHILDREN, RUSAGE_SELF, getrusage
@@ -50,6 +51,7 @@ class One(App):
 One().run()
 """
 FRAME = "import asyncio, screen; print(asyncio.run(screen.frame(None, {key!r}, {frames})))"
+KEYS = "import asyncio, screen; print(asyncio.run(screen.key_to_paint(100)))"
 PEAKS = """
 import asyncio, resource, screen
 async def main():
@@ -192,8 +194,8 @@ def beside_release(frames: int, seconds: int) -> Iterator[tuple[str, float]]:
         for name, key in (("a frame of the dashboard", ""), ("a zoomed frame", "F")):
             program = FRAME.format(key=key, frames=frames)
             yield name, median(printed(root, program)[0] / printed(old, program)[0] for _ in range(3))
-        starts = (first_paint(*TILES, folder=root)[1] / first_paint(*TILES, folder=old)[1] for _ in range(3))
-        yield "first paint", median(starts)
+        paints = (first_paint(*TILES, folder=root)[1] / first_paint(*TILES, folder=old)[1] for _ in range(3))
+        yield "first paint", median(paints)
         if seconds:
             today, then = (printed(folder, PEAKS.format(seconds=seconds)) for folder in (root, old))
             print(f"    peak memory at half time and at the end: {today}, and in 0.2.0 {then}", flush=True)
@@ -226,6 +228,19 @@ def first_paint(arguments: tuple[str, ...], *words: bytes, folder: str | None = 
     return took, sum(getrusage(RUSAGE_CHILDREN)[:2]) - spent
 
 
+def starts(before: str | None) -> Iterator[tuple[str, float, str, float | None]]:
+    """The programs take turns, and the quickest of seven rounds counts: other work only ever adds time."""
+    programs = [partial(first_paint, ("-c", ONE_LABEL), b"one label"), partial(first_paint, *TILES)]
+    programs += [partial(first_paint, *TILES, folder=before)] if before else []
+    rounds = [[each() for each in programs] for _ in range(7)]
+    one, ours, *old = (min(spent for _, spent in times) for times in zip(*rounds, strict=True))
+    yield "first paint", min(times[1][0] for times in rounds), "s", 1
+    yield "first paint, processor time", ours, "s", None
+    yield "first paint, over an app with one label", ours / one, "", 1.8
+    for spent in old:
+        yield "first paint, over an app with one label, before", spent / one, "", None
+
+
 async def growth(minutes: float) -> float:
     """MiB a processor minute by which the process grows at 10x, in the last third of this many."""
     peaks, began = [], process_time()
@@ -244,6 +259,7 @@ def main() -> int:
     options.add_argument("--only", choices=("frames", "keys", "questions", "start", "memory", "release"))
     options.add_argument("--minutes", type=float, default=5, help="of the memory's row, which only --only runs")
     options.add_argument("--seconds", type=int, default=120, help="virtual, of the memory beside the release")
+    options.add_argument("--before", help="a worktree whose start and keys are measured too")
     options.add_argument("--map", action="store_true", help="of the frames, only those of the dashboard")
     chosen, met = options.parse_args(), []
 
@@ -256,16 +272,16 @@ def main() -> int:
             for view, key in list(VIEWS.items())[: 2 if chosen.map else None]:
                 report(f"a frame {name}{view}", asyncio.run(frame(speed, key, chosen.frames)), "ms", wanted)
     if chosen.only in (None, "keys"):
-        report("from a key to its picture at full speed, p95", asyncio.run(key_to_paint(100)), "ms", 50)
+        report("from a key to its picture at full speed, p95", asyncio.run(key_to_paint(100)), "ms", 33)
+        for took in printed(chosen.before, KEYS) if chosen.before else ():
+            report("from a key to its picture at full speed, p95, before", took, "ms", None)
         report("a paused screen's share of a processor", asyncio.run(paused()), "%", 1)
     if chosen.only in (None, "questions"):
         for name, took in asyncio.run(key_to_paint_while_asking(60)).items():
             report(f"from a key to its picture during {name}, p95", took, "ms", 50)
     if chosen.only in (None, "start"):
-        pairs = [(first_paint(*TILES), first_paint(("-c", ONE_LABEL), b"one label")) for _ in range(7)]
-        report("first paint", median(ours[0] for ours, _ in pairs), "s", 1)
-        report("first paint, processor time", median(ours[1] for ours, _ in pairs), "s", None)
-        report("first paint, over an app with one label", median(ours[1] / one[1] for ours, one in pairs), "", 3)
+        for figure in starts(chosen.before):
+            report(*figure)
     if chosen.only == "release":
         for name, ratio in beside_release(chosen.frames, chosen.seconds):
             report(f"{name}, over 0.2.0", ratio, "", 1.1)

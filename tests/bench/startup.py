@@ -1,9 +1,9 @@
 """The start-up time of the program, compared with that of its essential imports.
 
-Times are processor time, which equals wall time on an idle machine. The commands take turns with `import trio`, and a
-ratio is the median over all rounds.
+Times are processor time, which equals wall time on an idle machine. The commands and the trees take turns with
+`import trio`, and the quickest round of each counts, since other work on the machine only ever adds time.
 
-Run alone: python tests/bench/startup.py [--rounds 9] [--before ../another-worktree]
+Run alone: python tests/bench/startup.py [--rounds 9] [--only run] [--before ../another-worktree]
 """
 
 from __future__ import annotations
@@ -14,7 +14,6 @@ import subprocess
 import sys
 from pathlib import Path
 from resource import RUSAGE_CHILDREN, getrusage
-from statistics import median
 
 from figures import Figure
 
@@ -22,7 +21,7 @@ BASE = ("-c", "import trio")
 STARTS = {
     "playground --version": (("-m", "playground", "--version"), None),
     "playground list": (("-m", "playground", "list"), 1.3),
-    "playground run raft-leader-crash": (("-m", "playground", "run", "raft-leader-crash"), 1.8),
+    "playground run raft-leader-crash": (("-m", "playground", "run", "raft-leader-crash"), 1.5),
     "import the screen": (("-c", "import tui.app"), None),
 }
 """Python's arguments, and the highest ratio to the base that is wanted."""
@@ -37,28 +36,24 @@ def start(arguments: tuple[str, ...], tree: Path) -> float:
     return sum(getrusage(RUSAGE_CHILDREN)[:2]) - before
 
 
-def ratios(tree: Path, rounds: int) -> dict[str, float]:
-    """The time of each start divided by that of the base."""
-    found: dict[str, list[float]] = {name: [] for name in STARTS}
-    for _ in range(rounds):
-        base = start(BASE, tree)
-        for name, (arguments, _wanted) in STARTS.items():
-            found[name].append(start(arguments, tree) / base)
-    return {name: median(each) for name, each in found.items()}
-
-
 def main() -> int:
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     options.add_argument("--rounds", type=int, default=9)
+    options.add_argument("--only", default="", help="the starts that have this in their names")
     options.add_argument("--before", type=Path, help="a worktree of the commit to compare with")
     chosen = options.parse_args()
     print("Start-up", flush=True)
-    before = ratios(chosen.before, chosen.rounds) if chosen.before else {}
-    good = True
-    for name, ratio in ratios(TREE, chosen.rounds).items():
-        good &= Figure(f"{name} / import trio", ratio, at_most=STARTS[name][1]).report()
-        if before:
-            Figure(f"{name} / import trio, before", before[name]).report()
+    names = [name for name in STARTS if chosen.only in name]
+    starts = [(STARTS[name][0], tree) for name in names for tree in filter(None, (TREE, chosen.before))]
+    rounds = [{each: start(*each) for each in ((BASE, TREE), *starts)} for _ in range(chosen.rounds)]
+    best = {each: min(times[each] for times in rounds) for each in rounds[0]}
+    base, good = best[BASE, TREE], True
+    Figure("import trio", base, "s").report()
+    for name in names:
+        arguments, wanted = STARTS[name]
+        good &= Figure(f"{name} / import trio", best[arguments, TREE] / base, at_most=wanted).report()
+        if chosen.before:
+            Figure(f"{name} / import trio, before", best[arguments, chosen.before] / base).report()
     return int(not good)
 
 

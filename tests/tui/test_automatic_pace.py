@@ -178,7 +178,9 @@ def test_time_slows_for_the_election_of_a_controller_only_where_it_is_drawn(dash
     run = dashboard(watched=watched)
     run.do(f"kill {run.session.state('broker').leader}")
     words = set()
-    while "their new controller" not in texts(run):
+    killed_at = run.now
+    while "their controller" not in " ".join(each.text for each in run.monitor.story if each.at > killed_at):
+        assert run.now < killed_at + 5_000_000
         words |= {each.words for each in frames(run, 0.2)}
     assert ("slowed down for the broker's election" in words) == is_drawn
 
