@@ -34,7 +34,6 @@ class Vacancies:
         return vacancy_section(self._world, self._service)
 
     def lines(self) -> tuple[str, ...]:
-        """The lines of the section."""
         section = self.section()
         return section.lines if section is not None else ()
 

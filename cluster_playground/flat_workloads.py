@@ -42,7 +42,6 @@ _COMMON: list[Any] = []
 
 
 def is_workload(value: object) -> bool:
-    """Whether the value is a `WorkloadSpec`."""
     return isinstance(type(value), AcceptsFlatFields)
 
 

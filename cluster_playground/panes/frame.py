@@ -83,7 +83,6 @@ class NodeFace(Struct, frozen=True):
 
     @property
     def up(self) -> bool:
-        """Whether its process runs."""
         return self.role is not Role.DOWN
 
     @property
@@ -249,7 +248,6 @@ class Frame(Struct, frozen=True):
 
     @property
     def servers(self) -> tuple[NodeFace, ...]:
-        """All nodes but the clients."""
         return tuple(node for node in self.nodes if not node.client)
 
 

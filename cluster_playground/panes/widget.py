@@ -90,7 +90,6 @@ class CellWidget(Widget):
         self.frame: Frame | None = None
 
     def paint(self, frame: Frame, size: Size, look: Look) -> Paper:
-        """Paint the page for this frame."""
         raise NotImplementedError
 
     def signs(self, frame: Frame, glyphs: Glyphs) -> Iterable[Sign]:

@@ -109,7 +109,6 @@ def draw(witness: Witness) -> str:
 
 
 def proof_of(witness: Witness) -> Proof:
-    """The witness with its explanation."""
     subject = "The register" if witness.key == NO_KEY else f"Key {value_text(witness.key)}"
     which = these(len(witness.operations))
     sentence = f"{subject} is not linearizable: with a single copy of it, no order of {which} is possible."

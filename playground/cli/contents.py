@@ -70,8 +70,6 @@ class _LoadedByNeed(UserDict[str, Any]):
 
 
 class MainCommands(Commands):
-    """The commands of `playground` itself."""
-
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
         self.commands = _LoadedByNeed(ELSEWHERE)
@@ -81,7 +79,6 @@ class MainCommands(Commands):
         return list(dict.fromkeys([*(name for names in GROUPS.values() for name in names), *self.commands]))
 
     def grouped(self) -> Iterator[tuple[str, dict[str, click.Command]]]:
-        """Each heading with its commands."""
         for heading, names in GROUPS.items():
             yield heading, {name: self.commands[name] for name in names if name in self.commands}
 

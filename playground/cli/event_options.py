@@ -45,7 +45,6 @@ class EventOptions(msgspec.Struct, frozen=True):
 
     @property
     def wanted(self) -> bool:
-        """Whether anybody wants to see events."""
         return self.shown or self.file is not None
 
     def check(self) -> None:

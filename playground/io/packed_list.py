@@ -24,7 +24,6 @@ class PackedList(Generic[Item]):
         self._newest: list[Item] = []
 
     def append(self, item: Item) -> None:
-        """Add an item at the end."""
         self._newest.append(item)
         if len(self._newest) == BLOCK:
             self._blocks.append(zlib.compress(pickle.dumps(self._newest), level=3))

@@ -62,7 +62,6 @@ Ranges = Mapping[str, Range]
 
 
 def range_of(ranges: Ranges, name: str, is_time: bool) -> Range:
-    """The range of a setting."""
     return ranges.get(name, TIME if is_time else COUNT)
 
 

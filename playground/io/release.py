@@ -37,7 +37,6 @@ class Release(msgspec.Struct, frozen=True):
         return _COMMITS.get(self.code, "")
 
     def is_before(self, version: str) -> bool:
-        """Whether this release is older than the one with that version."""
         return _numbers(self.version) < _numbers(version)
 
 
@@ -50,7 +49,6 @@ _COMMITS = {"f575810": "f575810", "0be8155": "0be8155", "495f7ff3": "49eb6c43", 
 
 
 def this_release() -> Release:
-    """The release that is running."""
     return Release(VERSION, _code_hash(), f"{RandomStream(1, 'sample').below(1 << 32):08x}")
 
 

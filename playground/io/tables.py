@@ -132,11 +132,9 @@ class Table:
         return found
 
     def flag(self, key: str, default: bool | None = None) -> bool:
-        """true or false."""
         return bool(self._value(key, bool, "true or false", default))
 
     def texts(self, key: str, default: tuple[str, ...] | None = None) -> tuple[str, ...]:
-        """A list of texts."""
         found = self._value(key, list | tuple, 'a list of texts, like ["a", "b"]', default)  # type: ignore[arg-type]
         if not all(isinstance(each, str) for each in found):
             raise self.wrong(key, f'"{key}" must be a list of texts, like ["a", "b"]')

@@ -118,7 +118,6 @@ class Inquiry:
         return name
 
     def system(self, service: str) -> System:
-        """The system that this service runs."""
         return system_of(self._kinds[service])
 
 

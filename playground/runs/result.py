@@ -107,7 +107,6 @@ class RunResult(Record, frozen=True):
 
 
 def outcome_of(checks: Iterable[CheckResult]) -> Verdict:
-    """The verdict on a run with these checks."""
     verdicts = {each.verdict for each in checks}
     return "fail" if "fail" in verdicts else "undecided" if "unknown" in verdicts else "pass"
 

@@ -179,7 +179,6 @@ class Progress:
                 self._is_steady = last is not None and last.kind == request.kind and now - last.began < STEADY
 
     def end(self, under_way: Iterable[Admitted], now: int) -> None:
-        """The connection ends."""
         for each in under_way:
             if self.is_broken or each.is_overdue(now):
                 each.has_failed = True

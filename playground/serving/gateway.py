@@ -343,7 +343,6 @@ class Gateway(ABC, Generic[C]):
     # ------------------------------------------------------------ turns
 
     def handle(self, event: Event, now: int) -> list[Effect]:
-        """Take one turn."""
         self.effects, self.now = [], now
         if type(event) is Received:
             self._receive(event.source, event.message)

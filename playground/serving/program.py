@@ -58,7 +58,6 @@ class Program:
 
     @property
     def has_ended(self) -> bool:
-        """Whether its process has exited."""
         return self._process.poll() is not None
 
     def close(self) -> None:

@@ -113,7 +113,6 @@ class Session:
         self._rng, self._names = other._rng, other._names
 
     def system(self, service: str) -> System:
-        """The system that this service runs."""
         return system_of(next(each.kind for each in self.spec.services if each.name == service))
 
     def do(self, command: str | Command, where: str = "console", names: Mapping[str, Group] | None = None) -> Done:
@@ -282,7 +281,6 @@ class Session:
         return other
 
     def recording(self) -> Recording:
-        """This run as a recording."""
         self.answers.look(self.world)
         reasons = self.answers.reasons()
         told = (

@@ -227,7 +227,6 @@ class Workload(WallClock):
         return usual and max(1, round(usual / self.load))
 
     def view(self) -> Record:
-        """The view of the wrapped client."""
         return self.client.view()
 
     def handle(self, event: Event, now: int) -> Sequence[Effect]:

@@ -47,7 +47,6 @@ class Requests:
         """The beginning and the end of the latest requests that took long."""
 
     def observe(self, turn: Turn) -> None:
-        """Take one turn of a client."""
         if type(turn.event) is Asked:
             self._begin(turn, turn.event.request_id, turn.event.command)
         for effect in turn.effects:
@@ -93,7 +92,6 @@ class Requests:
 
     @property
     def clients(self) -> set[str]:
-        """The clients that have an open request."""
         return {client for client, _ in self._open}
 
     def unserved(self, now: int) -> list[str]:

@@ -64,5 +64,4 @@ class Narrator:
 
 
 def cites(turn: Turn, rule: Rule) -> bool:
-    """Whether the turn has a note with this rule."""
     return any(type(effect) is Note and effect.rule == rule.id for effect in turn.effects)

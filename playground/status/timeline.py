@@ -67,7 +67,6 @@ class Timeline:
         self._nodes, self._service, self._mark = servers.world.nodes, servers.service, kind.mark
 
     def state(self) -> ServiceState:
-        """The state at this instant."""
         return self.kind(self)
 
     def attach(self) -> None:

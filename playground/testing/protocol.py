@@ -86,7 +86,6 @@ def _without_seed(item: pytest.Function) -> str:
 
 
 def call(item: pytest.Function) -> None:
-    """Run the test function."""
     __tracebackhide__ = True
     arguments = {name: item.funcargs[name] for name in inspect.signature(item.obj).parameters if name in item.funcargs}
     item.stash[TRIAL].run(partial(item.obj, **arguments))

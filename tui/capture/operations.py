@@ -66,7 +66,6 @@ class Operations:
         self._outages = Outages()
 
     def observe(self, turn: Turn) -> None:
-        """Take one turn of a client."""
         for each in (turn.event, *turn.effects):
             if type(each) is Asked or type(each) is Invoke:
                 self._begin(turn, each.request_id, each.command)

@@ -96,11 +96,9 @@ class ConsoleControl:
         self._mounts.show(self.widget, lambda: self.widget.begin(text))
 
     def on_console_left(self, _: Console.Left) -> None:
-        """The user leaves the console."""
         self.close()
 
     def close(self) -> None:
-        """Close the console."""
         self._screen.remove_class("typing")
         self._refocus()
 

@@ -71,7 +71,6 @@ class Controls:
 
     @property
     def run(self) -> LiveRun:
-        """The run that is shown."""
         return self.playback.run
 
     @property

@@ -38,7 +38,6 @@ class Faults:
         self._do("voter")
 
     def action_grow(self) -> None:
-        """Add a node."""
         self._do("grow")
 
     def action_shrink(self) -> None:
@@ -59,13 +58,11 @@ class Faults:
         )
 
     def action_calm(self) -> None:
-        """End every fault."""
         self._playback.act("calm")
 
     # ------------------------------------------------------------ links
 
     def action_heal(self) -> None:
-        """Heal every link."""
         self._playback.act("heal")
 
     def action_links(self) -> None:

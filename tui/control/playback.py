@@ -134,7 +134,6 @@ class Playback:
             self.action_pause()
 
     def action_pause(self) -> None:
-        """Pause, or continue."""
         self._voice.attempt(self._pause)
 
     def _pause(self) -> None:
@@ -178,7 +177,6 @@ class Playback:
         self.set_pace(AUTOMATIC)
 
     def set_pace(self, pace: Pace) -> None:
-        """Set the speed."""
         self._voice.attempt(lambda: self._set_pace(pace))
 
     def _set_pace(self, pace: Pace) -> None:

@@ -40,7 +40,6 @@ class Touring:
         return True
 
     def end(self) -> None:
-        """Leave the tour."""
         self.tour = None
         self._screen.remove_class("coached")
 

@@ -152,7 +152,6 @@ class Travel:
         return self._jobs.work_out(f"looking for the {way} {unit}", search, arrive)
 
     def action_branches(self) -> None:
-        """Open the tree of branches."""
         self._run.note_branch()
         branches = self._run.branches
         choices = tuple(

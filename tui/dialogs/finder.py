@@ -71,12 +71,10 @@ class Finder(Modal[None]):
             yield Lines(compact=True)
 
     def on_mount(self) -> None:
-        """Show all entries."""
         self._fill("")
         self.query_one(Input).focus()
 
     def on_input_changed(self, event: Input.Changed) -> None:
-        """Filter the list."""
         self._fill(event.value)
 
     def on_input_submitted(self) -> None:

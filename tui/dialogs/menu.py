@@ -59,7 +59,6 @@ class Menu(Modal[None]):
                 self._lines.action_cursor_up()
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        """A click on a line."""
         self._pick(self._choices[event.option_index])
 
     def _pick(self, choice: Choice) -> None:

@@ -31,7 +31,6 @@ class Dots:
         return other
 
     def dot(self, x: float, y: float, color: str) -> None:
-        """Add one dot."""
         if x >= 0 and y >= 0:
             cell = (int(x), int(y))
             bits = self._cells[cell][0] if cell in self._cells else 0
@@ -45,7 +44,6 @@ class Dots:
             self.dot(start[0] + across * step / steps, start[1] + down * step / steps, color)
 
     def draw(self, canvas: Canvas) -> None:
-        """Put the dots on the canvas."""
         braille, page = canvas.look.glyphs.braille, canvas.page
         for (x, y), (bits, color) in self._cells.items():
             if x < canvas.width and y < canvas.height:

@@ -84,7 +84,6 @@ class Paper:
         self.text(x, y + height - 1, border.lower_left + border.bottom * inner + border.lower_right, style)
 
     def rows(self) -> Iterator[Row]:
-        """The rows, from top to bottom."""
         return zip(self.chars, self.styles, strict=True)
 
     def plain(self) -> str:

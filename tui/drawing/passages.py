@@ -72,7 +72,6 @@ class _Prose(Markdown):
 
 @lru_cache(maxsize=256)
 def typeset(passage: Passage, width: int, inks: Inks) -> tuple[Strip, ...]:
-    """The lines of a passage."""
     console, text = _console(inks), BREAKS.sub(BREAK, visible_lines(passage.text))
     if passage.tone == "prose":
         parts: list[tuple[Text, RenderableType]] = [(Text(), _Prose(text, hyperlinks=False))]

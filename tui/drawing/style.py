@@ -41,7 +41,6 @@ class Look:
     """Colours are not shown, so a picture that is mostly colour must use characters instead."""
 
     def role(self, role: Role) -> str:
-        """The colour of a role."""
         colors = self.palette
         match role:
             case Role.LEADER | Role.ROUTING | Role.CLIENT | Role.CONTROLLER | Role.LEADING:
@@ -74,7 +73,6 @@ class Look:
         )
 
     def kind(self, kind: Kind) -> str:
-        """The colour of a kind of message."""
         colors = self.palette
         match kind:
             case Kind.APPEND | Kind.SNAPSHOT | Kind.STORE | Kind.FETCH | Kind.KEYS | Kind.RECORDS:
@@ -101,7 +99,6 @@ class Look:
                 return colors.dim
 
     def sort(self, sort: Sort) -> str:
-        """The colour of a sort of event."""
         colors = self.palette
         match sort:
             case Sort.LEADER | Sort.CLIENT | Sort.COMMAND:

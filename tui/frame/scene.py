@@ -86,7 +86,6 @@ class Scene:
 
     @property
     def world(self) -> World:
-        """The simulated world."""
         return self.moment.world
 
     @property

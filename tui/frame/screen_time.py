@@ -48,7 +48,6 @@ class ScreenTime:
 
     @property
     def is_still(self) -> bool:
-        """Whether time stands."""
         return self.step == math.inf
 
     @property

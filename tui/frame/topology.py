@@ -86,7 +86,6 @@ def side_label(state: ServiceState, servers: Names) -> str:
 
 
 def topology_of(world: World, servers: Names, clients: Names) -> Topology:
-    """The topology of the world as it is now."""
     links = (link for each in world.network.links_from.values() for link in each.values() if not link.plain)
     return arrange(servers, clients, frozenset((link.source, link.target) for link in links if link.blocked))
 

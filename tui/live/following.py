@@ -53,7 +53,6 @@ class Following:
                 self.follower.observe(observation)
 
     def close(self) -> None:
-        """Stop observing."""
         self._session.world.remove_observer(self._await_request)
         if self.follower is not None:
             self.follower.close()

@@ -30,7 +30,6 @@ class LastTurn:
             self._after = self._world.view(seen.node, seen.service)
 
     def close(self) -> None:
-        """Stop observing."""
         self._world.remove_observer(self._observe)
 
 

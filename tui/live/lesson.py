@@ -133,7 +133,6 @@ class LessonRun(LiveRun):
             self.pace, self._leisure = self.own_pace, LEISURE
 
     def advance(self, seconds: float) -> None:
-        """See `LiveRun.advance`."""
         self.relax()
         if self.taught.player.stage is Stage.RUNNING and not self.paused:
             self._leisure -= seconds

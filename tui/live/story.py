@@ -61,7 +61,6 @@ class Scripted:
         return True
 
     def next_step(self) -> NextStep | None:
-        """Its next command."""
         return coming_step(self._script)
 
 

@@ -60,7 +60,6 @@ class Answers:
         return partial(Causes, graph=answer.graph, answer=answer), answer.heading
 
     def diagram(self) -> Answer:
-        """The space-time diagram."""
         return partial(Causes, graph=self._graph(self._run.until)), ""
 
     def comparison(self, name: str) -> Answer:

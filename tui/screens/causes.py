@@ -54,7 +54,6 @@ class Causes(Sheet):
 
     @property
     def _reasons(self) -> list[Reason]:
-        """The reasons that are listed."""
         if self.answer is None:
             return []
         return self.answer.story if self._is_short else self.answer.reasons

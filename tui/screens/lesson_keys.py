@@ -220,7 +220,6 @@ class LessonControl:
         self._move(lambda: self._give_up("lesson_solution"))
 
     def action_lesson_hint(self) -> None:
-        """Show one more hint."""
         self.view.is_reading = True
         self._move(self.player.hint)
 

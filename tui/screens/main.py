@@ -71,7 +71,6 @@ class MainScreen(SteadyScreen[None]):
 
     @property
     def run(self) -> LiveRun:
-        """The run that is shown."""
         return self.playback.run
 
     def start_when_ready(self, coached: bool) -> None:

@@ -17,16 +17,12 @@ from tui.live.pace import LADDER, Pace
 
 
 class Named(NamedTuple):
-    """An action with a name."""
-
     title: str
     help: str
     action: Callable[[], Awaitable[object] | object]
 
 
 class Palette(Finder):
-    """A list of all actions."""
-
     def __init__(self, controls: Controls) -> None:
         super().__init__(controls.screen, "command palette", "Everything that can be done, by name.")
         self._all = tuple(_everything(controls))

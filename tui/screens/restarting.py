@@ -64,7 +64,6 @@ class Restarting:
     # ------------------------------------------------------------ other numbers
 
     def action_what_if(self) -> None:
-        """Open the form."""
         self._voice.attempt(self._open_form)
 
     def _open_form(self) -> None:

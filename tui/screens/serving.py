@@ -82,7 +82,6 @@ class Serving:
         return self._playback.run
 
     def start(self) -> None:
-        """Begin to serve."""
         self._serve()
         self._screen.set_interval(BANNER, self.show)
         self._screen.set_interval(BANNER, self._leave_if_over)
@@ -92,7 +91,6 @@ class Serving:
             self._screen.app.exit()
 
     def stop(self) -> None:
-        """Serve no longer."""
         if self._next_look is not None:
             self._next_look.cancel()
 

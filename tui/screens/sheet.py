@@ -56,7 +56,6 @@ class Sheet(Modal[None]):
         yield self.canvas
 
     def draw(self, canvas: Canvas) -> None:
-        """Fill the canvas."""
         raise NotImplementedError
 
     def keys(self) -> dict[str, str]:

@@ -84,7 +84,6 @@ class Tools:
         return Help(self._controls)
 
     def action_palette(self) -> None:
-        """Open the palette."""
         from tui.screens.palette import Palette
 
         self._screen.app.push_screen(Palette(self._controls))
@@ -180,7 +179,6 @@ class Tools:
         self._voice.say(saved(path, f"picture saved: {path}"), "$text-success")
 
     def action_save(self) -> None:
-        """Save the recording."""
         self._voice.attempt(lambda: self._voice.say(self._keep(), "$text-success"))
 
     def _keep(self) -> str:

@@ -64,7 +64,6 @@ class Member(NamedTuple):
         return canvas.color_of(self.name) if self.loud else canvas.colors.dim
 
     def remark_color(self, canvas: Canvas) -> str:
-        """The colour of the remark."""
         colors = canvas.colors
         return {"plain": colors.text, "waiting": colors.gold, "good": colors.mint, "bad": colors.vermilion}[self.tone]
 
@@ -160,13 +159,11 @@ def draw_tally(canvas: Canvas, middle: int, y: int, tally: Tally) -> tuple[int, 
 
 
 def wall_column(canvas: Canvas, x: int, top: int, height: int) -> None:
-    """Draw an upright wall."""
     for y in range(top, top + height):
         canvas.sign(x, y, "╳", canvas.colors.vermilion, WALL)
 
 
 def wall_row(canvas: Canvas, y: int, label: str = "") -> None:
-    """Draw a wall across the canvas."""
     canvas.explain("╳", canvas.colors.vermilion, WALL)
     canvas.text(0, y, "╳" * canvas.width, mix(canvas.ground, canvas.colors.vermilion, 0.8))
     if label:

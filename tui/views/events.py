@@ -54,7 +54,6 @@ class EventBrowser:
 
     @property
     def picked(self) -> Happening | None:
-        """The selected event."""
         return next((line for line in self._place.shown.lines if line.number == self._place.picked), None)
 
     def text(self) -> str:

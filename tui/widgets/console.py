@@ -104,7 +104,6 @@ class Console(Vertical):
 
     @property
     def prompt(self) -> Prompt:
-        """The input line."""
         return self.query_one(Prompt)
 
     def on_mount(self) -> None:

@@ -68,7 +68,6 @@ class KeyBar(Widget):
     _buttons: tuple[Button, ...] = ()
 
     def show(self, buttons: tuple[Button, ...]) -> None:
-        """Offer these buttons."""
         if buttons != self._buttons:
             self._buttons = buttons
             self.refresh(layout=len(_rows(buttons, self.size.width)) != self.size.height)

@@ -140,7 +140,6 @@ class Part(Widget):
         return [strips[y].crop(crop.x, crop.right) for y in crop.line_range]
 
     def render_line(self, y: int) -> Strip:
-        """The line, as Textual asks for it."""
         if y < len(self._strips):
             return self._strips[y]
         palette = palette_of(self.app.current_theme)

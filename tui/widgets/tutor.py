@@ -131,7 +131,6 @@ class Tutor(Widget):
         return Inks(accent, code, good, bad, muted, self._is_ascii)
 
     def render_line(self, y: int) -> Strip:
-        """The line, as Textual asks for it."""
         if self._strip is not None:
             lines = self._lines(self._strip)
         else:
@@ -164,9 +163,7 @@ class Tutor(Widget):
         self.post_message(self.Moved())
 
     def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        """The wheel scrolls."""
         self._move(WHEEL)
 
     def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        """The wheel scrolls."""
         self._move(-WHEEL)

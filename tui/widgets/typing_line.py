@@ -62,7 +62,6 @@ class FilterLine(TypingLine):
         self.cursor_blink = False
 
     def on_input_changed(self, event: Input.Changed) -> None:
-        """The filter has changed."""
         event.stop()
         self.post_message(self.Narrowed(event.value, left=False))
 

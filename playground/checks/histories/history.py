@@ -145,7 +145,6 @@ class HistoryRecorder:
             self._operations.append(Operation(f"preset/{self._position}", *call, "info", None, self._position, None, 0))
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is not Turn:
             self._forget_crashed(observation)
         elif observation.node in self.clients and observation.service == self.service:

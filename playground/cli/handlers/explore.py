@@ -31,8 +31,6 @@ from playground.session.recording import save
 
 
 class Options(msgspec.Struct, frozen=True):
-    """The options of `playground explore`."""
-
     states: int
     memory: int
     limit: float | None

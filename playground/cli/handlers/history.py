@@ -9,7 +9,6 @@ from playground.search.sweeps.history import existing, facts, flaky_text, run_li
 
 
 def list_sweeps(last: int, store: str | None, json: bool) -> None:
-    """Print the `last` sweeps."""
     with existing(store) as stored:
         found = stored.latest(last)
     if json:

@@ -16,7 +16,6 @@ from playground.search.placement.report import as_json, print_plots, print_table
 
 
 def compare(asked: Question, strategies: Sequence[str], plot: bool, json: str | None, force: bool) -> None:
-    """Compare the strategies and print the result."""
     if plot and json == "-":
         raise BadInput("--plot and --json - both write to standard output; use one of them")
     written = outputs({"--json": json}, force) if json not in (None, "-") else {}

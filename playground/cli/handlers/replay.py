@@ -32,8 +32,6 @@ HISTORY = "--history"
 
 
 class Options(NamedTuple):
-    """The options of `playground replay`."""
-
     until: str | None = None
     events: EventOptions = NO_EVENTS
     history: str | None = None

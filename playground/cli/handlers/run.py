@@ -46,8 +46,6 @@ QUICK = 0.2
 
 
 class Options(msgspec.Struct, frozen=True):
-    """The options of `playground run`."""
-
     seed: int | None = None
     json: str | None = None
     history: str | None = None

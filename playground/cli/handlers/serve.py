@@ -58,8 +58,6 @@ MOST_NOTICES = 100
 
 
 class Options(msgspec.Struct, frozen=True):
-    """The options of `playground serve`."""
-
     headless: bool
     nodes: int | None
     settings: tuple[str, ...]
@@ -198,7 +196,6 @@ class Prompt:
         self._notices = 0
 
     def listen(self, remote: Remote) -> None:
-        """Begin to read."""
         self._remote = remote
         if hasattr(signal, "SIGTTIN"):  # Otherwise a shell's background job is stopped when it reads.
             signal.signal(signal.SIGTTIN, signal.SIG_IGN)

@@ -151,7 +151,6 @@ def _operations(histories: Mapping[str, Sequence[Operation]], found: Finding) ->
 
 
 def page(chapters: Sequence[Chapter]) -> bytes:
-    """The page of these runs."""
     title = ", ".join(f"{MARKS[each.verdict][0]} {each.name}" for each in chapters)
     return _render("page.html", title=title, chapters=chapters).encode()
 

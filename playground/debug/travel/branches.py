@@ -83,7 +83,6 @@ class Branches:
 
     @property
     def keyframes(self) -> Keyframes:
-        """The keyframes of the current branch."""
         return self.current.keyframes
 
     def named(self, name: str) -> Branch:

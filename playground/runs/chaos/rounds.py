@@ -83,7 +83,6 @@ class Rounds:
         yield from injector.end()
 
     def play(self) -> Lines:
-        """One round."""
         picker, activity = self._picker, self._injector.activity
         self._idle_rounds = 0 if activity.succeeded > self._served else self._idle_rounds + 1
         self._served = activity.succeeded

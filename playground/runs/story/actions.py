@@ -40,7 +40,6 @@ def fired(line: Line, trigger: faults.When | None) -> Line:
 
 
 def action_lines(at: int, done: Sequence[Fault], servers: Sequence[str]) -> list[Line]:
-    """The lines for all faults of one instant."""
     groups: list[list[Fault]] = []
     for fault in done:
         if groups and continues(groups[-1][-1], fault):

@@ -24,7 +24,6 @@ UNDECIDED = 3
 
 
 def models() -> dict[str, Model]:
-    """The models of all systems, by name."""
     return {name: model for system in names() for name, model in models_of(system).items()}
 
 

@@ -43,7 +43,6 @@ class Search:
 
     @property
     def progress(self) -> SearchProgress:
-        """The state of the search."""
         return SearchProgress(len(self._parents), self._depth)
 
     def run(self) -> Iterator[SearchProgress]:

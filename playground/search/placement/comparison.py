@@ -44,12 +44,10 @@ class Question(msgspec.Struct, frozen=True):
 
     @property
     def gone(self) -> tuple[str, ...]:
-        """The nodes that leave."""
         return self.before[: self.remove]
 
     @property
     def new(self) -> tuple[str, ...]:
-        """The nodes that join."""
         return tuple(f"n{number}" for number in range(self.nodes + 1, self.nodes + self.add + 1))
 
     @property

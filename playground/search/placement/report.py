@@ -19,7 +19,6 @@ LEAST_TOP = 1.5
 
 
 def as_json(asked: Question, answers: Sequence[Answer]) -> str:
-    """One JSON object."""
     told = msgspec.to_builtins(asked)
     return msgspec.json.encode({**told, "least_moved": asked.least, "strategies": answers}).decode()
 

@@ -119,7 +119,6 @@ OPERATIONS = Items(_listed, _skipping)
 
 
 def with_command(run: Recording, place: int, text: str) -> Recording:
-    """The run with another command in this place."""
     commands = list(run.interventions)
     commands[place] = Intervention(commands[place].at, text)
     return replace(run, interventions=tuple(commands))
@@ -194,12 +193,10 @@ def _retimed(run: Recording, time: Callable[[int], int]) -> Recording:
 
 
 def with_spec(run: Recording, **changes: Any) -> Recording:
-    """The run with these fields of its spec changed."""
     return replace(run, spec=replace(run.spec, **changes))
 
 
 def workloads(spec: Spec) -> dict[str, WorkloadSpec]:
-    """By service."""
     return {each.name: work for each in spec.services if (work := spec.work(each.name))}
 
 

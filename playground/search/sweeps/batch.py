@@ -123,7 +123,6 @@ def run_profile(scenario: Scenario, seed: int, profile: str) -> tuple[SeedResult
 
 @with_lazy_collector()
 def run_seed(scenario: Scenario, seed: int, observers: Sequence[Observer] = ()) -> SeedResult:
-    """Run and check one seed."""
     began = process_time()
     try:
         found = _checked(scenario, seed, observers)

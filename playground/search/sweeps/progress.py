@@ -43,7 +43,6 @@ class SweepProgress:
         return time.monotonic() - self._began
 
     def count(self, results: Sequence[SeedResult]) -> None:
-        """Count results that have come in."""
         self.done += len(results)
         self.failed += sum(each.verdict != "pass" for each in results)
 

@@ -135,7 +135,6 @@ class Store:
     # ------------------------------------------------------------ writing
 
     def begin(self, scenarios: Sequence[Scenario], workers: str) -> None:
-        """Begin a sweep."""
         self._identities = {
             (each.typed, profile): identity(each.with_profile(profile or None))
             for each in scenarios
@@ -147,7 +146,6 @@ class Store:
         self._sweep, self._began = added.lastrowid or 0, time.monotonic()
 
     def add(self, results: Sequence[SeedResult]) -> None:
-        """Add results to that sweep."""
         self._unwritten += results
         if self._unwritten and time.monotonic() >= self._written_at + FLUSH:
             self._write("unfinished")
@@ -222,7 +220,6 @@ class Store:
         return list(starmap(self.summary, found))
 
     def summary(self, sweep: int) -> Summary:
-        """The sweep with this number."""
         row = self._connection.execute("SELECT * FROM sweeps WHERE id = ?", (sweep,)).fetchone()
         if row is None:
             raise BadInput(f'there is no sweep {sweep}; "playground history" lists them')

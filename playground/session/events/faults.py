@@ -100,7 +100,6 @@ def directions(faults: Sequence[LinkFault]) -> str:
 
 
 def latency_words(latency: Latency) -> str:
-    """A latency in words."""
     match latency:
         case Constant(time):
             return duration(time)

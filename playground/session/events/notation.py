@@ -26,7 +26,6 @@ class Notations:
 
 
 def notation_in(lines: Iterable[str]) -> Iterator[str]:
-    """A clause for each notation that occurs in the lines."""
     yield from Notations().new_in(lines)
 
 

@@ -50,7 +50,6 @@ class RunLog(EventLog):
                 self._ends(seen)
 
     def add(self, line: Happening) -> None:
-        """See `EventLog.add`."""
         super().add(replace(line, messages=(self._message,)) if self._message else line)
 
     def _notice(self, seen: Observation) -> None:

@@ -84,7 +84,6 @@ class ServiceNotes:
         return Sort.NOTE
 
     def sort_of_note(self, turn: Turn, note: Note, sort: Sort) -> Sort:
-        """The sort of a note in a turn of the sort `sort`."""
         if note.rule in self._last_words and turn.node in self.announced:
             del self.announced[turn.node]
             return Sort.ELECTION

@@ -45,7 +45,6 @@ class Names(Record, frozen=True):
     checks: tuple[str, ...] = ()
 
     def and_nodes(self, names: Iterable[str]) -> Names:
-        """A copy with more nodes."""
         return replace(self, nodes=(*self.nodes, *names))
 
 

@@ -30,8 +30,6 @@ def its_value(value: kv.Value) -> kv.Value:
 
 
 class Request(NamedTuple):
-    """One kind of request."""
-
     verb: str
     """The words that the request begins with; also its name in reports and histories."""
     write: Callable[[Any], str]

@@ -26,8 +26,6 @@ StepActions = tuple[StepAction, ...]
 
 
 class Now(Record, frozen=True):
-    """Immediately."""
-
     actions: StepActions = field(name="deeds")
 
 

@@ -20,8 +20,6 @@ from nodes.faults import Latency
 
 
 class Named(Record, frozen=True):
-    """A node, by name."""
-
     name: str
 
 

@@ -87,7 +87,6 @@ def as_gradescope(lab: Lab, marks: Sequence[Mark]) -> str:
 
 
 def as_junit(lab: Lab, marks: Sequence[Mark]) -> str:
-    """A suite for each part."""
     suites = []
     for part, own in _by_part(marks).items():
         cases = [

@@ -68,7 +68,6 @@ class Grade(msgspec.Struct, frozen=True):
 
     @property
     def code(self) -> int:
-        """The exit code."""
         return ANOTHER_RUN if self.diverges and not self.verified else int(not self.ok)
 
     def report(self) -> str:

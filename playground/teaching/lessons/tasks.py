@@ -78,7 +78,6 @@ class Place(Record, frozen=True):
             raise self.wrong(line, str(error)) from None
 
     def condition(self, text: str, line: int) -> Condition:
-        """Parse a condition."""
         return parse_condition(text, self.where, line, self.names)
 
     def braces(self, entry: Entry) -> tuple[str, str]:

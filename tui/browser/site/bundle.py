@@ -99,7 +99,6 @@ def archive(files: Files) -> bytes:
 
 
 def write_files(folder: Path, files: Files) -> None:
-    """Write the files below the folder."""
     for name, content in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_bytes(content)

@@ -59,7 +59,6 @@ class Group(NamedTuple):
         return is_open or any(each.is_joining for each in self.readers)
 
     def reader_of(self, partition: TopicPartition) -> Reader | None:
-        """The consumer that reads the partition."""
         return next((each for each in self.readers if partition in each.partitions), None)
 
     def owner_of(self, partition: TopicPartition) -> Reader | None:

@@ -53,7 +53,6 @@ class Axis(NamedTuple):
     pitch: int
 
     def column_of(self, offset: int) -> int:
-        """The column of this record."""
         return self.left + (offset - self.offsets.start) * self.pitch
 
 

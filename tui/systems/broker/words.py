@@ -38,7 +38,6 @@ def places(partitions: Iterable[TopicPartition], maximum: int = MAX_NAMES) -> st
 
 
 def broker_words(message: Record) -> str:
-    """A message in a few words."""
     match message:
         case MetadataQuorum(inner):
             return f"metadata {raft_words(inner)}"

@@ -36,7 +36,6 @@ QUIET = (zab.Ping, zab.Pong, keeper.Ping, keeper.Pong, zab.Durable, forwarding.T
 
 
 def keeper_kind(message: Record) -> Kind:
-    """The kind of a message."""
     inner = carried(message)
     if inner is None or type(inner) is Fragment:
         return Kind.SEGMENT

@@ -66,7 +66,6 @@ def short_path(path: str) -> str:
 
 
 def keeper_words(message: Record) -> str:
-    """A message in a few words."""
     inner = carried(message)
     if inner is None:
         return "channel: acknowledged"

@@ -62,7 +62,6 @@ def _value(values: tuple[log.Value, ...]) -> str:
 
 
 def value_words(value: log.Value) -> str:
-    """The value of a slot in words."""
     match value:
         case ClientCommand(command=command):
             return words(command)

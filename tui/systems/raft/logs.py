@@ -26,7 +26,6 @@ class Stored(NamedTuple):
 
     @property
     def last(self) -> int:
-        """The last index."""
         return self.base + len(self.entries)
 
     def at(self, index: int) -> messages.Entry | None:

@@ -35,7 +35,6 @@ REASONS: Reasons = {
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
-    """Draw one Raft service."""
     draw_consensus(canvas, scene, scene.lately(canvas, lambda: _take(canvas, scene)))
 
 

@@ -22,7 +22,6 @@ class Circle(Struct, frozen=True, eq=False):
     owners: tuple[str, ...]
 
     def owner_at(self, place: float) -> str:
-        """The owner of this position."""
         number = bisect_left(self.bounds, place % 1.0)
         return self.owners[number if number < len(self.bounds) else 0]
 

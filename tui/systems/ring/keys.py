@@ -40,7 +40,6 @@ class Cells:
         return self._fresh[name] if name in self._fresh else self._durable.get((self._service, name))
 
     def names(self) -> Iterator[str]:
-        """The names of all cells."""
         yield from (name for name, value in self._fresh.items() if value is not None)
         yield from (name for owner, name in self._durable if owner == self._service and name not in self._fresh)
 

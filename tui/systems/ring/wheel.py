@@ -62,7 +62,6 @@ class Wheel:
         self._has_marks = self._is_crowded and canvas.look.monochrome
 
     def draw(self) -> None:
-        """Fill the canvas."""
         canvas, spread, key = self._canvas, self._spread, self._key
         if canvas.height < 4:
             return

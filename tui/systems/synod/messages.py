@@ -15,7 +15,6 @@ KINDS: dict[type[Record], Kind] = {
 
 
 def synod_words(message: Record) -> str:
-    """A message in a few words."""
     match message:
         case synod.Prepare(ballot):
             return f"prepare {ballot}"

@@ -32,7 +32,6 @@ REASONS: Reasons = {rules.P1A: ("has {promised}", "it has promised ballot {promi
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
-    """Draw one synod."""
     state = scene.state
     assert isinstance(state, SynodState), f"{scene.spec.name} is a synod with the state of another kind."
     views, refusals = state.views, refusals_of(scene, (), REASONS)
