@@ -286,7 +286,7 @@ def new_leaders(f, text):
     said = re.findall(rf"({NAME}) (?:now )?leads ((?:p\d+(?:, | and )?)+)", text)
     led = [(name, each) for name, ps in said for each in f.partitions([int(it) for it in re.findall(r"\d+", ps)])]
     is_whole = "every partition is led" not in text or all(map(f.is_led, f.partitions()))
-    return all(each.leader == name and f.runs(name) for name, each in led) and is_whole
+    return all(each.leader == name and f.is_led(each) for name, each in led) and is_whole
 
 
 def has_left(f, names):
@@ -310,6 +310,9 @@ BROKER = {
     "<#> of <#> cannot commit": lambda f, count, total: (
         (count, total) == (sum(not f.can_commit(each) for each in f.partitions()), len(f.partitions()))
     ),
+    "<#> of <#> in trouble": lambda f, count, _: (
+        count == sum(not f.can_commit(each) or len(each.in_sync_replicas) < 2 for each in f.partitions())
+    ),
     "<#> of <#> leaderless": lambda f, count, _: count == sum(not f.is_led(each) for each in f.partitions()),
     "<#> of <#> lack replicas": lambda f, count, _: count == sum(len(it.in_sync_replicas) < 2 for it in f.partitions()),
     "<#> under-replicated": lambda f, count: count == sum(len(it.in_sync_replicas) < 3 for it in f.partitions()),
@@ -332,13 +335,13 @@ BROKER = {
         not f.reach(name, names) and stuck(f, numbers)
     ),
     "<n> cannot reach <n>, which is not in sync": lambda f, leader, name: not f.talk(leader, name) and not in_sync(f),
-    "No in-sync replica is left to lead (<ps>|<#> partitions)": lambda f, numbers, _: (
+    "No in-sync replica can lead (<ps>|<#> partitions) now": lambda f, numbers, _: (
         not any(map(f.is_led, f.partitions(numbers or ())))
     ),
     "<ns> {has} restarted, and must register before leading": lambda f, names: all(
         f.state(it).is_fenced for it in names
     ),
-    "Too few replicas of (<ps>|<#> partitions) are in sync for a safe write": lambda f, numbers, _: all(
+    "A safe write to (<ps>|<#> partitions) needs more in-sync replicas": lambda f, numbers, _: all(
         len(each.in_sync_replicas) < 2 for each in f.partitions(numbers or ())
     ),
     "Every partition has a leader, but <ns> {is} <why>( from <ns>)?": lambda f, *values: (

@@ -243,10 +243,8 @@ class Facts:
 
     def is_led(self, record):
         """A leader that has restarted leads nothing until it has registered again."""
-        replica = self.replica(record.leader, record.partition)
-        return self.runs(record.leader) and (
-            bool(replica and replica.leading) or not self.state(record.leader).is_fenced
-        )
+        known = self.image.brokers.get(record.leader)
+        return self.runs(record.leader) and self.state(record.leader).broker_epoch == known.broker_epoch
 
     def can_commit(self, record):
         return self.is_led(record) and all(self.talk(record.leader, each) for each in record.in_sync_replicas)

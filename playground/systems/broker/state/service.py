@@ -154,8 +154,8 @@ class BrokerState(ServiceState):
     @cached_property
     def restarting(self) -> list[str]:
         """The brokers that the metadata still name as leaders, but that have restarted and lead nothing."""
-        named = (each for each in self.partitions if each.leader in self.states and self.states[each.leader].is_fenced)
-        return sorted({each.leader: None for each in named if not self.acts_as_leader(each)})
+        named = sorted({each.leader: None for each in self.partitions if each.leader in self.states})
+        return [name for name in named if self.states[name].incarnation != self.image.brokers[name].incarnation]
 
     def leaderless(self) -> list[PartitionRecord]:
         """The partitions that have no leader, or one that does not run or has restarted."""
@@ -248,6 +248,8 @@ class BrokerState(ServiceState):
         blocked, total = self.blocked(), len(self.partitions)
         health = Health.DOWN if blocked and len(blocked) == total else Health.DEGRADED
         headline = f"{len(blocked)} of {total} cannot commit" if blocked else "no controller"
+        if blocked and (others := [each for each in self.too_few() if each not in blocked]):
+            headline = f"{len(blocked + others)} of {total} in trouble"
         if self.leader:
             headline = headline if blocked else self.servers.short_absence(self.gone)
             silent = [name for name in self.unfenced if not self.servers.hears(self.leader, name)]
@@ -282,7 +284,7 @@ class BrokerState(ServiceState):
     def _unavailable(self) -> Status | None:
         total = len(self.partitions)
         if lost := self.leaderless():
-            sentence, episode = f"No in-sync replica is left to lead {self.listed(lost)}.", ""
+            sentence, episode = f"No in-sync replica can lead {self.listed(lost)} now.", ""
             if self.restarting:
                 who = they(self.restarting, "has", "have", 2)
                 sentence, episode = f"{who} restarted, and must register before leading.", "fail-over"
@@ -295,7 +297,7 @@ class BrokerState(ServiceState):
             )
             return Status(Health.DEGRADED, f"{len(blocked)} of {total} cannot commit", sentence, "repair")
         if short := self.too_few():
-            sentence = f"Too few replicas of {self.listed(short)} are in sync for a safe write."
+            sentence = f"A safe write to {self.listed(short)} needs more in-sync replicas."
             episode = "repair" if any(name not in self.gone for name in self.out_of_sync(short)) else ""
             return Status(Health.DEGRADED, f"{len(short)} of {total} lack replicas", sentence, episode)
         return None

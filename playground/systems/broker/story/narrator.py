@@ -95,6 +95,7 @@ class BrokerNarrator(Narrator):
         epoch = state.states[state.leader].active.epoch if state.leader else 0
         if 0 < self._epoch < epoch:
             self.say(f"The brokers elect {state.leader} as their controller.", (state.leader,))
+            self.last_outcome = self.world.now  # Clients that still wait are about to be served.
         is_frozen = not state.leader and not any(map(state.reaches_majority, state.states))
         if is_frozen and not self._is_frozen:
             self.say(
@@ -134,7 +135,7 @@ class BrokerNarrator(Narrator):
     def _tell_leaders(self, state: BrokerState, by: tuple[str, ...]) -> None:
         changed = [each for each in state.partitions if self._leaders.get(each.partition, each.leader) != each.leader]
         # The controller may pick a broker of whose death it does not know yet.
-        if led := [each for each in changed if each.leader and each.leader not in state.gone]:
+        if led := [each for each in changed if each.leader and each.leader not in (*state.gone, *state.restarting)]:
             is_return = all(
                 each.leader == each.replicas[0] and state.image.is_active(self._leaders[each.partition]) for each in led
             )
@@ -147,7 +148,7 @@ class BrokerNarrator(Narrator):
                 text += ", so every partition is led"
             self.say(f"{text}.", (*by, *(each.leader for each in led)), is_outcome=True)
         if lost := [each for each in changed if not each.leader]:
-            self.say(f"No in-sync replica is left to lead {state.listed(lost)}.", by, Health.DOWN, is_outcome=True)
+            self.say(f"No in-sync replica can lead {state.listed(lost)} now.", by, Health.DOWN, is_outcome=True)
         if state.image.offset:
             self._leaders = {each.partition: each.leader for each in state.partitions}
 
@@ -194,4 +195,5 @@ def _leaderships(state: BrokerState, records: list[PartitionRecord]) -> str:
     if len(leaders) > 3:
         return f"{len(records)} partitions have new leaders"
     parts = [f"{name} leads {state.listed([each for each in records if each.leader == name])}" for name in leaders]
-    return listed([parts[0].replace(" leads ", " now leads ", 1), *parts[1:]])
+    parts[0] = parts[0].replace(" leads ", " now leads ", 1)
+    return ", and ".join(filter(None, (", ".join(parts[:-1]), parts[-1])))
