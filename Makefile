@@ -124,8 +124,9 @@ $(VENV)/.installed: $(VENV)/.made pyproject.toml constraints.txt
 	$(INSTALL) .
 	@touch $@
 
+# The tests import few of these libraries' 6,000 files, and Python compiles those when they do.
 $(VENV)/.installed-test: $(VENV)/.made pyproject.toml constraints.txt
-	$(INSTALL) '.[test]'
+	$(INSTALL) '.[test]' --no-compile
 	@touch $@ $(VENV)/.installed
 
 $(VENV)/.installed-install: $(VENV)/.made pyproject.toml constraints.txt
