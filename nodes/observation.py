@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Collection
 from typing import NamedTuple
 
@@ -96,13 +97,13 @@ class Audience:
         self.watches = watches
         self.tap: Tap | None = next((each.tap for each in watches if each.tap), None)
         self.of_losses = [each.observer for each in watches if each.service is None]
-        self.of_turns: dict[tuple[str, str], list[Observer]] = {}
-        """By node and service: what `choose` has found."""
+        self.of_turns: defaultdict[str, dict[str, list[Observer]]] = defaultdict(dict)
+        """By service and node: what `choose` has found."""
 
     def __reduce__(self) -> tuple[object, ...]:
         return Audience, ()
 
     def choose(self, node: str, service: str) -> list[Observer]:
         """The observers that want the turns of this machine."""
-        found = self.of_turns[node, service] = [each.observer for each in self.watches if each.wants(node, service)]
+        found = self.of_turns[service][node] = [each.observer for each in self.watches if each.wants(node, service)]
         return found

@@ -321,7 +321,7 @@ class World(Traffic):
         self.turns += 1
         if node.service_time:
             node.busy_until = self.now + node.service_time
-        observers = self._audience.of_turns.get((node.name, service))
+        observers = self._audience.of_turns[service].get(node.name)
         if observers is None:
             observers = self._audience.choose(node.name, service)
         if observers:

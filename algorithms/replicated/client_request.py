@@ -70,20 +70,18 @@ class Request:
     @property
     def words(self) -> Words:
         """The command as a part of a note's sentence."""
-        match self.command:
-            case kv.Get(key=key):
-                return rules.GET.words(key=key)
-            case kv.Put(key=key, value=value):
-                return rules.PUT.words(key=key, value=value)
-            case kv.CompareAndSet(key=key, old=old, new=new):
-                rule = rules.SET_IF_ABSENT if old is None else rules.COMPARE_AND_SET
-                return rule.words(key=key, old_value=old, value=new)
-            case kv.Append(key=key, value=value):
-                return rules.APPEND.words(key=key, value=value)
-            case ChangeConfiguration(voters=voters, force=force):
-                return (rules.FORCE_MEMBERS if force else rules.CHANGE_MEMBERS).words(voters=voters)
-            case TransferLeadership(target=target):
-                return rules.MAKE_LEADER.words(target=target)
+        command = self.command
+        if type(command) is kv.Get:
+            return rules.GET.words(key=command.key)
+        if type(command) is kv.Put or type(command) is kv.Append:
+            return (rules.PUT if type(command) is kv.Put else rules.APPEND).words(key=command.key, value=command.value)
+        if type(command) is kv.CompareAndSet:
+            rule = rules.SET_IF_ABSENT if command.old is None else rules.COMPARE_AND_SET
+            return rule.words(key=command.key, old_value=command.old, value=command.new)
+        if type(command) is ChangeConfiguration:
+            return (rules.FORCE_MEMBERS if command.force else rules.CHANGE_MEMBERS).words(voters=command.voters)
+        assert type(command) is TransferLeadership, f"a client of a replicated log has no command {command}"
+        return rules.MAKE_LEADER.words(target=command.target)
 
     def open_in(self, session: ClientSession) -> Identity:
         """Give it an identity in `session`. Late answers under older ones still count."""

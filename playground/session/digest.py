@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 
-from msgspec.msgpack import encode
+from msgspec.msgpack import Encoder, encode
 
 from algorithms.machine import Note
 from nodes.later_fields import later_fields
@@ -24,6 +24,7 @@ class Digest:
 
     def __init__(self) -> None:
         self._hash = hashlib.sha256()
+        self._encode, self._buffer = Encoder().encode_into, bytearray()
         self._batch: list[Observation] = []
 
     def observe(self, observation: Observation) -> None:
@@ -38,11 +39,13 @@ class Digest:
 
     def _flush(self) -> None:
         batch, self._batch = self._batch, []
-        later, encoded = later_fields(), encode(batch)
-        if later.occur_in(encoded):
+        self._encode(batch, self._buffer)
+        later = later_fields()
+        if later.occur_in(self._buffer):
             self._hash.update(b"".join([later.left_out(encode(each)) for each in batch]))
         else:
-            self._hash.update(encoded[1 if len(batch) < 16 else 3 :])  # Without MessagePack's header of the list.
+            header = 1 if len(batch) < 16 else 3  # MessagePack's header of the list is no part of the history.
+            self._hash.update(self._buffer[header:])
 
     def hexdigest(self) -> str:
         """The digest so far, 64 hexadecimal digits."""
