@@ -249,7 +249,7 @@ class Ports:
         is_full = self._is_full
         for port in self.ports.values():
             client, server = world.nodes[port.client], world.nodes[port.server]
-            there, back = client.links[port.server], server.links[port.client]
+            there, back = world.network.link(port.client, port.server), world.network.link(port.server, port.client)
             is_running = not (client.paused or server.paused)
             port.can_read = is_running and not (there.cut or there.parted) and len(client.inbox) < BACKLOG
             port.can_write = is_running and not (back.cut or back.parted)

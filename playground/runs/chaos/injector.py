@@ -187,8 +187,8 @@ class Injector(Watchful):
 
     def echo(self, nodes: Names, late: int) -> Lines:
         """Deliver every packet between these nodes twice, some copies up to `late` later, unless that is so already."""
-        network = self.session.world.nodes
-        is_on = all(network[one].links[other].duplicate for one, other in permutations(nodes, 2))
+        network = self.session.world.network
+        is_on = all(network.link(one, other).duplicate for one, other in permutations(nodes, 2))
         if not is_on and self.permits("duplicate") and self.permits("hold"):
             self._lasting.take(lambda each: each.node == ECHO)
             links = named(nodes), named(nodes), False
