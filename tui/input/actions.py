@@ -25,12 +25,10 @@ LOADS = (0.3, 1.0, 3.0, 6.0)
 
 @dataclass(frozen=True, slots=True)
 class NewMachine:
-    """The lines that add a machine, and a sentence on what it means to each service that has something to say."""
+    """The lines that add a machine."""
 
     name: str
     commands: tuple[str, ...]
-    sentences: dict[str, str]
-    """By service, in the order of the spec."""
     remark: str
     """What the commands do besides adding the machine. The story cannot know who has asked for that."""
 
@@ -40,15 +38,14 @@ def add_machine(session: Session) -> NewMachine:
     world, spec = session.world, session.spec
     servers = [name for name in world.names if name not in spec.clients]
     name = next_name(servers[-1], (*world.names, *(each.name for each in spec.services)))
-    answers = ((each.name, system_of(each.kind).inspection.welcome(world, each.name, name)) for each in spec.services)
-    welcomes = {service: each for service, each in answers if each is not None}
-    ordered = sorted(welcomes.values(), key=lambda each: not each.creates_node)
+    welcomes = (system_of(each.kind).inspection.welcome(world, each.name, name) for each in spec.services)
+    ordered = sorted(filter(None, welcomes), key=lambda each: not each.creates_node)
     if not ordered or not ordered[0].creates_node:
         raise CannotNow("No service of this cluster can take in a new machine.")
     commands = tuple(line for each in ordered for line in each.commands)
     _possible(session, commands[0])
     remark = " ".join(each.sentence for each in ordered[1:] if each.commands)
-    return NewMachine(name, commands, {service: each.sentence for service, each in welcomes.items()}, remark)
+    return NewMachine(name, commands, remark)
 
 
 def consumers(session: Session) -> tuple[Consumer, ...]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 from functools import cached_property
-from itertools import groupby
 from time import perf_counter
 from typing import TYPE_CHECKING
 
@@ -181,9 +180,7 @@ class DashboardView:
         if status.times_said != self._said[0]:
             self._said = status.times_said, now, moment
         said = "" if status.is_warning else status.plain.removesuffix(": ok")
-        # Of several commands at one instant, the story may tell only the first.
-        firsts = (next(same) for _, same in groupby(run.session.interventions[-ECHOES:], lambda each: each.at))
-        is_echo = any(_repeats(said, each) for each in firsts)
+        is_echo = any(_repeats(said, each) for each in run.session.interventions[-ECHOES:])
         is_old = now - self._said[1] > MESSAGE_SECONDS and not (run.standing and moment == self._said[2])
         view.message, view.is_refusal = "" if is_echo or is_old else status.plain, status.is_warning
 

@@ -98,8 +98,7 @@ def test_a_new_machine_gets_its_share_of_keys_in_batches_and_of_partitions():
     machine = actions.add_machine(session)
     for line in machine.commands:
         session.do(line)
-    assert "does not move partitions to a new broker by itself" in machine.sentences["broker"]
-    assert "raft: members n1 n2 n3 n4 n5 n6" in machine.sentences["raft"]
+    assert "does not move partitions to a new broker by itself" in machine.remark
     held = set()
     for _ in range(100):
         wait(session, 20 * MS)

@@ -1,0 +1,59 @@
+"""The broker's picture agrees with the logs and the metadata."""
+
+import re
+from contextlib import closing
+
+import pytest
+from helpers.screen.boards import Watched
+
+from playground.runs.scenario import load, read_scenario
+from tui.live.pace import AUTOMATIC
+from tui.live.runs import staged
+
+MS = 1_000
+pytestmark = pytest.mark.slow
+
+
+def played(name):
+    scenario = load(name)
+    return closing(Watched(run=staged(scenario, scenario.seed, AUTOMATIC, paused=True)))
+
+
+def test_the_small_tile_names_the_controller_and_a_new_leader_is_never_none():
+    with closing(Watched()) as board:
+        assert f"controller {board.run.session.state('broker').leader} picks" in board.text("broker", (40, 16))
+        board.do("kill n3", then=500 * MS)
+        while board.run.session.state("broker").leaderless():
+            board.do(then=200)
+        assert "no leader" not in board.text("broker", (40, 16))
+
+
+def test_a_record_of_a_transaction_is_readable_only_once_that_has_committed():
+    text = 'title = "t"\n[cluster]\nservices = ["broker"]\nbroker.client.transactional_id = "bank"'
+    with closing(Watched(read_scenario(text, "t", "t").spec)) as board:
+        board.do(then=1_000 * MS)
+        board.do("topic create money --partitions 1", then=300 * MS)
+        seen = []
+        for commands in (("begin", "produce"), ("abort",), ("begin", "produce", "commit")):
+            for each in commands:
+                board.do("produce money k v" if each == "produce" else f"transaction {each}", then=500 * MS)
+            row = next(line for line in board.text("broker", (70, 16)).splitlines() if "leader, epoch" in line)
+            seen.append("".join(re.findall("[?xAC■]", row)))
+    assert seen == ["?", "xA", "xA■C"]
+
+
+def test_records_that_a_replica_must_drop_do_not_make_it_less_behind():
+    with played("two-designs-acks-all-and-acks-1") as board:
+        board.do(then=3_450 * MS - board.run.now)
+        state = board.run.session.state("acks_1")
+        (record,) = state.partitions
+        log = state.states[record.leader].replicas[record.partition].log
+        since_the_fail_over = sum(len(each.records) for each in log.batches if each.partition_leader_epoch > 0)
+        assert f"down, {since_the_fail_over} behind" in board.text("acks_1", (60, 16))
+
+
+def test_a_consumer_of_hidden_partitions_stands_beside_none_of_the_others():
+    with played("broker-rebalance-eager") as board:
+        board.do(then=2_000 * MS - board.run.now)
+        rows = [line for line in board.text("broker", (40, 12)).splitlines() if "c3" in line]
+        assert [" more partitions, with c3" in each for each in rows] == [True]
