@@ -40,8 +40,8 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
         lines = _window(picture, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
     y, gaps = 0, _after_gaps(picture, lines)
     if gaps and is_boxed:
-        draw_hint(canvas, 0, f"{GAP} lines are left out" + "; click here and scroll with ↑" * bool(view.keys), after=17)
-        canvas.target(0, 0, canvas.width, "line", f"{gaps[0].at} {gaps[0].text}")
+        how = [f"{view.keys['next_pane']}: scroll through all"] if view.keys and view.focus == "tiles" else []
+        draw_hint(canvas, 0, f"{GAP} lines left out", *how, after=17)
     for line in lines:
         texts = wrapped(line.text, room, min(MOST_ROWS, inner.height - y))
         _line(inner.part(0, y, inner.width, len(texts)), picture, line, texts, when, who)
@@ -91,7 +91,7 @@ def _window(picture: Picture, rows: int) -> list[Line]:
             break
         if line.service:
             newest.setdefault(line.service, place)
-        elif not is_request(line):
+        elif not (actions and is_request(line)):  # The latest command may be one that moves data, such as `remove`.
             actions.append(place)
             since = since or _unrest_since(picture, line.at)
         if line.is_outcome:

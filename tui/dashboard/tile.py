@@ -96,7 +96,7 @@ def _cell(canvas: Canvas, served: RequestCounts) -> tuple[str, str, str]:
     if not troubled:
         return "·", colors.faint, "no request ended in this tenth of a second"
     if served.ok or served.slow:
-        return "▃", colors.gold, "some requests were slow, failed or are still waiting"
+        return "▃", colors.gold, "some requests were slow, failed, timed out or are still waiting"
     return "▁", colors.vermilion, "clients waited or failed, and no request succeeded"
 
 
@@ -109,7 +109,7 @@ def _state(canvas: Canvas, latest: tuple[RequestCounts, ...], status: Status, ro
     if any(each.waiting for each in latest[-2:]):
         return "some wait" if roomy else "wait", colors.gold
     if any(each.failed for each in latest):
-        return "some fail" if roomy else "fail", colors.gold
+        return "not all ok" if roomy else "not ok", colors.gold
     if any(each.slow for each in latest):
         return "slow", colors.gold
     return ("served", colors.mint) if any(each.ok for each in latest) else ("idle", colors.dim)

@@ -149,7 +149,7 @@ def _after_cut(now: Situation) -> str:
         name in side.clients for name in now.run.monitor.services[now.state.service].requests.clients
     )
     client = ", and the client on its side is stuck" if has_stuck_client else ""
-    return f"The majority {elects}. The old one cannot commit{client}."
+    return f"The majority {elects}. The old leader cannot commit{client}."
 
 
 def _before_heal(now: Situation) -> str:
@@ -209,7 +209,7 @@ COMMANDS = {
     "kill ": "kill", "restart ": "restart", "partition ": "cut", "isolate ": "cut", "cut ": "cut", "heal": "heal",
     "calm": "heal", "add node": "grow", "add consumer": "add_consumer",
 }  # fmt: skip
-FAULTS = ("kill", "restart", "cut", "heal")
+CHANGES = ("kill", "restart", "cut", "heal", "grow", "add_consumer")
 
 
 def action_of(command: str) -> str:
@@ -252,7 +252,7 @@ class Tour:
     def acted(self, action: str, run: LiveRun, *nodes: str, at: int | None = None) -> None:
         """The user has carried out an action on these nodes, now or at the instant `at`.
 
-        A fault that belongs to no coming step ends the present one's watching, since something else is going on now.
+        A change that belongs to no coming step ends the present one's watching, since something else goes on now.
         """
         ahead = [place for place in range(self._place, len(STEPS)) if STEPS[place].action == action]
         if ahead and ahead[0] <= self._place + 2:
@@ -262,7 +262,7 @@ class Tour:
             if not is_repeated:
                 self._place, self._since = ahead[0], run.now if at is None else at
             self.follow(run)
-        elif action in FAULTS and self._since is not None:
+        elif action in CHANGES and self._since is not None:
             self._place, self._since = self._place + 1, None
 
     def cancelled(self) -> None:

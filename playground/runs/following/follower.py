@@ -72,6 +72,7 @@ class Follower:
         self._answer = Remark(ask.client, "waiting", "waiting")
         self._answer_step: Step | None = None
         self._faults: list[Fault] = []
+        self._dropped: list[Lost] = []
         self._trigger: When | None = None
         self._awaited = ""
         """What the story has last said that it waits for."""
@@ -112,12 +113,15 @@ class Follower:
             self._faults.append(observation.fault)
             self._trigger = self._session.world.firing
             return
+        if type(observation) is Lost and self._faults:  # The faults of one command belong into one sentence.
+            self._dropped.append(observation)
+            return
         self._tell_faults()
         if type(observation) is Crashed:
             self._trail.tell(f"{observation.node} crashes: {observation.reason}.", observation.node, tone="waiting")
         elif type(observation) is Turn and observation.service == self._trail.service:
             self._take(observation)
-        elif type(observation) is Lost and observation.service == self._trail.service:
+        elif type(observation) is Lost:
             self._tell_loss(observation)
 
     def _take(self, turn: Turn) -> None:
@@ -184,9 +188,13 @@ class Follower:
         servers = [name for name in world.names if name not in clients] if faults else []
         for line in action_lines(world.now, faults, servers):
             self._trail.tell(fired(line, self._trigger).text, *line.nodes, tone="waiting")
+        while self._dropped:
+            self._tell_loss(self._dropped.pop(0))
 
     def _tell_loss(self, lost: Lost) -> None:
         """Copies of a message that are lost one after the other share a step, and a link's losses are told once."""
+        if lost.service != self._trail.service:
+            return
         label, steps = self._tracer.carried(lost.source, lost.target, lost.message), self._trail.steps
         if label is None or lost.source == lost.target or (lost.source, lost.target) in self._lost:
             return

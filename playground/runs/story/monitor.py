@@ -286,8 +286,8 @@ class ServiceMonitor:
             who = f"{stuck[0]} is" if len(stuck) == 1 else f"{len(stuck)} clients are"
             return replace(status, health=Health.DEGRADED, headline=f"{who} stuck", sentence=sentence)
         if failing := requests.failing(now):
-            sentence = f"Requests of {listed(failing)} have just failed."
-            return replace(status, health=Health.DEGRADED, headline="requests have failed", sentence=sentence)
+            sentence = f"Requests of {listed(failing)} have just failed or timed out."
+            return replace(status, health=Health.DEGRADED, headline="errors or timeouts", sentence=sentence)
         return status
 
     def _stray(self, state: ServiceState, now: int) -> str:

@@ -30,8 +30,7 @@ class PrimaryTracer(Tracer):
         self._order = (0, "", 0)
         """That of the newest state with the write. A primary with a smaller one will give way to it."""
         self._primaries = set(self._leading())
-        running = [trail.machine(name) for name in trail.running(PrimaryBackupMachine)]
-        self._servers = next((sorted((each.name, *each.others)) for each in running if each.patience), [])
+        self._servers: list[str] = []
 
     def _leading(self) -> list[str]:
         return [name for name in self.trail.running(PrimaryBackupMachine) if self.trail.machine(name).is_primary]
@@ -51,6 +50,8 @@ class PrimaryTracer(Tracer):
             return
         if type(event) is Received and isinstance(event.message, ClientRequest) and self._tries.is_ours(event.message):
             self._identity = event.message.request.client_id, event.message.request.sequence
+        if machine.patience:  # A machine that was added later takes no part.
+            self._servers = sorted((node, *machine.others))
         self._look_at_role(node, machine)
         self._look_at_state(turn, machine)
         for _, response in sends(turn, ClientResponse):

@@ -51,8 +51,9 @@ class PrimaryBackupNarrator(Narrator):
         name, machine = turn.node, state.machines[turn.node]
         if cites(turn, rules.TAKE_OVER):
             rivals = [each for each in state.primaries if each != name]
-            rest = f" {they(rivals, 'is', 'are')} primary too: the brain is split." if rivals else ""
-            text = f"{name} has heard no primary for {lasting(machine.patience)} and takes over.{rest}"
+            text = f"{name} has heard no primary for {lasting(machine.patience)} and takes over."
+            if rivals:
+                text = f"{name} takes over, but {they(rivals, 'is', 'are')} primary too: a split brain."
             if machine.state.epoch == 1 and not self._has_begun:
                 text = f"{name} becomes the first primary."
             self.say(text, (name, *rivals), Health.DOWN if rivals else Health.OK, is_outcome=True)

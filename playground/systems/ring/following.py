@@ -39,6 +39,8 @@ class RingTracer(Tracer):
         self._heard: dict[str, None] = {}
         self._earlier: dict[tuple[str, int], dict[str, None]] = {}
         """Who has answered each operation. The coordinator of an earlier try may still succeed."""
+        self._asked: dict[tuple[str, int], tuple[str, ...]] = {}
+        """Whom each operation has asked at first: a stand-in in place of a replica that seems to be down."""
         self._is_answered = False
         self._sent_at = 0
 
@@ -82,6 +84,7 @@ class RingTracer(Tracer):
             return
         self._operation, self._wanted = (node, operation.number), operation.wanted
         self._heard, self._is_answered = self._earlier.setdefault(self._operation, {}), False
+        self._asked[self._operation] = tuple(operation.asked)
         self._place(node, state, operation.owners)
         letter, asked = "W" if self.is_write else "R", listed(list(operation.asked), 5)
         action = f"sends the write to {asked}" if self.is_write else f"asks {asked}"
@@ -150,7 +153,7 @@ class RingTracer(Tracer):
         return f" That is {len(self._heard)} of {'W' if self.is_write else 'R'}={self._wanted}."
 
     def _without(self) -> str:
-        silent = [each for each in self.replicas if each not in self._heard]
+        silent = [each for each in self._asked.get(self._operation, ()) if each not in self._heard]
         return f" without waiting for {listed(silent)}" if silent else ""
 
     def carried(self, source: str, target: str, message: Record) -> str | None:

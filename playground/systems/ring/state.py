@@ -169,11 +169,10 @@ class RingState(ServiceState):
                 sentence = f"{self.servers.broken_link(running)}, so requests fail both ways."
                 episode = "failure detection" if due else ""  # Gossip crosses one way, so a verdict may never come.
                 return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
-            who = "Not every" if any(name in self.dead for name in running) else "No"
-            sentence = f"{who} side has declared the others dead yet."
+            sentence = "The sides have yet to declare each other dead."
             return Status(Health.DEGRADED, SPLIT, sentence, "failure detection", due=due)
         if not self.hints:
-            return Status(Health.DEGRADED, SPLIT, "Each side takes the others for dead.")
+            return Status(Health.DEGRADED, SPLIT, "The sides take each other for dead.")
         kept = [sum(count for (holder, _), count in self.hints.items() if holder in side) for side in self.sides]
         shares = ", ".join(f"{count} on {'+'.join(side)}" for count, side in zip(kept, self.sides, strict=True))
         sentence = f"Each side keeps its own hints: {shares}."

@@ -219,7 +219,7 @@ class RingNarrator(Narrator):
     def _tell_split(self, state: RingState) -> None:
         self._sides = state.sides
         if not self._is_estranged and state.is_estranged:
-            text = "The sides get no answers from each other, so each side takes the others for dead."
+            text = "No answer crosses the split, so the sides take each other for dead."
             self.say(text, [name for side in state.sides for name in side], Health.DEGRADED, is_outcome=True)
             self._is_estranged = True
 

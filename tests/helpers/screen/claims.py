@@ -93,7 +93,7 @@ COMMON = {
     ),
     "No (server|node|broker) is running|no (server|node|broker) runs": lambda f: not f.running,
     "no client is served": lambda f: f.world.now - f.answered_at >= PATIENCE,
-    "requests have failed": lambda f: any(f.world.now - at < SECOND for at in f.failed_at.values()),
+    "errors or timeouts": lambda f: any(f.world.now - at < SECOND for at in f.failed_at.values()),
     "(<n> is|<#> clients are) stuck": lambda f, name, count: name in f.stuck if name else count <= len(f.stuck),
     "(<n> leads, but no|No) request has succeeded for <t>": lambda f, name, time: (
         (not name or f.leads(name)) and f.world.now - f.answered_at >= 0.94 * time
@@ -104,7 +104,9 @@ COMMON = {
     "<ns> {has} waited (up to )?<t> for an answer": lambda f, names, time: (
         set(names) <= set(f.stuck) and f.world.now - min(f.waiting.values()) >= 0.94 * time
     ),
-    "Requests of <ns> have just failed": lambda f, names: all(f.world.now - f.failed_at[it] < SECOND for it in names),
+    "Requests of <ns> have just failed or timed out": lambda f, names: all(
+        f.world.now - f.failed_at[it] < SECOND for it in names
+    ),
     "A request succeeds, after <t> in which none did": lambda f, time: (
         f.answered_at == f.world.now and f.world.now - f.answered_before >= 0.94 * time
     ),
@@ -201,11 +203,6 @@ def all_know(f, names):
     return len(f.ring_sides) == 1 and all(map(f.runs, names)) and not doubted
 
 
-def has_verdicts(f):
-    members = [name for side in f.ring_sides for name in side]
-    return any(f.believes(name, "dead", members) for name in members)
-
-
 def deliverable(f, targets=None):
     return sum(count for pair, count in f.hints(targets=targets).items() if f.talk(*pair))
 
@@ -217,9 +214,8 @@ RING = {
     ),
     "no write quorum|A write needs 2 nodes, and only 1 can work together": lambda f: len(f.running) < 3,
     "No side has the <#> nodes that a write needs": lambda f, count: all(len(each) < count for each in f.ring_sides),
-    "No side has declared the others dead yet": lambda f: len(f.ring_sides) > 1 and not has_verdicts(f),
-    "Not every side has declared the others dead yet": lambda f: has_verdicts(f) and not f.is_estranged,
-    "(The sides get no answers from each other, so e|E)ach side takes the others for dead": lambda f: f.is_estranged,
+    "The sides have yet to declare each other dead": lambda f: len(f.ring_sides) > 1 and not f.is_estranged,
+    "(No answer crosses the split, so t|T)he sides take each other for dead": lambda f: f.is_estranged,
     "Each side keeps its own hints: <#> in all": lambda f, count: count == f.hints().total(),
     "Each side keeps its own hints: <*>": side_hints,
     "<n> cannot reach <ns>, and keeps the missed writes as hints": lambda f, name, targets: (
@@ -404,8 +400,9 @@ PRIMARIES = {
     "<n> (has heard no primary for <t> and takes over|becomes the first primary)": lambda f, name, _: (
         f.leads(name) and f.has_timed_out(name)
     ),
-    "<ns> ({is} primary too: the brain is split|do(es)? not know, and can still take writes)": lambda f, names: all(
-        map(f.leads, names)
+    "<ns> do(es)? not know, and can still take writes": lambda f, names: all(map(f.leads, names)),
+    "<n> takes over, but <ns> {is} primary too: a split brain": lambda f, name, names: all(
+        map(f.leads, (name, *names))
     ),
     "<n> gives way to <n> and drops any writes that only it had": lambda f, name, other: (
         not f.leads(name) and f.state(name).primary == other

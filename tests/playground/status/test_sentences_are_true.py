@@ -108,7 +108,7 @@ def test_no_side_speaks_for_the_ring():
     status = hunt.monitor.status("ring")
     assert (hunt.wrong, status.headline) == ([], "network is split")
     assert status.sentence.startswith("Each side keeps its own hints: ")
-    assert "each side takes the others for dead" in story_of(hunt)
+    assert "the sides take each other for dead" in story_of(hunt)
     assert "declared dead" not in story_of(hunt)
 
 
@@ -195,6 +195,32 @@ def test_a_stale_read_is_told_before_the_next_command():
         hunt.session.run_until(hunt.world.next_at())
     assert "has read stale data" in story_of(hunt)
     assert "stops waiting" not in story_of(hunt)
+
+
+def test_a_write_that_began_while_all_were_down_knows_of_the_backups():
+    hunt = Hunt("primary_backup", replication="asynchronous")
+    hunt.do("kill all")
+    hunt.follow()
+    hunt.run(50 * MS)
+    hunt.do("restart all", then=1_000 * MS)
+    assert (hunt.wrong, "gets its answer" in steps_of(hunt)) == ([], True)
+
+
+def test_an_isolation_is_one_step_although_it_drops_packets():
+    hunt = Hunt("raft")
+    hunt.follow()
+    hunt.run(100 * MS, until="appends the write")
+    hunt.do(f"isolate {hunt.session.leader('raft')}")
+    assert (steps_of(hunt).count("Cut "), "one way" in steps_of(hunt)) == (1, False)
+
+
+def test_a_coordinator_does_not_wait_only_for_those_that_it_has_asked():
+    hunt = Hunt("ring")
+    hunt.do("kill n2", then=1_500 * MS)
+    for _ in range(4):
+        hunt.follow()
+        hunt.run(300 * MS, until="gets its answer")
+        assert "without waiting for n2" not in steps_of(hunt)
 
 
 def test_each_of_three_sides_is_named():

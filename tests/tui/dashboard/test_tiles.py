@@ -168,7 +168,7 @@ def test_one_way_and_partial_cuts_look_different_from_each_other_and_from_a_part
 def test_what_happened_keeps_the_fault_and_each_systems_latest_reaction(board):
     board.do("kill n3", then=1_500 * MS)
     story = board.text("story", (120, 6))
-    assert "┆ lines are left out" in story
+    assert "┆ lines left out" in story
     who = [line[2:].split()[2] for line in story.splitlines()[1:-1]]
     assert who[0] == "you"
     assert sorted(who[1:]) == ["Raft", "broker", "ring"]

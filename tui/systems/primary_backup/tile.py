@@ -36,7 +36,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         table = panel.part(0, 1, panel.width, panel.height)
         draw_rows(table, scene, draw_store)
         flow = Flow(table.part(0, len(rows_of(scene, table.height)) + 1, table.width, table.height))
-        if len(primaries) > 1:
+        if len({frozenset(map(repr, views[name].store.pairs)) for name in primaries}) > 1:
             flow.key("!", ink(panel.colors.vermilion, panel.ground), "the primaries disagree")
         for name in primaries:
             _tell(flow, views[name])

@@ -48,7 +48,7 @@ def draw_key_row(canvas: Canvas, face: KeyFace) -> None:
     x = canvas.text(
         x, y, next(each for each in ("lives on ", "on ", "") if len(each) <= max(0, room * bool(face.values)))
     )
-    for replica in face.replicas:
+    for replica in (each for each in face.replicas if each.values or each.copy is not Copy.HINT):
         if x + len(replica.node) + 1 + (replica.token is None) > canvas.width:
             break
         x = canvas.text(x, y, "+" if replica.token is None and replica.node in face.coming else "", colors.gold)
@@ -87,7 +87,7 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
         values = visible(" | ".join(replica.values))
         x = _sign(canvas, names + 3, y, replica) + 1
         if replica.copy is Copy.HINT:
-            x = canvas.text(x, y, "hint for " if values else "stands in for ", colors.gold)
+            x = canvas.text(x, y, "hint for " if values else "would stand in for ", colors.gold)
             x = canvas.name(x, y, replica.target) + 1
         else:
             x = canvas.text(x, y, _standing(replica, canvas.width - x - len(values)), colors.gold)

@@ -37,7 +37,7 @@ def draw_shares(canvas: Canvas, scene: Scene, spread: Spread, move: Move) -> Non
         canvas.text(x + left + len(owned[names[0]]) - 4, 0, "owns")
         canvas.text(x + bars, 0, "copies held" if has_bars else "")
     if not has_shares:
-        canvas.fitted(0, 0, f"copies held: {sum(map(len, spread.stored.values())):,} in all")
+        canvas.fitted(0, 0, "copies on each node")
     for place, name in enumerate(names[: rows * columns]):
         row = canvas.part(place // rows * (width + 2), place % rows + 1, width, 1)
         if place == rows * columns - 1 < len(names) - 1:

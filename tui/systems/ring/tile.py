@@ -6,6 +6,7 @@ import re
 
 from algorithms.machine import counted
 from playground.io.escaping import visible
+from playground.status.words import they
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene
@@ -148,7 +149,7 @@ class _Tile:
         rows = draw_change(canvas.part(0, y, width, canvas.height), spread, self._move)
         flow, quorum = Flow(canvas.part(0, y + rows + bool(rows), width, canvas.height)), spread.settings
         for names in spread.believers[1:3] if not spread.is_moving else ():
-            flow.line(2).say(f"{', '.join(names)}: another table of members.", canvas.colors.gold)
+            flow.line(2).say(f"{they(names, 'goes', 'go')} by a different list of members.", canvas.colors.gold)
         if flow.line().rows_left > 60 // max(1, width) and not rows:
             flow.say(f"A write waits for {quorum.w} of {counted(quorum.n, 'replica')}, and a read for {quorum.r}.")
         if flow.gap(2).rows_left > 60 // max(1, width) and spread.hottest and not (rows or spread.is_named):

@@ -78,7 +78,7 @@ def test_a_write_that_followers_have_survives_its_leader(kind):
     follower = follow(session, "put x 5", "to its disk")
     session.do("kill leader")
     run_to(session, follower)
-    assert_told(follower, "Killed", "does not reach", "can still commit it", "Now the write is safe", "ok")
+    assert_told(follower, "Killed", "does not reach", "commit it", "Now the write is safe", "ok")
 
 
 def test_a_write_that_only_a_deposed_leader_has_is_dropped():
