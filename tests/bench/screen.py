@@ -6,6 +6,7 @@ takes what a frame leaves. Keys are measured in real time, so they need an idle 
 times within one run: with a Textual app of one label, and with the screen of release 0.2.0, which is taken from git.
 
 Run alone: python tests/bench/screen.py [--frames 150] [--only frames|keys|questions|start|memory|release] [--minutes 5]
+[--before ../another-worktree]
 """
 
 from __future__ import annotations
@@ -228,6 +229,14 @@ def first_paint(arguments: tuple[str, ...], *words: bytes, folder: str | None = 
     return took, sum(getrusage(RUSAGE_CHILDREN)[:2]) - spent
 
 
+def keys(before: str | None) -> Iterator[tuple[str, float, str, float | None]]:
+    name = "from a key to its picture at full speed, p95"
+    yield name, asyncio.run(key_to_paint(100)), "ms", 33
+    if before:
+        yield f"{name}, before", printed(before, KEYS)[0], "ms", None
+    yield "a paused screen's share of a processor", asyncio.run(paused()), "%", 1
+
+
 def starts(before: str | None) -> Iterator[tuple[str, float, str, float | None]]:
     """The programs take turns, and the quickest of seven rounds counts: other work only ever adds time."""
     programs = [partial(first_paint, ("-c", ONE_LABEL), b"one label"), partial(first_paint, *TILES)]
@@ -271,17 +280,12 @@ def main() -> int:
         for name, (speed, wanted) in SPEEDS.items():
             for view, key in list(VIEWS.items())[: 2 if chosen.map else None]:
                 report(f"a frame {name}{view}", asyncio.run(frame(speed, key, chosen.frames)), "ms", wanted)
-    if chosen.only in (None, "keys"):
-        report("from a key to its picture at full speed, p95", asyncio.run(key_to_paint(100)), "ms", 33)
-        for took in printed(chosen.before, KEYS) if chosen.before else ():
-            report("from a key to its picture at full speed, p95, before", took, "ms", None)
-        report("a paused screen's share of a processor", asyncio.run(paused()), "%", 1)
+    for name, figures in (("keys", keys), ("start", starts)):
+        for figure in figures(chosen.before) if chosen.only in (None, name) else ():
+            report(*figure)
     if chosen.only in (None, "questions"):
         for name, took in asyncio.run(key_to_paint_while_asking(60)).items():
             report(f"from a key to its picture during {name}, p95", took, "ms", 50)
-    if chosen.only in (None, "start"):
-        for figure in starts(chosen.before):
-            report(*figure)
     if chosen.only == "release":
         for name, ratio in beside_release(chosen.frames, chosen.seconds):
             report(f"{name}, over 0.2.0", ratio, "", 1.1)

@@ -12,7 +12,7 @@ from typing import Any
 from playground.checks.histories import edn
 from playground.checks.histories.events import EXAMPLE, Events, Keywords, Line, Lines, Remarks
 from playground.checks.histories.stores import HEAD, stated_in
-from playground.checks.histories.values import NEMESIS, BadLine
+from playground.checks.histories.values import KEYWORD_MARK, NEMESIS, BadLine
 from playground.io.escaping import brief
 
 TYPE = "(?:invoke|ok|fail|info)"
@@ -102,4 +102,4 @@ def _event(number: int, found: re.Match[str]) -> Line:
 
 @lru_cache(maxsize=100)
 def _values(text: str) -> list[Any]:
-    return edn.values(text, edn.KEYWORD_MARK)
+    return edn.values(text, KEYWORD_MARK)

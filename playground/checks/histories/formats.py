@@ -18,7 +18,7 @@ from playground.checks.histories.columns import ETCD_LOG, column_events
 from playground.checks.histories.edn import UNREADABLE
 from playground.checks.histories.events import Events, Keywords, Line, Lines, Remarks, event
 from playground.checks.histories.porcupine import is_porcupines, porcupine_events
-from playground.checks.histories.values import BadLine, shown
+from playground.checks.histories.values import KEYWORD_MARK, BadLine, shown
 
 __all__ = [
     "EDN",
@@ -185,7 +185,7 @@ def _whole_json(lines: Lines) -> Values:
 
 def _edn(lines: Lines) -> Values:
     try:
-        for number, found in edn.elements(lines, _decode_line, edn.KEYWORD_MARK):
+        for number, found in edn.elements(lines, _decode_line, KEYWORD_MARK):
             is_tuple = found.__class__ is list and len(found) >= 4  # Knossos' oldest histories.
             yield number, dict(zip(("process", "type", "f", "value"), found, strict=False)) if is_tuple else found
     except edn.NotEdn as error:
