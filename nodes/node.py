@@ -61,7 +61,7 @@ class Node:
         self.usual_service_time = service_time
         self.service_time = service_time
         self.links: dict[str, Link] = {}
-        """By target: the links that the network has made so far."""
+        """By target: the links made so far, in no fixed order. `Network.link` gives any."""
         self.timer_rngs: dict[tuple[str, str], RandomStream] = {}
         """By service and name: the random streams of the timers that are set to a random time."""
         self.life = 0

@@ -96,8 +96,9 @@ class Servers:
         """Listener and speaker of each link that is cut, in one direction; none if the cluster is large."""
         found: dict[frozenset[str], tuple[str, str]] = {}
         for speaker in among if len(among) <= SMALL else ():
-            for listener, link in self.world.nodes[speaker].links.items():
-                if not link.plain and listener in among and not self.hears(listener, speaker):
+            links = self.world.nodes[speaker].links
+            for listener in among:
+                if listener in links and not links[listener].plain and not self.hears(listener, speaker):
                     found.setdefault(frozenset((listener, speaker)), (listener, speaker))
         return list(found.values())
 

@@ -56,10 +56,11 @@ def draw_faults(canvas: Canvas, scene: Scene, points: Mapping[str, Point], has_w
 
 def _disturbed(scene: Scene, points: Mapping[str, Point]) -> dict[tuple[str, str], str]:
     """What is wrong with each link besides a cut. Of two disturbed directions, one is named."""
-    found, links_from = {}, scene.world.network.links_from
-    for source in points:
-        for target, link in links_from.get(source, {}).items():
-            is_usual = link.plain and link.latency == link.usual
-            if not (is_usual or link.blocked or (target, source) in found) and target in points and disorder(link):
-                found[source, target] = disorder(link)
+    found: dict[tuple[str, str], str] = {}
+    for link in scene.world.network.links():
+        source, target = link.source, link.target
+        if (link.plain and link.latency == link.usual) or link.blocked or (target, source) in found:
+            continue
+        if source in points and target in points and disorder(link):
+            found[source, target] = disorder(link)
     return found
