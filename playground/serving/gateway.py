@@ -13,6 +13,8 @@ from collections import Counter, deque
 from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
 from typing import Generic, TypeVar
 
+from msgspec.structs import replace
+
 from algorithms.machine import (
     Answer,
     Asked,
@@ -28,7 +30,6 @@ from algorithms.machine import (
     counted,
 )
 from playground.serving.experience import UNNAMED, Admitted, Experience, Experiences, Progress
-from playground.serving.wire import WireFaults
 from playground.session import editions
 from playground.session.events import common_sentences as sentences
 from playground.session.language import read_duration
@@ -41,10 +42,12 @@ from playground.session.language.sockets import (
     SocketReset,
 )
 from playground.session.language.wire import (
+    ANY,
     CutNext,
     DelayNext,
     FailNext,
     HealWire,
+    RequestFault,
     ResetConnections,
     ResetNext,
 )
@@ -59,6 +62,23 @@ MOST_UNSERVED = 20
 
 DELAYED = "delayed reply "
 """The timer that ends the delay of a connection's replies has this name, with the connection's number."""
+
+
+class WireFaults:
+    """The faults that have not met all their requests yet, oldest first. A request meets one fault at most."""
+
+    def __init__(self) -> None:
+        self.waiting: list[RequestFault] = []
+
+    def take(self, request: str, has_reply: bool, client: str, topics: Collection[str]) -> RequestFault | None:
+        """The fault that a request of this name meets now, if any."""
+        for place, fault in enumerate(self.waiting):
+            is_about_reply = isinstance(fault, CutNext | DelayNext)
+            is_meant = fault.client in ("", client) and (not fault.topic or fault.topic in topics)
+            if is_meant and fault.request.lower() in (ANY, request.lower()) and (has_reply or not is_about_reply):
+                self.waiting[place : place + 1] = [replace(fault, count=fault.count - 1)] if fault.count > 1 else []
+                return fault
+        return None
 
 
 class Written(Record, frozen=True):

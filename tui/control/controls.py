@@ -1,10 +1,13 @@
-"""Makes the controllers that the view and the windows work with, and gives each what it needs."""
+"""Makes the controllers, gives each what it needs, and finds the one that has the method for a key or a message."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from inspect import isawaitable
 from typing import Any
 
+from textual.actions import SkipAction, parse
+from textual.message import Message
 from textual.screen import Screen
 
 from tui.config import Config
@@ -19,7 +22,6 @@ from tui.control.menus import Menus
 from tui.control.partitions import Partitions
 from tui.control.playback import Playback
 from tui.control.presenting import Presenting
-from tui.control.routing import perform
 from tui.control.selection import Selection
 from tui.control.touring import Touring
 from tui.control.travel import Travel
@@ -83,3 +85,28 @@ class Controls:
         if action.startswith("app."):
             return await self.screen.app.run_action(action)
         return await perform(self.chain, action)
+
+
+async def perform(controllers: Iterable[object], action: str) -> bool:
+    """Call `action_NAME` of the first controller that has it. One that raises SkipAction passes it to the next.
+
+    Returns whether any has carried it out.
+    """
+    _, name, arguments = parse(action)
+    for controller in controllers:
+        if method := getattr(controller, f"action_{name}", None):
+            try:
+                if isawaitable(result := method(*arguments)):
+                    await result
+            except SkipAction:
+                continue
+            return True
+    return False
+
+
+def deliver(controllers: Iterable[object], message: Message) -> None:
+    """Give the message to the first controller that has a handler for it, named as in Textual: `on_node_picked`."""
+    for controller in controllers:
+        if handler := getattr(controller, message.handler_name, None):
+            handler(message)
+            return

@@ -19,8 +19,7 @@ from textual.message import Message
 from textual.widget import Widget
 
 from tui.config import Config
-from tui.control.controls import Controls
-from tui.control.routing import deliver
+from tui.control.controls import Controls, deliver
 from tui.dashboard.layout import NODE, TILE
 from tui.dialogs.steady import SteadyScreen
 from tui.input.actions import takes_consumers

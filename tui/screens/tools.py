@@ -9,12 +9,14 @@ import os
 import re
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
+from textual.app import App
 from textual.message import Message
 from textual.screen import Screen
 
-from playground.io.browser import IN_BROWSER, hint
+from playground.io.browser import IN_BROWSER, download, hint, tell_page
 from playground.io.errors import BadInput
 from playground.io.escaping import as_argument
 from playground.io.output_file import Output
@@ -24,7 +26,6 @@ from playground.session.recording import Recording
 from playground.session.saved_files import keep_picture, keep_recording
 from tui.control.console import verbs
 from tui.control.controls import Controls
-from tui.control.delivery import copied, saved, shared
 from tui.control.refusals import refuse_programs
 from tui.drawing.theme import OWN
 from tui.live.runs import keep_branches
@@ -237,3 +238,22 @@ def _new_file(verb: str, path: str) -> Output:
     if os.path.lexists(path):
         raise BadInput(f"{path} exists already; choose another name")
     return Output(verb, path)
+
+
+def saved(path: Path | str, words: str) -> str:
+    """A text file has been written. A terminal shows `words`, and a page downloads the file."""
+    return download(Path(path).name, Path(path).read_text(encoding="utf-8")) if IN_BROWSER else words
+
+
+def copied(app: App[Any], text: str) -> str:
+    """Put text on the clipboard."""
+    app.copy_to_clipboard(text)
+    return hint("sent to the terminal's clipboard", "Copied.")
+
+
+def shared(app: App[Any], line: str) -> str:
+    """Copy the command or the link that opens the run in this share line."""
+    if IN_BROWSER:
+        tell_page("share", line=line)
+        return "The link opens this run at this moment."
+    return f"{copied(app, f'playground open {line}')}; if it has none, save the run and use playground share FILE"

@@ -1,4 +1,7 @@
-"""Machines as a graph, with the messages between them. In a partition, the sides move apart behind a wall."""
+"""Servers and clients as a graph, with their links and the messages between them.
+
+In a partition, the sides move apart behind a wall.
+"""
 
 from __future__ import annotations
 
@@ -8,15 +11,18 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
+from algorithms.machine import Record
+from playground.session.spec import ServiceSpec
 from tui.drawing.canvas import Canvas
-from tui.drawing.dots import Dots, Point, dotted
+from tui.drawing.dots import Dots, Point, between, dotted
+from tui.drawing.paper import clip
 from tui.drawing.theme import mix
+from tui.frame.link_words import disorder
+from tui.frame.moment import Moment
 from tui.frame.scene import Scene
-from tui.tiles.clients import clients_of
-from tui.tiles.links import draw_faults
 from tui.tiles.member import Member, draw_chip, draw_tally, draw_timer, fitting, wall_column, with_remarks
 from tui.tiles.places import Places, arrange
-from tui.tiles.traffic import Cell, Traffic, Wording, draw_lane, usual_words
+from tui.tiles.traffic import Cell, Traffic, Wording, arrow_of, draw_lane, usual_words
 
 TALLEST = 29
 """Rows of a graph. A larger one only has longer lines."""
@@ -26,6 +32,10 @@ MESH = 7
 
 WITH_CLIENTS = (40, 11)
 """From this size on, a graph has the clients, and messages have words."""
+MOST_LABELS = 4
+"""If more links are disturbed, each has only its sign."""
+
+LONGEST_LABEL = 14
 
 
 class Spoke(NamedTuple):
@@ -149,3 +159,77 @@ def _card(canvas: Canvas, member: Member, point: Point, places: Places, taken: s
     elif member.tally and is_tall:
         spans.append(draw_tally(canvas, middle, y + len(spans), member.tally))
     taken.update((x, row) for row, (begin, end) in enumerate(spans, y) for x in range(begin - 1, end + 1))
+
+
+def clients_of(scene: Scene) -> list[Member]:
+    """The clients that have made requests. A view that has none of the usual counts is taken for a client at work."""
+    return scene.recent(_take)
+
+
+def _take(moment: Moment, spec: ServiceSpec) -> list[Member]:
+    clients = (name for name in moment.aim.clients if name in moment.world.nodes)
+    return [member for name in clients if (member := _client(name, moment.view(name, spec.name))) is not None]
+
+
+def _client(name: str, view: Record | None) -> Member | None:
+    if view is None:
+        return None
+    if not hasattr(view, "done"):
+        return Member(name)
+    done, failed, unknown = (getattr(view, each, 0) for each in ("done", "failed", "unknown"))
+    waiting = getattr(view, "outstanding", None) or getattr(view, "waiting", ())
+    if isinstance(waiting, tuple) and any(getattr(each, "tries", 1) > 1 for each in waiting):
+        return Member(name, remark="retrying", tone="waiting")
+    if failed or unknown:
+        return Member(name, f"{done:,} ok, {failed:,} failed" if failed else f"{done:,} ok, {unknown:,} unknown")
+    if done:
+        return Member(name, f"{done:,} ok")
+    return Member(name, "waiting") if waiting else None
+
+
+def draw_faults(canvas: Canvas, scene: Scene, points: Mapping[str, Point], has_words: bool) -> set[tuple[int, int]]:
+    """A cross on each cut link. On a link that is cut one way, an arrow shows which way messages still pass.
+
+    Returns the cells of the words, which a message must not overwrite in part.
+    """
+    colors, selected = canvas.colors, scene.moment.aim.selected_link
+    cuts = {
+        (source, target): cut.one_way
+        for cut in scene.topology.cuts for source in cut.sources for target in cut.targets
+        if source in points and target in points
+    }  # fmt: skip
+    disturbed = _disturbed(scene, points)
+    lines = dict.fromkeys(disturbed, mix(canvas.ground, colors.gold, 0.45))
+    lines |= dict.fromkeys(cuts, mix(canvas.ground, colors.vermilion, 0.6))
+    if selected is not None and all(name in points for name in selected):
+        lines[selected] = colors.bright
+    dotted(tuple((points[source], points[target], color, 1.4) for (source, target), color in lines.items())).draw(
+        canvas
+    )
+    written: set[tuple[int, int]] = set()
+    for source, target in (*disturbed, *cuts):
+        x, y = map(int, between(points[source], points[target], 0.5))
+        if (source, target) not in cuts:
+            canvas.sign(x, y, canvas.look.glyphs.disturbed, colors.gold, "a link that is slow, or loses messages")
+            if has_words and len(disturbed) <= MOST_LABELS:
+                end = canvas.text(x + 1, y, f" {clip(disturbed[source, target], LONGEST_LABEL)} ", colors.gold)
+                written.update((column, y) for column in range(x - 1, end))
+        elif cuts[source, target]:
+            arrow = arrow_of(points[target], points[source])
+            canvas.sign(x, y, arrow, colors.vermilion, "a link that passes messages in this direction only")
+        else:
+            canvas.sign(x, y, "╳", colors.vermilion, "no message crosses here")
+        canvas.target(x, y, 1, "link", f"{source} {target}")
+    return written
+
+
+def _disturbed(scene: Scene, points: Mapping[str, Point]) -> dict[tuple[str, str], str]:
+    """What is wrong with each link besides a cut. Of two disturbed directions, one is named."""
+    found: dict[tuple[str, str], str] = {}
+    for link in scene.world.network.links():
+        source, target = link.source, link.target
+        if (link.plain and link.latency == link.usual) or link.blocked or (target, source) in found:
+            continue
+        if source in points and target in points and disorder(link):
+            found[source, target] = disorder(link)
+    return found

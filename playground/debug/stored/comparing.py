@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from nodes.observation import Observation
 from nodes.world import World
 from playground.debug.stored.corrections import corrected_since
-from playground.debug.stored.programs import changes_since
+from playground.debug.stored.saving import changes_since
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.escaping import brief

@@ -1,4 +1,4 @@
-"""Writes down how a run went, for the file that stores it."""
+"""Writes down how a run went and which programs it ran, for the file that stores it."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from nodes.observation import Observation, Observer
 from playground.checks.histories.lines import write_histories
 from playground.checks.verdict import CheckResult
 from playground.debug.reports.cases import complaint_of
-from playground.debug.stored.programs import fingerprint_of
 from playground.io.errors import BadInput, RunFailed
 from playground.io.escaping import brief
 from playground.io.release import this_release
@@ -20,11 +19,13 @@ from playground.session.events.lines import json_lines
 from playground.session.events.run_log import RunLog, together, violations
 from playground.session.origin import MOST_CHECKPOINTS, PREFIX, Checkpoint, Origin, PackedLines, SavedCheck, Verdict
 from playground.session.planted_bugs.catalogue import with_bug
-from playground.session.recording import Recording
+from playground.session.plugin.registry import system_of
+from playground.session.recording import Recording, StoredRun
 from playground.session.session import Session
 from playground.session.spec import Spec
 
 LONGEST_DETAIL = 500
+MOST_NAMED = 5
 
 
 class Checkpoints:
@@ -116,3 +117,29 @@ def _saved(check: CheckResult) -> SavedCheck:
     detail = brief(complaint_of(check).removeprefix(f"{check.name}: "), LONGEST_DETAIL)
     at = check.findings[0].at if check.findings else None
     return SavedCheck(check.name, check.verdict, check.holds, check.expected, detail, at)
+
+
+def fingerprint_of(spec: Spec) -> tuple[dict[str, str], dict[str, str]]:
+    """The `files` and the `libraries` of an origin."""
+    files: dict[str, str] = {}
+    libraries: dict[str, str] = {}
+    for service in spec.services:
+        hashes, versions = system_of(service.kind).user_code.fingerprint(service)
+        files |= hashes
+        libraries |= versions
+    return files, libraries
+
+
+def changes_since(stored: StoredRun) -> str:
+    """A clause that names the files and libraries that have changed; empty if none has."""
+    origin = stored.origin
+    if not origin.files and not origin.libraries:
+        return ""
+    files, libraries = fingerprint_of(stored.recording.spec)
+    changes = [f"{brief(path)} has changed" for path, saved in origin.files.items() if files.get(path) != saved]
+    for name, saved in origin.libraries.items():
+        if libraries.get(name) != saved:
+            now = f"is {libraries[name]} now" if name in libraries else "is not used or not installed now"
+            changes.append(f"{brief(name)} was {brief(saved)} and {now}")
+    more = f", and {len(changes) - MOST_NAMED} more" if len(changes) > MOST_NAMED else ""
+    return ", and ".join(changes[:MOST_NAMED]) + more

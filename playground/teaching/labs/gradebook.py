@@ -19,10 +19,9 @@ from playground.io.escaping import as_cell, brief, visible
 from playground.io.own_files import REPORT_HEADING
 from playground.io.processes import spread
 from playground.teaching.labs import reports
-from playground.teaching.labs.downloads import DAMAGE, in_folder, in_zip
 from playground.teaching.labs.grading import Mark, grade_part, unearned
 from playground.teaching.labs.lab import Lab
-from playground.teaching.labs.submissions import Missing, Submission, by_student, copy_code
+from playground.teaching.labs.submissions import DAMAGE, Missing, Submission, by_student, copy_code, in_folder, in_zip
 
 HANGING = re.compile("EndlessTurn|did not return within|has used up its time")
 """How the sandbox says that a turn did not end."""

@@ -1,28 +1,29 @@
 """Runs the programs without faults, to learn what the user has not said.
 
-It shows which programs end by themselves, which topics they read that nobody writes, and how they say that they have
-processed a record. Each conclusion is told, so that the user can correct it.
+It shows which services they really use, which programs end by themselves, which topics they read that nobody writes,
+and how they say that they have processed a record. Each conclusion is told, so that the user can correct it. A test in
+which the programs cannot work is refused.
 """
 
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Iterator
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from algorithms.machine import counted
 from algorithms.units import MS, SECOND
 from playground.io.errors import BadInput
 from playground.io.escaping import brief
 from playground.runs.run import LOOK
 from playground.runs.scenario import Scenario
 from playground.session.language import write_duration
+from playground.session.plugin.catalogue import names
 from playground.session.plugin.registry import system_of
 from playground.session.timings import timings_in_words
-from playground.testing.programs.jobs import job_verbs
-from playground.testing.programs.services import refuse_failed_start, rehearsed
 from playground.testing.programs.setup import OPERATOR, RECORDS, Setup, scenario_of
 from playground.testing.programs.transcript import Printed
 from playground.testing.programs.trial_run import Rehearsal
@@ -30,6 +31,14 @@ from playground.testing.programs.trial_run import Rehearsal
 NAME = r"record-\d+"
 PATTERNS = ("acknowledged", "processed", "acquired", "released")
 NO_PROMISES = ("ends", "patience")
+PROBE = 5 * SECOND
+"""For how long the programs run beside all services, to see which they connect to."""
+REPEATED = 3
+"""A request that is refused so often, or a program that crashes so often, will not get better."""
+FEWEST = 3
+"""Fewer jobs could be a coincidence."""
+NAMING = re.compile(r"\b([A-Za-z]{2,}):? +(?=(\S+))")
+"""A word, and what follows it, as in `sent job-7`."""
 
 
 class Plan(NamedTuple):
@@ -192,3 +201,144 @@ def _refuse_silent_patterns(run: Rehearsal, setup: Setup) -> None:
         if pattern and not any(re.search(pattern, each) for each in printed):
             example = f'the last one is "{brief(printed[-1], 100)}"' if printed else "the programs print nothing"
             raise BadInput(f'without faults, no line matches the pattern of {key}, "{brief(pattern)}"; {example}')
+
+
+def rehearsed(setup: Setup, said: list[str]) -> tuple[Setup, Rehearsal]:
+    """The setup with its services, and its run without faults. Raises BadInput."""
+    may_move = not setup.services and not setup.scenario
+    if may_move and setup.hides_imports():
+        setup = replace(setup, services=_used(setup, said))
+    if may_move and setup.lossy:
+        setup = replace(setup, services=tuple(_larger(each) or each for each in setup.systems()))
+    run = Rehearsal(setup, stops_for=_movable(setup) if may_move else ())
+    if may_move and (moved := _moved(setup, run, said)) is not None:
+        setup, run = moved, Rehearsal(moved)
+    refuse_failed_start(run, said)
+    return setup, run
+
+
+def _is_installed(system: str) -> bool:
+    try:
+        system_of(system).load_adapter()
+    except BadInput:
+        return False
+    return True
+
+
+def _larger(system: str) -> str:
+    return system_of(system).load_adapter().larger
+
+
+def _movable(setup: Setup) -> list[str]:
+    return [each for each in setup.systems() if _larger(each) and _is_installed(_larger(each))]
+
+
+def _used(setup: Setup, said: list[str]) -> tuple[str, ...]:
+    """The services that the scripts name or connect to, or else those whose libraries have been imported."""
+    named = setup.systems()
+    offered = [each for each in names() if system_of(each).client_libraries and (each in named or _is_installed(each))]
+    probe = replace(setup, services=tuple(offered), lossy=False, topics=(), input=())
+    run = Rehearsal(probe, PROBE, _movable(probe))
+    if (moved := _moved(probe, run, said)) is not None:  # What the programs do after that request is still unknown.
+        probe, run = moved, Rehearsal(moved, PROBE)
+    systems = dict(zip(offered, probe.services, strict=True))
+    used = [each for each in offered if each in named or systems[each] in run.dialled()]
+    imported = [each for each in names() if run.imported() & {*system_of(each).client_libraries}]
+    return tuple(systems.get(each, each) for each in used or imported)
+
+
+def _moved(setup: Setup, run: Rehearsal, said: list[str]) -> Setup | None:
+    """The setup with a larger system in the place of one that lacks a request; None if none does."""
+    for system in _movable(setup):
+        if needed := _needed(run, system):
+            larger = _larger(system)
+            said.append(f"The programs need {next(iter(needed))}, which {system} lacks, so they get {_word(larger)}.")
+            return replace(setup, services=tuple(larger if each == system else each for each in setup.systems()))
+    return None
+
+
+def _needed(run: Rehearsal, service: str) -> Counter[str]:
+    """How often each request was refused. What a client tries while it connects counts only if a crash quotes it."""
+    crashes = " ".join(each.text for each in run.crashes).upper()
+    return Counter({
+        request: count
+        for (request, is_optional), count in run.unserved(service).items()
+        if not is_optional or request in crashes or f"'{request.split()[-1]}'" in crashes
+    })  # fmt: skip
+
+
+def refuse_failed_start(run: Rehearsal, said: list[str]) -> None:
+    """Raise BadInput if the programs do not work even without faults, for a reason that no check would report."""
+    for service in run.services:
+        for request, count in _needed(run, service.name).most_common(1):
+            what = f"{request}, which {_word(service.kind)} does not serve"
+            if run.crashes or count >= REPEATED:
+                how = f"{run.crashes[0].node} fails after sending" if run.crashes else "the programs keep sending"
+                raise BadInput(f"without faults, {how} {what}; {_remedy(service.kind)}")
+            said.append(f"A program sends {what}, and goes on without it.")
+    for node, count in Counter(each.node for each in run.crashes).items():
+        last = [each for each in run.crashes if each.node == node][-1]
+        if count >= REPEATED and node not in run.ended and run.is_recent(last.at):
+            sentence = f"without faults, {node} crashes again and again ({counted(count, 'time')})"
+            raise BadInput(f"{sentence}, so there is nothing to test: {brief(last.text, 300)}")
+
+
+def _remedy(system: str) -> str:
+    if not (larger := _larger(system)):
+        return "the page on protocols lists what is served"
+    try:
+        system_of(larger).load_adapter()
+    except BadInput as missing:
+        return str(missing)
+    return f"use --service {_word(larger)}"
+
+
+def _word(system: str) -> str:
+    return system.replace("_", "-")
+
+
+class Verb(NamedTuple):
+    """A word in front of the names of jobs, and the first line that has it."""
+
+    word: str
+    example: str
+    start: str
+    """A pattern for what may stand before the word."""
+
+    @property
+    def pattern(self) -> str:
+        return rf"{self.start}{self.word}:? +(\S+)"
+
+
+def job_verbs(lines: list[Printed], senders: Collection[str]) -> tuple[Verb, Verb] | None:
+    """How the `senders` say that a job is accepted, and how the others say that it is done; None if they do not.
+
+    If a worker names each job several times, as in `got job-7` and `shipped job-7`, the last one counts.
+    """
+    named: dict[bool, dict[str, list[tuple[str, int]]]] = {True: defaultdict(list), False: defaultdict(list)}
+    for place, line in enumerate(lines):
+        for word, name in NAMING.findall(line.text) if line.by_program else ():
+            named[line.node in senders][word].append((name, place))
+    found = []
+    for sent, jobs in named[True].items():
+        names = {name for name, _ in jobs}
+        if len(names) < max(FEWEST, len(jobs)) or sent in named[False]:
+            continue
+        for done, work in named[False].items():
+            if done not in named[True] and names == {name for name, _ in work} and jobs[-1][1] < work[-1][1]:
+                found.append((jobs[0][1], work[0][1], sent, done))
+    if not found:
+        return None
+    _, _, sent, done = max(found)
+    return (
+        _verb(sent, [lines[place].text for _, place in named[True][sent]]),
+        _verb(done, [lines[place].text for _, place in named[False][done]]),
+    )
+
+
+def _verb(word: str, texts: list[str]) -> Verb:
+    """Faults bring warnings and tracebacks, in which a line such as `    sent = 0` must not count as a job."""
+    if all(re.match(rf"{word}:? ", each) for each in texts):
+        return Verb(word, texts[0], "^")
+    is_indented = any(each[0].isspace() for each in texts)
+    return Verb(word, texts[0], r"\b" if is_indented else r"^(?!\s).*?\b")

@@ -6,8 +6,8 @@ from itertools import groupby
 
 import pytest
 
-from playground.runs.chaos.crash_loops import fail_over_and_back
 from playground.runs.chaos.picker import Picker
+from playground.runs.chaos.sequences import fail_over_and_back
 from playground.runs.run import Run
 from playground.runs.scenario import read_scenario
 from playground.session.planted_bugs.catalogue import with_bug

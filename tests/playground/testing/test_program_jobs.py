@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from playground.testing.programs.jobs import job_verbs
+from playground.testing.programs.rehearsal import job_verbs
 from playground.testing.programs.transcript import Printed
 
 

@@ -7,8 +7,7 @@ import pytest
 
 from playground.io.errors import BadInput
 from tui.browser.site import packages
-from tui.browser.site.course import course_files
-from tui.browser.site.folder import write_site
+from tui.browser.site.folder import course_files, write_site
 
 
 def test_a_missing_npm_gets_one_sentence(tmp_path, monkeypatch):

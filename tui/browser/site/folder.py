@@ -1,4 +1,7 @@
-"""Puts the static folder together: the page, Pyodide, xterm.js, fonts, Python's files and the licences."""
+"""Puts the static folder together: the page, Pyodide, xterm.js, fonts, Python's files and the licences.
+
+A teacher's own lessons and scenarios are checked before they go into it.
+"""
 
 from __future__ import annotations
 
@@ -10,10 +13,15 @@ from pathlib import Path
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
 from playground.io.folders import cache_folder
+from playground.io.input_file import read_text
+from playground.runs.scenario import load
+from playground.teaching.lessons.blocks import EDGE
+from playground.teaching.lessons.library import Course
 from tui.browser.site.bundle import archive, compiled, python_files, standard_zip, write_files
-from tui.browser.site.course import course_files
 from tui.browser.site.packages import Files, Package, fetch, pinned, program
+from tui.control.refusals import refuse_programs
 from tui.filming.animation import animation, pictures
+from tui.screens.shelves import COURSE
 
 PAGE = Path(__file__).parents[1] / "page"
 MARK = b'data-made-by="playground web"'
@@ -81,3 +89,25 @@ def _licence(package: Package, files: Files) -> str:
         texts.append(PYODIDE)
     assert texts, f"{package.name} comes with its licence."
     return "\n".join((f"======== {package.name} {package.version}\n", *texts))
+
+
+def course_files(folder: str) -> Files:
+    """The lessons, their translations and the scenarios, by their paths in the page. Raises BadInput.
+
+    Other files stay behind, since a teacher's folder may also hold solutions and grades.
+    """
+    course, root = Course(folder), Path(folder)
+    lessons = [each for each in sorted(root.glob("*.md")) if read_text(each).startswith(EDGE)]
+    scenarios = sorted(root.glob("*.toml"))
+    if not lessons and not scenarios:
+        raise BadInput(f"{visible(folder)} has no lesson (.md with front matter) and no scenario (.toml)")
+    for path in lessons:
+        for page in course.original(str(path)).pages:
+            if page.setup is not None:
+                refuse_programs(page.setup.spec, visible(str(path)))
+    for path in scenarios:
+        refuse_programs(load(str(path)).spec, visible(str(path)))
+    names = {each.stem for each in lessons}
+    translations = [each for each in root.glob("*/*.toml") if each.stem in names]
+    paths = (*lessons, *scenarios, *translations)
+    return {(COURSE / each.relative_to(root)).as_posix(): each.read_bytes() for each in paths}

@@ -10,8 +10,7 @@ from playground.systems.broker.state.service import BrokerState
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.frame.scene import Flight, Scene
-from tui.systems.broker.members import rows_of_members
-from tui.systems.broker.notes import draw_notes, waiting_of
+from tui.systems.broker.notes import draw_notes, rows_of_members, waiting_of
 from tui.systems.broker.partitions import Partition, partitions_of
 from tui.systems.broker.readers import NOBODY, Group, clients_of, groups_of
 from tui.systems.broker.replica_logs import draw_logs, rows_of_logs

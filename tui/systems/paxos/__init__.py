@@ -1,5 +1,5 @@
 """Multi-Paxos on the screen.
 
-`logs` reads the slots, and `tile` draws them in the picture that Raft shares (`tui.systems.log_picture`). Start with
+`tile` reads the slots, and draws them in the picture that Raft shares (`tui.systems.log_picture`). Start with
 `display`, which is all that the rest of the screen knows.
 """

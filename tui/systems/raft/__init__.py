@@ -1,5 +1,5 @@
 """Raft on the screen.
 
-`logs` reads the servers' logs, and `tile` draws them in the picture that Multi-Paxos shares
-(`tui.systems.log_picture`). Start with `display`, which is all that the rest of the screen knows.
+`tile` reads the servers' logs, and draws them in the picture that Multi-Paxos shares (`tui.systems.log_picture`). Start
+with `display`, which is all that the rest of the screen knows.
 """

@@ -1,5 +1,5 @@
 """Single-decree Paxos on the screen.
 
-`tile` draws the proposers and the acceptors, and `words` says what has been chosen. Start with `display`, which is all
-that the rest of the screen knows.
+`tile` draws the proposers and the acceptors, and says what has been chosen. Start with `display`, which is all that the
+rest of the screen knows.
 """

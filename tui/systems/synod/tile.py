@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
-from algorithms.ballots import NO_BALLOT, Ballot
+from algorithms.ballots import NO_BALLOT, Ballot, why_broken
+from algorithms.machine import counted
 from algorithms.synod import rules
 from algorithms.synod.messages import AcceptorState
 from algorithms.synod.view import SynodView
 from playground.io.escaping import visible
+from playground.status.words import listed
 from playground.systems.synod.state import SynodState
 from playground.systems.synod.story import SynodLog
 from tui.drawing.canvas import Canvas
@@ -16,7 +18,6 @@ from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
-from tui.systems.synod.words import synod_sentences
 from tui.tiles.election import Reasons, refusals_of, refusing
 from tui.tiles.graph import Graph, Spoke
 from tui.tiles.member import Member, Tally, candidate, draw_rows, rows_of
@@ -108,3 +109,33 @@ def _notes(flow: Flow, scene: Scene, state: SynodState) -> None:
         flow.gap().line(2).say("Ballots:" if log.begun <= LADDER else "Ballots: …")
         for ballot in list(log.ballots)[-LADDER:]:
             flow.say(str(ballot), flow.canvas.color_of(ballot.proposer))
+
+
+def synod_sentences(state: SynodState) -> Iterator[str]:
+    """What the tile's own sentence leaves out, the most important first."""
+    views, chosen = [*state.views.values()], state.chosen
+    if len(chosen) > 1:
+        yield f"Agreement is broken: {' and '.join(chosen)} are both chosen."
+    elif chosen:
+        if why_broken(len(state.voters or state.servers.names), state.quorums):
+            yield "These quorums need not overlap, so a later ballot can choose another value."
+        else:
+            yield f"Every later ballot can only choose {chosen[0]} again."
+        if late := [view.name for view in views if view.chosen is None]:
+            yield f"{listed(late)} {'has' if len(late) == 1 else 'have'} not learned it yet."
+    yield from _proposals(views)
+    if not chosen:
+        for (_, value), names in list(state.votes.items())[:1]:
+            yield f"A proposer that hears from {' or '.join(names)} must adopt {value}."
+    quorums = state.quorums
+    yield f"It takes {counted(quorums.phase_1, 'promise')} to propose, and {quorums.phase_2} acceptors to choose."
+
+
+def _proposals(views: Sequence[SynodView]) -> Iterator[str]:
+    for view in views:
+        if view.phase == "prepare":
+            lacks = counted(view.quorums.phase_1 - len(view.promises), "more promise")
+            yield f"{view.name} needs {lacks} of {view.ballot} before it may propose."
+        elif view.phase == "accept":
+            adopted = "" if view.wanted in (None, view.proposing) else f", which it adopted in place of {view.wanted}"
+            yield f"{view.name} proposes {view.proposing} in {view.ballot}{adopted}."
