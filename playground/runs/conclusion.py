@@ -188,7 +188,8 @@ def conclude(ending: Ending) -> Conclusion:
     headline, said = _summed_up(headline, list(figures.values()), checks, ending)
     rows = tuple(_rows(list(figures.values()), patience_on(scenario.spec.network.latency)))
     notes += tuple(_service_notes(list(figures.values()), said))
-    shown = (each for each in ending.shown if gist.SHOWN_AS_FIGURES.get(each.question, each.question) not in said.told)
+    told = (*said.told, gist.POINT)  # A scenario's own sentence may be false if the run has gone otherwise.
+    shown = (each for each in ending.shown if gist.SHOWN_AS_FIGURES.get(each.question, each.question) not in told)
     remarks = (*ending.remarks, *(Cell(_sentence(each.line, world.names)) for each in shown))
     # A long list of remarks must not push the checks off the screen.
     notes = (*remarks, *notes) if len(remarks) <= FIRST_REMARKS else (*notes, *remarks)

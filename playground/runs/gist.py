@@ -111,7 +111,7 @@ def of_broken(who: str, checks: Sequence[CheckResult]) -> Gist:
 def of_success(figures: Sequence[Figures], files: int, shown: Sequence[Shown]) -> Gist:
     """For a run without harm, in which `files` reads of a file gave its content back."""
     points = [each.line.rstrip(".") for each in shown if each.question == POINT]
-    own = Gist("; ".join(points), (POINT,)) if points else None
+    own = Gist("; ".join(points)) if points else None
     text, told = own or _files(files) or _moved(figures) or _shown(shown) or _leaders(figures) or _clients(figures)
     if unit := next((each.unit for each in figures if each.unit), ""):
         return Gist(f"{text}; no acknowledged {unit} was lost", (*told, LOST))

@@ -27,7 +27,7 @@ from playground.runs.scenario import Scenario
 from playground.runs.scoreboard import Tally, scoreboard
 from playground.runs.script import Line, Script, failed_steps
 from playground.runs.settling import wait_until_settled, with_core
-from playground.runs.shown import ReportBlock
+from playground.runs.shown import GAP, ReportBlock
 from playground.runs.statistics import LeaderTerm, Statistics, Stats, longest_outage, longest_wait, unserved
 from playground.session.digest import Digest
 from playground.session.failure import crash_handler
@@ -306,7 +306,7 @@ class Run:
             typed=self.scenario.typed,
             given=self.given,
             sections=tuple(filter(None, map(self._section, self._services))),
-            shown=(*self._script.shown, *self._compared()),
+            shown=(*(each for each in self._script.shown if GAP not in each.label), *self._compared()),
             files=self.session.remarks(),
             not_done=self._script.not_done(),
             warnings=(*self.session.remarks(warnings=True), *client_warnings(self.session)),

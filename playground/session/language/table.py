@@ -244,7 +244,7 @@ STEPS: tuple[Form, ...] = (
     Form(
         "show",
         'show QUESTION ["LABEL"]',
-        "add an answer to the report; a label with {} for the answer is the sentence that begins the screen's result",
+        "add an answer to the report; with {} for the answer, the label instead begins the result on the screen",
         'show keys(n1) "keys of n1 before"',
     ),
 )

@@ -134,10 +134,11 @@ def test_a_request_that_is_still_open_at_the_end_counts_as_a_wait():
 def test_a_scenario_that_does_not_go_as_it_expects_does_not_begin_with_its_own_sentence():
     steps = 'show up(n1) "it is {} that n1 runs"\nexpect '
     good, bad = (
-        concluded(read_scenario(f"title = 't'\nsteps = '''{steps}{each}'''", "t", "t")).sentence.text
+        concluded(read_scenario(f"title = 't'\nsteps = '''{steps}{each}'''", "t", "t"))
         for each in ("up(n1)", "not up(n1)")
     )
-    assert (good, bad) == ("It is true that n1 runs.", "The run did not go as the scenario expects.")
+    assert good.sentence.text == "It is true that n1 runs."
+    assert [each.text for each in (bad.sentence, *bad.notes) if "n1 runs" in each.text] == []
 
 
 def test_a_client_does_not_wait_while_it_is_down():
