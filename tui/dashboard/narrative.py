@@ -36,7 +36,7 @@ def is_request(line: Line) -> bool:
 
 
 def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:
-    """Each with 1 if it follows a fault of the same instant, and else with -1. A new machine has its own line."""
+    """Each with -1 if it precedes the faults of its instant, and else with 1. A new machine has its own line."""
     done = run.session.interventions
     told = {line.at for line in run.monitor.story if not line.service} if done else set()
     added = {line.at for line in run.monitor.story if line.text.startswith("Added the machine")} if told else set()
@@ -45,7 +45,8 @@ def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:
         if command.at not in told or (command.is_request and command.at not in added):
             client = command.text.rpartition(" on ")[2]
             nodes = (client,) if client in run.session.spec.clients else ()
-            is_later = any(each.at == command.at and not each.is_request for each in typed[place + 1 :])
+            faults = [at for at, each in enumerate(typed) if each.at == command.at and not each.is_request]
+            is_later = max(faults, default=place) >= place
             yield Line(command.at, "", _sentence(command.typed or command.text, client), nodes), 1 if is_later else -1
 
 

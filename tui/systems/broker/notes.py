@@ -53,7 +53,7 @@ def draw_notes(
         draw_members(flow, group, min(rows_of_members(group, canvas.width), flow.rows_left))
     transactions = _transactions(state)  # Their markers take offsets, so the log's length would not count records.
     acknowledged = sum(each.produced_records for each in clients_of(scene).values())
-    if acknowledged and not named and not transactions:
+    if acknowledged and not named and not transactions and all(each.is_led for each in partitions):
         stored = sum(each.log.log.end_offset for each in partitions if each.log is not None)
         flow.line().say(f"{acknowledged:,} acknowledged, {stored:,} in the log", colors.text)
     for each in [each for each in transactions if each.state in OPEN][:2]:
