@@ -1,8 +1,9 @@
-"""Checks the settings of brokers and their clients; an error names the setting and the reason."""
+"""The settings of brokers and their clients: which values are valid, which ones "what if" offers, and Kafka's own."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING, Any
 
 from algorithms.broker.client_settings import BrokerClientSettings
 from algorithms.broker.controller.topics import MOST_PARTITIONS
@@ -10,11 +11,17 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import INTERNAL, is_topic_name
 from algorithms.broker.transactions.transaction import LAST_EPOCH
 from algorithms.machine import Record
+from algorithms.units import MS, SECOND
 from playground.io.escaping import brief
 from playground.io.ranges import COUNT, NODES, SOME, TIME_OR_NONE, Range, Ranges
+from playground.session.plugin.machines import Variable
+from playground.session.plugin.timings import RealTimings
+from playground.systems.broker.workload import BrokerWorkload
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
+    from playground.session.spec import ServiceSpec
+    from playground.session.workload import WorkloadSpec
 
 FACTORS = ("default_replication_factor", "offsets_topic_replication_factor", "transaction_topic_replication_factor")
 PARTITIONS = Range(1, 200)
@@ -109,3 +116,91 @@ def _check_fetching(table: Table, settings: BrokerSettings) -> None:
     if settings.replica_fetch_wait_max > settings.replica_fetch_timeout:
         sentence = "replica_fetch_timeout may not be shorter than replica_fetch_wait_max, or idle fetches time out"
         raise table.wrong("replica_fetch_timeout", sentence)
+
+
+VARIABLES = (
+    Variable(
+        "num_partitions", "partitions", "A topic has so many. In a group, each has one consumer at a time.",
+        flag="--partitions",
+    ),
+    Variable(
+        "default_replication_factor", "replicas", "Each partition is stored on so many brokers.",
+        one_per_machine=True, flag="--replicas",
+    ),
+    Variable(
+        "client.acks", "acks", "A producer waits for nobody (0), the leader (1), or all in-sync replicas.",
+        choices=("0", "1", "all"), flag="--acks",
+    ),
+    Variable(
+        "min_insync_replicas", "min. in-sync replicas",
+        "With fewer in sync, a leader refuses records with acks=all. It never needs more than a partition has.",
+        flag="--min-isr",
+    ),
+    Variable("controllers", "voters", "The first machines elect the controller.", one_per_machine=True),
+)  # fmt: skip
+"""The settings that the form "what if" offers."""
+
+
+def implied(
+    service: ServiceSpec, work: WorkloadSpec | None, nodes: tuple[str, ...], asked: Mapping[str, Any]
+) -> Iterator[str]:
+    """Voters and replicas shrink with the cluster, as their defaults do. Producers go on using every partition."""
+    settings: Any = service.settings
+    usual = type(settings)()
+    for key in ("controllers", *FACTORS):
+        if getattr(usual, key) != getattr(settings, key) > len(nodes):
+            yield f"{service.name}.{key}={len(nodes)}"
+    partitions = asked.get("num_partitions")
+    uses_all = isinstance(work, BrokerWorkload) and work.round_robin == settings.num_partitions
+    if uses_all and type(partitions) is int and partitions in PARTITIONS:
+        yield f"workload.{service.name}.round_robin={partitions}"
+
+
+MINUTE = 60 * SECOND
+DAY = 24 * 60 * MINUTE
+
+REAL_TIMINGS = RealTimings(
+    "Kafka",
+    settings={
+        "broker_heartbeat_interval": 2 * SECOND,
+        "broker_session_timeout": 9 * SECOND,
+        # controller.quorum.fetch.timeout.ms, and up to controller.quorum.election.backoff.max.ms more.
+        "controller_election_timeout_shortest": 2 * SECOND,
+        "controller_election_timeout_longest": 3 * SECOND,
+        "leader_imbalance_check_interval": 5 * MINUTE,
+        "replica_lag_time_max": 30 * SECOND,
+        "replica_high_watermark_checkpoint_interval": 5 * SECOND,
+        "group_initial_rebalance_delay": 3 * SECOND,
+        "group_min_session_timeout": 6 * SECOND,
+        "group_max_session_timeout": 30 * MINUTE,
+        "group_consumer_session_timeout": 45 * SECOND,
+        "group_consumer_heartbeat_interval": 5 * SECOND,
+        "offsets_commit_timeout": 5 * SECOND,
+        "transaction_max_timeout": 15 * MINUTE,
+        "transaction_check_interval": 10 * SECOND,
+        "producer_id_expiration": DAY,
+        # The size of a segment decides when its records can be compacted or deleted.
+        "segment_bytes": 1 << 30,
+        "segment_time": 7 * DAY,
+        "delete_retention_time": DAY,
+        "log_retention_check_interval": 15 * SECOND,
+        "retention_rolls_segment": True,
+    },
+    client={
+        "retry_backoff": 100 * MS,
+        "default_api_timeout": MINUTE,
+        "metadata_max_age": 5 * MINUTE,
+        "transaction_timeout": MINUTE,
+        "delivery_timeout": 2 * MINUTE,
+        "fetch_max_wait": 500 * MS,
+        "auto_commit_interval": 5 * SECOND,
+        "session_timeout": 45 * SECOND,
+        "heartbeat_interval": 3 * SECOND,
+        "max_poll_interval": 5 * MINUTE,
+    },
+)
+"""Kafka's own defaults, for `real_timings = true`.
+
+Three timeouts stay short: `replica_fetch_timeout`, `controller_heartbeat_interval` and a simulated client's
+`request_timeout`. They stand in for what TCP and KRaft's long polls do at once.
+"""

@@ -42,15 +42,13 @@ from playground.systems.broker.language.verbs import write_partition
 from playground.systems.broker.language.welcome import welcome
 from playground.systems.broker.lookup import brokers, carried, controllers, groups, has_diverging_follower, newest_image
 from playground.systems.broker.report import BrokerLedger, section_of
-from playground.systems.broker.settings import CLIENT_RANGES, RANGES, check
+from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.showing import SHOWING
 from playground.systems.broker.state.service import BrokerState
 from playground.systems.broker.state.settling import BrokerSettling, repair_time
 from playground.systems.broker.story.events import BrokerLog
 from playground.systems.broker.story.narrator import BrokerNarrator
-from playground.systems.broker.timings import REAL_TIMINGS
 from playground.systems.broker.validation import PLACES, VERBS, place, refusal, request, resolve
-from playground.systems.broker.variables import VARIABLES, implied
 from playground.systems.broker.workload import BrokerWorkload, BrokerWorkloads
 
 if TYPE_CHECKING:

@@ -1,4 +1,4 @@
-"""Checks the settings of a keeper and its clients; an error names the setting and the reason."""
+"""The settings of a keeper and its clients: which values are valid, and which ones ZooKeeper itself has."""
 
 from __future__ import annotations
 
@@ -7,12 +7,13 @@ from typing import TYPE_CHECKING
 from algorithms.keeper.client_settings import KeeperClientSettings
 from algorithms.keeper.settings import KeeperSettings
 from algorithms.machine import Record
+from algorithms.units import MS, SECOND
 from playground.io.errors import nearest
 from playground.io.ranges import SOME, Range, Ranges
+from playground.session.plugin.timings import RealTimings
 
 if TYPE_CHECKING:
     from playground.io.tables import Table
-
 
 RANGES: Ranges = {
     **dict.fromkeys(("init_limit", "sync_limit", "snap_count", "max_in_flight", "max_data"), SOME),
@@ -53,3 +54,24 @@ def _check_servers(table: Table, settings: KeeperSettings, nodes: tuple[str, ...
 
 def _no_node(key: str, name: str, nodes: tuple[str, ...]) -> str:
     return f'"{key}" names "{name}", which is not a node{nearest(name, nodes)}; nodes are {", ".join(nodes)}'
+
+
+TICK = 2 * SECOND
+
+REAL_TIMINGS = RealTimings(
+    "ZooKeeper",
+    settings={
+        "tick_time": TICK,
+        "init_limit": 10,
+        "sync_limit": 5,
+        "min_session_timeout": 2 * TICK,
+        "max_session_timeout": 20 * TICK,
+        "notification_timeout_shortest": 200 * MS,
+        "notification_timeout_longest": 60 * SECOND,
+        "finalize_wait": 200 * MS,
+        "container_interval": 60 * SECOND,
+        "kill_resets_connections": True,
+    },
+    client={"session_timeout": 30 * SECOND, "connect_timeout": 2 * SECOND, "request_timeout": 40 * SECOND},
+)
+"""ZooKeeper's own defaults, and the ticks of its sample configuration, for `real_timings = true`."""

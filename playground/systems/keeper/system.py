@@ -46,10 +46,9 @@ from playground.systems.keeper.faults.kinds import KeeperFaults
 from playground.systems.keeper.language.forms import FORMS
 from playground.systems.keeper.lookup import carried
 from playground.systems.keeper.report import KeeperLedger, section_of
-from playground.systems.keeper.settings import RANGES, check
+from playground.systems.keeper.settings import RANGES, REAL_TIMINGS, check
 from playground.systems.keeper.state import KeeperSettling, KeeperState
 from playground.systems.keeper.story import KeeperLog, KeeperNarrator
-from playground.systems.keeper.timings import REAL_TIMINGS
 from playground.systems.keeper.validation import PLACES, place, refusal, request, resolve
 from playground.systems.keeper.workload import KeeperWorkload, KeeperWorkloads
 

@@ -30,9 +30,8 @@ from playground.systems.program.calls import (
     Room,
     SetKeepAlive,
 )
-from playground.systems.program.keep_alive import KeepAlive
 from playground.systems.program.packets import Datagram, Dial, Dialled, Knock, LineProbe, Segment, ServerAdded, Syn
-from playground.systems.program.transport import Connection, Endpoint, Transport
+from playground.systems.program.transport import Connection, Endpoint, KeepAlive, Transport
 
 
 class Stream:

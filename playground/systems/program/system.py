@@ -30,9 +30,7 @@ from playground.session.plugin.system import (
 from playground.session.workload import KvWorkload
 from playground.systems.program import checks
 from playground.systems.program.calls import Launch
-from playground.systems.program.checks.checker import PromiseChecker, checker_of
-from playground.systems.program.checks.settling import PromiseSettling
-from playground.systems.program.checks.watcher import ProgramWatcher
+from playground.systems.program.checks.checker import ProgramWatcher, PromiseChecker, PromiseSettling, checker_of
 from playground.systems.program.cluster import complete, situated
 from playground.systems.program.machine import ProgramMachine
 from playground.systems.program.no_crash import NO_CRASH, NoCrash, Settling

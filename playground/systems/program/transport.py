@@ -16,8 +16,28 @@ import msgspec
 
 from algorithms.machine import Send
 from nodes.random_streams import RandomStream
-from playground.systems.program.keep_alive import KeepAlive
 from playground.systems.program.packets import Ack, Data, Datagram, Fin, Probe, Reset, Segment, Syn
+
+
+class KeepAlive:
+    """How an idle connection finds out that its peer is gone (RFC 9293, section 3.8.4).
+
+    After `idle` without a packet, up to `count` probes are sent `interval` apart.
+    """
+
+    def __init__(self, idle: int, interval: int, count: int, now: int) -> None:
+        self._idle, self._interval, self._count = idle, interval, count
+        self.hear(now)
+
+    def hear(self, now: int) -> None:
+        """Something has come from the peer."""
+        self.due, self._unanswered = now + self._idle, 0
+
+    def probe(self, now: int) -> bool:
+        """Call this at `due`. Returns whether to send a probe; if not, the connection has timed out."""
+        self.due, self._unanswered = now + self._interval, self._unanswered + 1
+        return self._unanswered <= self._count
+
 
 LARGEST = 1_400
 """Bytes in one segment."""

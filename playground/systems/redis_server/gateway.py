@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import json
 from collections import deque
-from functools import partial
+from collections.abc import Collection, Iterator
+from functools import cache, partial
+from importlib.util import find_spec
+from pathlib import Path
 
 from algorithms.machine import Answer, Effect, Event, Record, Saved
 from algorithms.redis_server.machine import CONFIGURATION
@@ -18,13 +22,38 @@ from playground.systems.program.packets import Segment
 from playground.systems.program.transport import Connection as TcpConnection
 from playground.systems.program.transport import Endpoint, Transport
 from playground.systems.redis_server.messages import PORT, Frame, Position, Unpacker, packed
-from playground.systems.redis_server.names import COMMANDS
 from playground.systems.redis_server.process import require_libraries
 from playground.systems.redis_server.server import RedisServer
 from playground.systems.redis_server.sockets import Sockets
 from playground.systems.redis_server.views import RedisClientView
 from playground.systems.store.redis.gateway import ERRORS, LONGEST_NOTE, PRELIMINARY, injected, request_name
 from playground.systems.store.redis.resp import Refusal, RequestReader, encoded
+
+
+@cache
+def _names() -> tuple[str, ...]:
+    """From fakeredis' own table, without importing fakeredis."""
+    package = find_spec("fakeredis")
+    assert package is not None, "The adapter has asked for it."
+    table = json.loads(Path(str(package.origin)).with_name("commands.json").read_text(encoding="utf-8"))
+    return tuple(sorted({name.split()[0].upper() for name in (*table, "wait", "role", "quit") if "." not in name}))
+
+
+class Commands(Collection[str]):
+    """The names of Redis' commands, for faults at the wire. They are read when a fault first names one."""
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(_names())
+
+    def __len__(self) -> int:
+        return len(_names())
+
+    def __contains__(self, name: object) -> bool:
+        return name in _names()
+
+
+COMMANDS = Commands()
+
 
 FIRST_PORT, PORTS = 32_768, 28_000
 WAITING = frozenset((

@@ -30,9 +30,8 @@ from algorithms.redis_server.settings import RedisSettings
 from algorithms.units import SECOND
 from nodes.random_streams import RandomStream
 from playground.systems.program.calls import EPOCH
-from playground.systems.program.keep_alive import KeepAlive
 from playground.systems.program.packets import Segment
-from playground.systems.program.transport import Connection, Transport
+from playground.systems.program.transport import Connection, KeepAlive, Transport
 from playground.systems.redis_server.engine.calls import Close, Load, Orders, Output, Role, Run
 from playground.systems.redis_server.messages import (
     PORT,

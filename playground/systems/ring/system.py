@@ -7,13 +7,16 @@ from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, get_args
 
+from algorithms.machine import Save
 from algorithms.ring.client import RingClient
 from algorithms.ring.client_settings import RingClientSettings
 from algorithms.ring.commands import FILES
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import ClientAck, Message, RingResponse
+from algorithms.ring.preload import preloaded
 from algorithms.ring.settings import RingSettings
-from algorithms.ring.table import Ring
+from algorithms.ring.storage import PREFIX
+from algorithms.ring.table import Ring, first_ring, placement
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks.histories.history import HistoryRecorder
@@ -36,7 +39,6 @@ from playground.systems.ring.checks.reading import RingReading, answer
 from playground.systems.ring.checks.watcher import RingWatcher
 from playground.systems.ring.faults.kinds import HastyRingFaults, RingFaults
 from playground.systems.ring.lookup import servers, value
-from playground.systems.ring.preloading import preload, situate
 from playground.systems.ring.report import holdings, section_of
 from playground.systems.ring.settings import CLIENT_RANGES, RANGES, VARIABLES, check
 from playground.systems.ring.showing import SHOWING
@@ -46,7 +48,22 @@ from playground.systems.ring.validation import VERBS, files, place, refusal, req
 from playground.systems.ring.workload import RingWorkload, RingWorkloads, as_request
 
 if TYPE_CHECKING:
-    from playground.session.spec import ServiceSpec
+    from playground.session.spec import ServiceSpec, Spec
+
+
+def preload(members: tuple[str, ...], settings: RingSettings) -> Iterator[tuple[str, Save]]:
+    """The writes that put each preloaded key on the disk of each of its owners."""
+    for key, versions in preloaded(settings.preloaded_keys).items():
+        for owner in placement(first_ring(members, settings).members, settings).homes(key, settings.n):
+            yield owner, Save(PREFIX + key, versions)
+
+
+def situate(factory: Factory, service: ServiceSpec, spec: Spec, seed: str) -> Factory:
+    """Clients know the preloaded values, so that a first write replaces one and does not become its sibling."""
+    assert isinstance(service.settings, RingSettings), f"A ring is set by RingSettings, not by {service.settings}."
+    if service.settings.preloaded_keys and isinstance(factory, partial) and factory.func is RingClient:
+        return partial(factory, preloaded_keys=service.settings.preloaded_keys)
+    return factory
 
 
 GLOSSARY = {

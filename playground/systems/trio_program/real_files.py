@@ -1,20 +1,31 @@
 """A program in a process of its own that has real files, as `trio_program` has always had.
 
-Only `{folder}` is on the node's disk, and whatever is written there is synced before the next packet leaves.
+Only `{folder}` is on the node's disk, and whatever is written there is synced before the next packet leaves. A program
+that starts another process cannot run in this way; only the shared runtime lets it.
 """
 
 from __future__ import annotations
 
+import ast
+import re
 import weakref
-from typing import Any
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any
 
 from algorithms.machine import Cell, Erase, Save, Saved
 from playground.io import fresh
+from playground.io.errors import Recoverable
+from playground.io.python_sources import own_sources
 from playground.systems.program.calls import Files, Launch
 from playground.systems.program.machine import ProgramMachine
 from playground.systems.program.process import Process, Refused
+from playground.systems.program.settings import scripts
 from playground.systems.trio_program.folder import FOLDER, Folder
-from playground.systems.trio_program.subprocesses import StartsAProcess
+
+if TYPE_CHECKING:
+    from playground.session.spec import ServiceSpec
 
 
 class ProcessWithFolder(Process):
@@ -68,3 +79,55 @@ class MachineWithFolder(ProgramMachine):
                 self._cells[each.cell] = Cell(each.cell, each.value)
             else:
                 del self._cells[each.cell]
+
+
+STARTS_A_PROCESS = re.compile(
+    r"subprocess\.(run|call|check_call|check_output|getoutput|getstatusoutput|Popen)"
+    r"|os\.(system|popen|fork|forkpty|posix_spawnp?|spawn[lv]p?e?)"
+    r"|multiprocessing\.(Process|Pool|Manager|get_context)"
+    r"|concurrent\.futures\.ProcessPoolExecutor"
+    r"|(trio|trio\.lowlevel|anyio)\.(run|open)_process"
+)
+
+REFUSED: ContextVar[str] = ContextVar("refused", default="")
+"""While a command makes its second attempt: the sentence that has ended the first."""
+
+
+class StartsAProcess(Refused, Recoverable):
+    """Raised when a library starts a process, which the program's own source does not show beforehand."""
+
+    @contextmanager
+    def second_attempt(self) -> Iterator[None]:
+        token = REFUSED.set(str(self))
+        try:
+            yield
+        finally:
+            REFUSED.reset(token)
+
+
+def place_of_subprocess(service: ServiceSpec) -> str:
+    """Where the program's own files name such a function, as in `worker.py, line 3`; empty if they do not."""
+    for source in own_sources(scripts(service)):
+        nodes = list(ast.walk(ast.parse(source.content)))
+        imported = _imported_names(nodes)
+        for node in nodes:
+            if isinstance(node, ast.Name | ast.Attribute) and STARTS_A_PROCESS.fullmatch(_full_name(node, imported)):
+                return f"{source.path.name}, line {node.lineno}"
+    return ""
+
+
+def _imported_names(nodes: list[ast.AST]) -> dict[str, str]:
+    """By a name in the file: the module or function that it stands for."""
+    found: dict[str, str] = {}
+    for node in nodes:
+        if isinstance(node, ast.Import):
+            found |= {each.asname: each.name for each in node.names if each.asname}
+        elif isinstance(node, ast.ImportFrom):
+            found |= {each.asname or each.name: f"{node.module}.{each.name}" for each in node.names}
+    return found
+
+
+def _full_name(node: ast.AST, imported: dict[str, str]) -> str:
+    if isinstance(node, ast.Attribute):
+        return f"{_full_name(node.value, imported)}.{node.attr}"
+    return imported.get(node.id, node.id) if isinstance(node, ast.Name) else ""

@@ -15,9 +15,8 @@ from playground.io.notices import warn
 from playground.io.tables import Table
 from playground.systems.program import system as program
 from playground.systems.program.cluster import addresses, situated
-from playground.systems.trio_program.real_files import MachineWithFolder
+from playground.systems.trio_program.real_files import REFUSED, MachineWithFolder, place_of_subprocess
 from playground.systems.trio_program.settings import ProgramClientSettings, ProgramSettings
-from playground.systems.trio_program.subprocesses import REFUSED, place_of_subprocess
 
 if TYPE_CHECKING:
     from playground.session.spec import ServiceSpec, Spec

@@ -51,7 +51,7 @@ from playground.systems.broker.kafka.codec import Fields, Reader, encode
 from playground.systems.broker.kafka.operations import Operations
 from playground.systems.broker.kafka.topic_settings import config_of
 from playground.systems.broker.kafka.witness import KafkaWitness
-from playground.systems.broker.timings import REAL_TIMINGS
+from playground.systems.broker.settings import REAL_TIMINGS
 
 LARGEST_REQUEST, LARGEST_WITHOUT_RECORDS = 8 << 20, 1 << 20
 """Bytes of a Produce request (socket.request.max.bytes), and of any other."""

@@ -32,16 +32,13 @@ from playground.checks.verdict import CheckResult, with_guarantees
 from playground.systems.keeper.checks import bookkeeping, names
 from playground.systems.keeper.checks.access import AccessRules
 from playground.systems.keeper.checks.client_logs import Tapes
-from playground.systems.keeper.checks.commands import Broken, CommandRules
-from playground.systems.keeper.checks.failures import FailureRules
-from playground.systems.keeper.checks.locks import LockRules
+from playground.systems.keeper.checks.commands import Broken, CommandRules, FailureRules
+from playground.systems.keeper.checks.locks import LockRules, ResourceRules
 from playground.systems.keeper.checks.names import GUARANTEES, NAMES
 from playground.systems.keeper.checks.outcomes import Endings
-from playground.systems.keeper.checks.read_only import ReadOnlyRules
 from playground.systems.keeper.checks.recipes import RecipeRules
-from playground.systems.keeper.checks.resources import ResourceRules
 from playground.systems.keeper.checks.servers import ServerRules
-from playground.systems.keeper.checks.sessions import SessionRules
+from playground.systems.keeper.checks.sessions import ReadOnlyRules, SessionRules
 from playground.systems.keeper.checks.tenancies import TenancyRules
 from playground.systems.keeper.checks.watches import WatchRules
 from playground.systems.keeper.checks.writes import WriteRules

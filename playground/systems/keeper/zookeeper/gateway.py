@@ -27,7 +27,7 @@ from playground.session.plugin.adapter import Adapter
 from playground.session.plugin.vocabulary import Vocabulary
 from playground.status.outages import PATIENCE
 from playground.systems.keeper.checks.names import BARRIERS, FENCING, MOVES_ON
-from playground.systems.keeper.timings import REAL_TIMINGS
+from playground.systems.keeper.settings import REAL_TIMINGS
 from playground.systems.keeper.zookeeper import protocol, words
 from playground.systems.keeper.zookeeper.jute import Reader
 from playground.systems.keeper.zookeeper.protocol import Declined, Op, Request

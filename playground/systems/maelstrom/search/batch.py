@@ -13,16 +13,15 @@ from algorithms.machine import Record
 from playground.systems.maelstrom.guests.guest import Guest, Input, Output
 from playground.systems.maelstrom.guests.python_class import Code, EndlessTurn, supervised
 from playground.systems.maelstrom.search.cluster import Abandoned, Broken, Cluster, Onlooker, Step
+from playground.systems.maelstrom.search.coverage import Tally
 from playground.systems.maelstrom.search.driver import Driver
 from playground.systems.maelstrom.search.guests import BareGuest, SharedCode
 from playground.systems.maelstrom.search.moves import Move, moves_of
-from playground.systems.maelstrom.search.narrator import Narrator
 from playground.systems.maelstrom.search.packets import Packets
 from playground.systems.maelstrom.search.plan import Plan, Setting
 from playground.systems.maelstrom.search.rounds import Rounds
 from playground.systems.maelstrom.search.shrinking import Failing, Shrinker, chosen, repeat
-from playground.systems.maelstrom.search.story import Story
-from playground.systems.maelstrom.search.tally import Tally
+from playground.systems.maelstrom.search.story import Narrator, Story
 
 BY_ROUNDS = 0.5, 0.85
 """The share of the runs that are chosen round by round, on up to three servers and on more."""

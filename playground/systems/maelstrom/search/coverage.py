@@ -1,4 +1,4 @@
-"""Says what a search without a failure has tried, and what each check has seen."""
+"""Counts what the runs of a search contained, so that a pass can say what it has tried and what each check has seen."""
 
 from __future__ import annotations
 
@@ -6,14 +6,45 @@ import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping
 
+from msgspec import Struct, field
+
 from algorithms.machine import counted
 from playground.io.wording import listed
 from playground.systems.maelstrom.checks import NOTHING_SEEN, ONE_LEADER, SAME_STORE
 from playground.systems.maelstrom.consistency import CONSISTENCY
-from playground.systems.maelstrom.search.cluster import ASK, FIRE, RESTART, STALL
+from playground.systems.maelstrom.search.cluster import ASK, FIRE, RESTART, STALL, Cluster
 from playground.systems.maelstrom.search.plan import Plan
 from playground.systems.maelstrom.search.story import WIDTH
 from playground.systems.maelstrom.server import NO_CRASH, PROTOCOL
+from playground.systems.maelstrom.settings import SERVICES_NODE
+
+BOOT = 1
+"""The steps that it takes to set up a server, besides its first turn."""
+
+
+class Tally(Struct):
+    """`effort` counts turns and boots, so that a search ends even if its runs have no steps."""
+
+    effort: int = 0
+    counts: dict[str, int] = field(default_factory=dict)
+    cpu_seconds: float = 0.0
+
+    def count(self, cluster: Cluster) -> None:
+        """Add a run."""
+        counts = Counter(each.kind for each in cluster.steps)
+        counts.update(runs=1, steps=len(cluster.steps), succeeded=cluster.clients.successes)
+        counts.update(leaders=len(cluster.agreement.leaders), stores=cluster.agreement.comparisons)
+        links = (packets for link, packets in cluster.links.items() if SERVICES_NODE not in link)
+        deliveries = Counter(each.deliveries for packets in links for each in packets)
+        counts.update(lost=deliveries[0], copied=deliveries[2], overtaken=cluster.overtaken)
+        counts.update(abandoned=int(cluster.is_abandoned))
+        self.add(Tally(cluster.turns + BOOT * len(cluster.names), counts))
+
+    def add(self, other: Tally) -> None:
+        self.effort += other.effort
+        self.cpu_seconds += other.cpu_seconds
+        for name, count in other.counts.items():
+            self.counts[name] = self.counts.get(name, 0) + count
 
 
 def is_empty(plan: Plan, counts: Mapping[str, int]) -> bool:

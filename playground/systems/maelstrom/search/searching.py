@@ -24,10 +24,9 @@ from playground.systems.maelstrom.hosting import CODE, CONFINED, class_file, for
 from playground.systems.maelstrom.options import kinds_named
 from playground.systems.maelstrom.search.batch import Lead, Result, Searcher, Task, run_batch
 from playground.systems.maelstrom.search.cluster import CALM
-from playground.systems.maelstrom.search.coverage import coverage, is_empty
+from playground.systems.maelstrom.search.coverage import Tally, coverage, is_empty
 from playground.systems.maelstrom.search.plan import Plan, Tolerance
 from playground.systems.maelstrom.search.realization import realized
-from playground.systems.maelstrom.search.tally import Tally
 from playground.systems.maelstrom.settings import MaelstromSettings
 from playground.systems.maelstrom.specs import hosted, settings_of
 

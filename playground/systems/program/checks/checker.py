@@ -9,15 +9,16 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 from weakref import WeakValueDictionary
 
 from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Unknown, counted
 from cluster_playground.promises import shortened
 from nodes.faults import Kill, PowerLoss, StopService
-from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
+from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.findings import Findings
+from playground.checks.search import never
 from playground.checks.verdict import CheckResult
 from playground.io.escaping import brief
 from playground.runs.chaos.timeouts import ClientTimeouts
@@ -36,6 +37,11 @@ from playground.systems.program.checks.locks import Locks, Tenure
 from playground.systems.program.checks.records import Records, Report
 from playground.systems.program.checks.settings import PromiseSettings
 from playground.systems.program.checks.statements import LineReader, Statement
+from playground.systems.program.no_crash import NoCrash
+
+if TYPE_CHECKING:
+    from playground.session.plugin.running import Running
+    from playground.session.plugin.system import Settling
 
 INPUT_NAME = re.compile(r"record-[0-9]+")
 """A record of the `input` goes by this part of its value, or else by its whole value."""
@@ -270,3 +276,56 @@ _CHECKERS = WeakValueDictionary[tuple[int, str], PromiseChecker]()
 def checker_of(world: World, service: str) -> PromiseChecker | None:
     """None if nobody checks this world."""
     return _CHECKERS.get((id(world), service))
+
+
+class PromiseSettling:
+    """Waits, after all faults have ended, until each promise is kept or overdue, and then for `rest`."""
+
+    def __init__(self, session: Running, service: str, rest: Settling) -> None:
+        self._world, self._checker, self._rest = session.world, checker_of(session.world, service), rest
+        self._since: int | None = None
+        """When the programs that must end had ended. What is promised later is not waited for: it may never stop."""
+        self._awaited: Debt | None = None
+
+    def look(self) -> str | None:
+        if (checker := self._checker) is not None:
+            if self._since is None:
+                self._awaited = next((each for each in checker.unfinished() if not checker.is_overdue(each)), None)
+                self._since = None if self._awaited else self._world.now
+            if self._since is not None:
+                self._awaited = next(checker.awaited(self._since), None)
+        return None if self._awaited else self._rest.look()
+
+    def why_not(self) -> str:
+        return f"the programs were still at work: {self._awaited.sentence}" if self._awaited else self._rest.why_not()
+
+
+LOOK = 100_000
+"""Virtual time between two looks for a lack of progress (us)."""
+
+
+class ProgramWatcher:
+    """Shows a violation on the screen at once. The input and the clients' timeouts pass through other services."""
+
+    rules = NoCrash.rules + len(NAMES)
+    sees_all = True
+
+    def __init__(self, world: World, service: str, settings: PromiseSettings, clients: tuple[str, ...]) -> None:
+        self._world, self._service = world, service
+        self._crashes, self._promises = NoCrash(world, service), PromiseChecker(world, service, settings, clients)
+        self._looked_at = 0
+
+    @property
+    def violations(self) -> tuple[str, ...]:
+        broken = (each for each in self._promises.results(self._world, never) if each.findings)
+        return (*self._crashes.violations, *(f"{each.name}: {each.findings[0]}" for each in broken))
+
+    def observe(self, observation: Observation) -> None:
+        if type(observation) is Turn and observation.service != self._service:
+            self._promises.observe_client(observation)
+        elif type(observation) is not Lost:
+            self._crashes.observe(observation)
+            self._promises.observe(observation)
+        if observation.at >= self._looked_at + LOOK:
+            self._looked_at = observation.at
+            self._promises.look(self._world)

@@ -11,11 +11,10 @@ from itertools import groupby
 from typing import Any
 
 from playground.systems.program.calls import Launch
-from playground.systems.program.runtime.adapting import after_import
 from playground.systems.program.runtime.clocks import UPTIME
 from playground.systems.program.runtime.ending import note_uncaught
 from playground.systems.program.runtime.scheduler import SCHEDULER
-from playground.systems.program.runtime.stand_ins import replace
+from playground.systems.program.runtime.stand_ins import after_import, replace
 
 Job = Callable[[], Coroutine[Any, Any, None]]
 

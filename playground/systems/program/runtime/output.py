@@ -10,9 +10,9 @@ from types import ModuleType
 from typing import Any
 
 from playground.systems.program.calls import STDERR, STDOUT, Print
-from playground.systems.program.runtime.adapting import after_import
 from playground.systems.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description, find
 from playground.systems.program.runtime.scheduler import SCHEDULER
+from playground.systems.program.runtime.stand_ins import after_import
 
 LONGEST_LINE = 2_000
 """Characters. The rest of a line is dropped."""

@@ -18,7 +18,7 @@ from fakeredis._socket._fakesocket import FakeSocket
 
 from playground.systems.redis_server.engine import dumps
 from playground.systems.redis_server.engine.data import PORT, VERSION, Data
-from playground.systems.redis_server.engine.scripts import NO_WRITES
+from playground.systems.redis_server.engine.lua import NO_WRITES
 from playground.systems.redis_server.engine.tracking import read_options
 
 

@@ -13,7 +13,7 @@ from fakeredis._core import Database, FakeServer
 from algorithms.redis_server.messages import Command
 from algorithms.redis_server.settings import RedisSettings
 from playground.systems.redis_server.engine.calls import Output, Role
-from playground.systems.redis_server.engine.scripts import Scripts
+from playground.systems.redis_server.engine.lua import Scripts
 from playground.systems.redis_server.engine.tracking import Tracking
 
 VERSION = (7, 4, 0)

@@ -10,7 +10,7 @@ from helpers.dialing import replayed_digest, settled
 
 from algorithms.units import MS, SECOND
 from playground.session import editions
-from playground.systems.broker.timings import REAL_TIMINGS
+from playground.systems.broker.settings import REAL_TIMINGS
 
 JOINS = {"rebalance_timeout": 60_000, "subscribed_topic_names": ("t",), "topic_partitions": []}
 
