@@ -72,7 +72,6 @@ class Image:
         self.journals: dict[tuple[str, str], StoredJournal] = {}
 
     def copy(self) -> Image:
-        """An independent copy."""
         other = Image()
         other.cells = dict(self.cells)
         other.journals = {k: StoredJournal(j.first, list(j.records)) for k, j in self.journals.items()}

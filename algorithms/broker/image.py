@@ -68,7 +68,6 @@ class Image:
         self._left: dict[TopicPartition, tuple[str, ...]] = {}
 
     def copy(self) -> Image:
-        """An independent copy."""
         other = Image()
         other.offset, other.next_producer_id = self.offset, self.next_producer_id
         other.next_topic_id = self.next_topic_id
@@ -113,7 +112,6 @@ class Image:
     # ------------------------------------------------------------ changing
 
     def apply(self, record: MetadataRecord, offset: int) -> None:
-        """Apply the record at `offset`."""
         self.offset = offset
         match record:
             case PartitionRecord(partition):

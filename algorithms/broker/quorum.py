@@ -53,19 +53,16 @@ def hand_over(quorum: Inner, broker: str, now: int) -> list[Effect]:
 
 
 def metadata_quorum(name: str, nodes: tuple[str, ...], settings: BrokerSettings, image: Image) -> Inner:
-    """This node's member of the quorum."""
     machine = RaftMachine(name, first_configuration(nodes, settings), raft_settings(settings), MetadataMachine(image))
     return Inner("metadata", machine, MetadataQuorum)
 
 
 def first_configuration(nodes: tuple[str, ...], settings: BrokerSettings) -> Configuration:
-    """The quorum's first configuration."""
     voters, learners = nodes[: settings.controllers], nodes[settings.controllers :]
     return Configuration(tuple(sorted(voters)), (), tuple(sorted(learners)))
 
 
 def raft_settings(settings: BrokerSettings) -> RaftSettings:
-    """The quorum's Raft settings."""
     return RaftSettings(
         election_timeout_shortest=settings.controller_election_timeout_shortest,
         election_timeout_longest=settings.controller_election_timeout_longest,

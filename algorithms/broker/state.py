@@ -187,7 +187,6 @@ class State:
         self.effects.append(SetTimer(name, wait, wait))
 
     def cancel(self, name: str) -> None:
-        """Cancel the timer `name`."""
         self.effects.append(CancelTimer(name))
 
     def complete(self, then: Completion, error: Error) -> None:

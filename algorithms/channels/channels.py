@@ -92,7 +92,6 @@ class Channels:
         self.now, self.effects = now, effects
 
     def owns(self, timer: str) -> bool:
-        """Whether `timer` belongs to these channels."""
         return timer in (self._acknowledge_timer.name, self._retry_timer.name)
 
     # ------------------------------------------------------------ opening, closing

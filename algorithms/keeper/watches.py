@@ -43,7 +43,6 @@ class Watches:
         return any(found)
 
     def forget(self, session_id: int) -> None:
-        """Remove all watches of a session."""
         for kind, path in tuple(self._by_path):
             self._discard(kind, path, session_id)
 

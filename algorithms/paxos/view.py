@@ -55,22 +55,18 @@ class PaxosView(LogView, frozen=True):
 
     @property
     def term(self) -> int:
-        """See `LogView`."""
         return max(self.ballot, self.promised).round
 
     @property
     def last_index(self) -> int:
-        """See `LogView`."""
         return self.last_slot
 
     @property
     def snapshot_index(self) -> int:
-        """See `LogView`."""
         return self.snapshot_slot
 
     @property
     def voters(self) -> tuple[str, ...]:
-        """See `LogView`."""
         return self.acceptors
 
     @property

@@ -90,6 +90,5 @@ class KetamaRing:
         return KetamaRing((*self.members, Member(node, weight)))
 
     def without_node(self, node: str) -> KetamaRing:
-        """The ring without this server."""
         check_removable(node, self.nodes)
         return KetamaRing(tuple(member for member in self.members if member.name != node))

@@ -51,17 +51,14 @@ class RaftView(LogView, frozen=True):
 
     @property
     def term(self) -> int:
-        """See `LogView`."""
         return self.current_term
 
     @property
     def voters(self) -> tuple[str, ...]:
-        """See `LogView`."""
         return tuple(dict.fromkeys((*self.configuration.voters, *self.configuration.old_voters)))
 
     @property
     def learners(self) -> tuple[str, ...]:
-        """See `LogView`."""
         return self.configuration.learners
 
     @property

@@ -138,7 +138,6 @@ class Request:
         return ClientRequest(ClientCommand(session.client_id, sequence, session.first_unanswered, command))
 
     def view(self) -> Outstanding:
-        """For onlookers."""
         return Outstanding(
             self.request_id,
             self.command,

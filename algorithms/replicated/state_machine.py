@@ -42,7 +42,6 @@ class StateMachine:
         self.sessions = Sessions(max_sessions)
 
     def apply(self, command: ClientCommand, index: int) -> Applied:
-        """Apply the entry at `index`."""
         sessions, client_id, sequence = self.sessions, command.client_id, command.sequence
         if sessions.has_expired(client_id):
             return Applied("session_expired")

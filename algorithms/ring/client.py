@@ -91,7 +91,6 @@ class Request:
         return isinstance(self.message, ReadRequest)
 
     def view(self) -> Asking:
-        """The request as shown in the client's view."""
         return Asking(self.request_id, self.command, self.asked_at, self.tries, self.server)
 
 

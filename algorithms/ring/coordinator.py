@@ -18,7 +18,6 @@ from algorithms.ring.versions import NOTHING, delta
 
 
 def read_request(state: State, source: str, message: ReadRequest) -> None:
-    """Coordinate a read."""
     if _is_duplicate(state, source, message):
         return
     n, r = message.quorum.n or _default_n(state), message.quorum.r or state.settings.r
@@ -30,7 +29,6 @@ def read_request(state: State, source: str, message: ReadRequest) -> None:
 
 
 def write_request(state: State, source: str, message: WriteRequest) -> None:
-    """Coordinate a write."""
     if _is_duplicate(state, source, message):
         return
     n, w = message.quorum.n or _default_n(state), message.quorum.w or state.settings.w

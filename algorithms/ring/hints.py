@@ -63,7 +63,6 @@ class Hints:
         self._since.setdefault((hint.target, hint.key), now)
 
     def get(self, target: str, key: str) -> Hint | None:
-        """The hint for this target and key."""
         return self._held.get(target, {}).get(key)
 
     def remove(self, target: str, key: str) -> None:
@@ -89,7 +88,6 @@ class Hints:
         return sorted(self._held)
 
     def of(self, target: str) -> list[Hint]:
-        """All hints for the target."""
         return list(self._held.get(target, {}).values())
 
     def counted(self) -> list[Hint]:
@@ -106,7 +104,6 @@ class Hints:
         return now - min(self._since.values(), default=now)
 
     def keeps(self, key: str) -> bool:
-        """Whether there is a hint for this key."""
         return any(key in held for held in self._held.values())
 
     def for_key(self, key: str, last_write_wins: bool) -> Versions:

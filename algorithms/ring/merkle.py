@@ -95,7 +95,6 @@ class Tree:
 
 
 def children(path: int) -> range:
-    """The paths of a node's children."""
     return range(FANOUT * path, FANOUT * path + FANOUT)
 
 

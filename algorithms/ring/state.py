@@ -194,5 +194,4 @@ class State:
         self.effects.append(SetTimer(name, shortest, shortest if longest is None else longest))
 
     def cancel_timer(self, name: str) -> None:
-        """Cancel a timer."""
         self.effects.append(CancelTimer(name))

@@ -53,7 +53,6 @@ class Storage:
         return self.keys.get(key, NOTHING)
 
     def put(self, key: str, versions: Versions) -> None:
-        """Replace the versions of the key."""
         if self._order is not None and key not in self.keys:
             insort(self._order, (self.position(key), key))
         self.bytes += weight(versions) - weight(self.get(key))

@@ -79,7 +79,6 @@ class Span(Record, frozen=True):
     last: int
 
     def has(self, position: int) -> bool:
-        """Whether the span contains the position."""
         if self.first < self.last:
             return self.first < position <= self.last
         return position > self.first or position <= self.last

@@ -51,7 +51,6 @@ class VectorClock(Record, frozen=True):
 
 
 def covers(clock: VectorClock, dot: Dot) -> bool:
-    """Whether the clock contains the dot."""
     for each in clock.intervals:
         if each.actor == dot.actor and dot.counter <= each.last:
             return each.first <= dot.counter
@@ -59,7 +58,6 @@ def covers(clock: VectorClock, dot: Dot) -> bool:
 
 
 def add(clock: VectorClock, dot: Dot) -> VectorClock:
-    """The clock with this dot added."""
     return union(clock, VectorClock((Interval(dot.actor, dot.counter, dot.counter),)))
 
 

@@ -82,7 +82,6 @@ class Batch:
         self.has_sequence = False
 
     def add(self, record: KeyValue, ask: Ask) -> None:
-        """Add a record."""
         self.records.append(record)
         self.asks.append(ask)
         self.size += size_of(record)

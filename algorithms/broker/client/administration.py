@@ -70,7 +70,6 @@ class Administration:
         self._hint = ""
 
     def begin(self, request_id: int, command: Record) -> None:
-        """Start the request."""
         timeout = command.wait if isinstance(command, ReassignWhenReady) else self._session.settings.default_api_timeout
         self._operations[request_id] = Operation(request_id, command, self._session.now + timeout)
         self._try(request_id)

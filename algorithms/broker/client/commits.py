@@ -19,8 +19,6 @@ from algorithms.machine import Failed, Ok, Record, Unknown
 
 
 class Commits:
-    """The commits of one consumer."""
-
     def __init__(self, session: Session, outcomes: Outcomes, membership: Membership, fetcher: Fetcher) -> None:
         self._session, self._outcomes = session, outcomes
         self._membership, self._fetcher = membership, fetcher

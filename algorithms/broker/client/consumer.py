@@ -81,7 +81,6 @@ class Consumer:
 
     @property
     def member_id(self) -> str:
-        """The member id in the group."""
         return self._membership.member_id
 
     @property

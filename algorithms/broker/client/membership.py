@@ -52,7 +52,6 @@ class Membership:
 
     @property
     def strategy(self) -> str:
-        """The assignor."""
         return self._session.settings.partition_assignment_strategy
 
     @property
@@ -153,7 +152,6 @@ class Membership:
     # ------------------------------------------------------------ staying and leaving
 
     def heartbeat(self) -> None:
-        """Send a heartbeat."""
         self.ask(HeartbeatRequest("", 0, self.group, self.generation, self.member_id, self.instance_id), "heartbeat")
 
     def leave(self) -> None:

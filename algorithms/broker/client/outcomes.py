@@ -48,7 +48,6 @@ class Outcomes:
         self.done = self.failed = self.unknown = 0
 
     def answer(self, request_id: int, command: Record, outcome: Record) -> None:
-        """End the request with `outcome`."""
         match outcome:
             case Failed(reason):
                 self.failed += 1

@@ -41,7 +41,6 @@ class Reads:
         self._reads: dict[int, Read] = {}
 
     def begin(self, request_id: int, command: ReadPartition) -> None:
-        """Start a read."""
         settings = self._session.settings
         self._session.want(command.partition.topic)
         window = FetchWindow(settings.fetch_max_bytes, settings.request_timeout)

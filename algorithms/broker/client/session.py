@@ -213,7 +213,6 @@ class Session:
         return self.topic_ids.get(topic, NO_TOPIC_ID)
 
     def known(self, partition: TopicPartition) -> PartitionMetadata | None:
-        """The metadata of the partition."""
         of_topic, number = self.topics.get(partition.topic, ()), partition.partition
         return of_topic[number] if 0 <= number < len(of_topic) else None
 

@@ -28,7 +28,6 @@ class Draft:
         self.notes: list[Note] = []
 
     def put(self, record: MetadataRecord) -> None:
-        """Add a record."""
         self.records.append(record)
         self.image.apply(record, self.offset)
 

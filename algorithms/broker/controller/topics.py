@@ -41,7 +41,6 @@ MOST_PARTITIONS = 2_000
 
 
 def create(draft: Draft, request: CreateTopicsRequest) -> AdministrationResponse:
-    """Create a topic with its partitions."""
     header = request.client_id, request.correlation_id
     topic, image = request.topic, draft.image
     if not is_topic_name(topic) or (topic in INTERNAL and not request.internal):
@@ -152,7 +151,6 @@ def _alternating(draft: Draft, brokers: tuple[str, ...]) -> list[str]:
 
 
 def delete(draft: Draft, request: DeleteTopicsRequest) -> AdministrationResponse:
-    """Delete a topic and its records."""
     header = request.client_id, request.correlation_id
     if request.topic not in draft.image.topics:
         return AdministrationResponse(*header, Error.UNKNOWN_TOPIC_OR_PARTITION)

@@ -114,8 +114,6 @@ class PendingOffset(NamedTuple):
 
 
 class Group:
-    """One group."""
-
     def __init__(self, name: str) -> None:
         self.name = name
         self.state = EMPTY

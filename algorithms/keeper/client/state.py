@@ -240,7 +240,6 @@ class Tenancy(Recipe):
         return self.may_have_znode and not may_stay
 
     def begin_leaving(self) -> None:
-        """Enter the state `leaving`."""
         self.state, self.left_state, self.left_session = "leaving", self.state, self.client.session_id
 
     def sending(self, operation: Sendable) -> None:
@@ -364,7 +363,6 @@ class Client:
         self.effects.append(SetTimer(name, shortest, max(shortest, longest)))
 
     def cancel(self, timer: str) -> None:
-        """Cancel a timer."""
         self.effects.append(CancelTimer(timer))
 
     def send(self, message: Record) -> None:

@@ -50,7 +50,6 @@ def name_of(path: str) -> str:
 
 
 def child_of(parent: str, name: str) -> str:
-    """The path of the child called `name`."""
     return f"/{name}" if parent == ROOT else f"{parent}/{name}"
 
 

@@ -258,7 +258,6 @@ class State:
         self.effects.append(SetTimer(f"zab {name}", duration, duration))
 
     def cancel_timers(self, *names: str) -> None:
-        """Cancel some of Zab's timers."""
         self.effects.extend([CancelTimer(f"zab {name}") for name in names])
 
     def save_epochs(self) -> None:

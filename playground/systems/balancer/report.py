@@ -39,7 +39,6 @@ class BalancerLedger:
         self.longest_queue = 0
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if not isinstance(observation, Turn):
             return
         if isinstance(machine := self._world.machine(observation.node, self._service), Worker):

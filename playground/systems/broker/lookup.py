@@ -243,5 +243,4 @@ def lag(world: World, service: str, group: Group) -> int | None:
 
 
 def carried(message: Record) -> Record:
-    """See `Messaging.payload`."""
     return message.message if isinstance(message, MetadataQuorum) else message

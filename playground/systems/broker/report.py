@@ -113,7 +113,6 @@ class BrokerLedger:
         """When the last fault was announced (true us). It takes effect only after that."""
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if self._fault_at is not None:
             self._forget_crashed(self._fault_at)
             self._fault_at = None

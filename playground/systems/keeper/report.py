@@ -45,7 +45,6 @@ class KeeperLedger:
         return Timeline.of(self._world, self._service).seat.time_vacant(self._world.now)
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is Turn and observation.service == self._service:
             machine = self._world.nodes[observation.node].machines.get(self._service)
             if isinstance(machine, KeeperMachine):

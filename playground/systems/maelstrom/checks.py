@@ -92,7 +92,6 @@ class Conduct:
             self._inspect(node)
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is Turn and observation.service == self._service:
             self._inspect(observation.node)
 

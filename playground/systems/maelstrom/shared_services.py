@@ -97,7 +97,6 @@ class Services:
         self._timestamps = 0
 
     def serve(self, service: str, client: str, request: Body) -> Body:
-        """The reply to a request."""
         known = ("ts",) if service == LIN_TSO else tuple(WORKLOADS["lin-kv"])
         if request.get("type") not in known:
             reply = error(ErrorCode.NOT_SUPPORTED, f"{service} knows only {', '.join(known)}")

@@ -23,7 +23,6 @@ def hosted(spec: Spec) -> ServiceSpec:
 
 
 def settings_of(spec: Spec) -> MaelstromSettings:
-    """The settings of that service."""
     settings = hosted(spec).settings
     assert isinstance(settings, MaelstromSettings), "These are the system's."
     return settings

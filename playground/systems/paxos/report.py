@@ -33,7 +33,6 @@ class PaxosLedger:
         return [(each.since, Ballot(each.term, each.node)) for each in Timeline.of(self._world, self._service).elected]
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is not Turn or observation.service != self._service:
             return
         if type(observation.event) is Received and type(observation.event.message) is Refused:

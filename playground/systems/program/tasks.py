@@ -69,7 +69,6 @@ class TaskSockets(trio.abc.SocketFactory, trio.abc.HostnameResolver):
 
 @contextmanager
 def sockets_for_tasks(host: Host, service: str, here: Callable[[], str]) -> Iterator[None]:
-    """See `UserCode.sockets`."""
     sockets = TaskSockets(host, service, here)
     factory, resolver = (
         trio.socket.set_custom_socket_factory(sockets),

@@ -230,8 +230,6 @@ class Socket(trio.socket.SocketType):
 
 
 class StreamSocket(Socket):
-    """A TCP socket."""
-
     type = socket.SOCK_STREAM
 
     def __init__(self, interface: Interface, accepted: Connection | None = None) -> None:
@@ -321,8 +319,6 @@ class StreamSocket(Socket):
 
 
 class DatagramSocket(Socket):
-    """A UDP socket."""
-
     type = socket.SOCK_DGRAM
     did_shutdown_SHUT_WR = False
 

@@ -61,7 +61,6 @@ class Tries:
         return (inner.client_id, inner.sequence) in self._identities
 
     def take(self, turn: Turn, leaders: Sequence[str]) -> None:
-        """Take a turn of the client."""
         trail, event, target = self._trail, turn.event, self._new_try(turn)
         client = trail.client
         if type(event) is Received and isinstance(event.message, ClientResponse) and self.is_ours(event.message):
@@ -100,7 +99,6 @@ class Tries:
             self._trail.tell_once("no leader", text, client, server, tone="waiting")
 
     def carried(self, message: Record, label: str) -> str | None:
-        """See `Tracer`."""
         if not self.is_ours(message):
             return None
         if not isinstance(message, ClientResponse):

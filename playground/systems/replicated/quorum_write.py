@@ -211,7 +211,6 @@ class QuorumWrite:
     # ------------------------------------------------------------ for the tracer
 
     def holders(self) -> tuple[str, ...]:
-        """See `Tracer`."""
         return tuple(self._places)
 
     def guarantee(self) -> str:
@@ -222,11 +221,9 @@ class QuorumWrite:
         return f"The write survives the loss of any {spare} of the {len(self._voters)} servers."
 
     def loss(self) -> str:
-        """See `Tracer`."""
         return "no server has it" if self.place is not None and not self._places else ""
 
     def remarks(self) -> list[Remark]:
-        """See `Tracer`."""
         return [self._remark(name) for name in self._trail.running(self._logs.machine) if self.place is not None]
 
     def _remark(self, node: str) -> Remark:
@@ -243,7 +240,6 @@ class QuorumWrite:
         return Remark(node, f"{self._label} on disk", "good")
 
     def ahead(self) -> list[str]:
-        """See `Tracer`."""
         stages = (
             (self.place is None, "The leader logs the write, and sends it to the other servers."),
             (not self.is_committed, "Once enough servers have confirmed it, the leader commits it."),
@@ -253,7 +249,6 @@ class QuorumWrite:
         return [text for is_open, text in stages if is_open]
 
     def unfinished(self) -> str:
-        """See `Tracer`."""
         if not self._places:
             return ""
         if not self.is_committed:

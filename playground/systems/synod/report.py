@@ -43,7 +43,6 @@ class SynodLedger:
         return tuple(dict.fromkeys(each.value for each in self.evidence.choices))
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if not isinstance(observation, Turn) or observation.service != self._service:
             return
         self.evidence.confirm()

@@ -157,7 +157,6 @@ class Computer:
         return [SetTimer(timer, wait, wait)]
 
     def view(self) -> ProgramView:
-        """See `ProgramView`."""
         transport, program = self.interface.transport, self._program
         ports = (*(f"tcp/{each}" for each in transport.backlogs), *(f"udp/{each}" for each in transport.mailboxes))
         if program is None:

@@ -73,7 +73,6 @@ class BalancerChecker:
                 self._accounts[name].answers = {each: int(each not in machine.pending) for each in machine.seen}
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if not isinstance(observation, Turn) or observation.service != self._service:
             return
         node = observation.node

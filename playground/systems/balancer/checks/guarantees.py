@@ -90,7 +90,6 @@ class GuaranteeChecker:
                 self._fronts[name].missed.update(machine.pool)
 
     def observe(self, seen: Observation) -> None:
-        """Take one observation."""
         if type(seen) is not Turn:
             self._amnesia.observe(seen)
             return

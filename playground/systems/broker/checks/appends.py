@@ -27,8 +27,6 @@ LOOK_BACK = 100
 
 
 class Appends:
-    """Checks one service."""
-
     def __init__(self, world: World, service: str, broken: Broken) -> None:
         self._world, self._service, self._broken = world, service, broken
         self.awaited: dict[str, tuple[BrokerClient, dict[int, list[Batch]]]] = {}

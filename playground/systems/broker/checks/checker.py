@@ -65,7 +65,6 @@ class BrokerChecker:
         self._looked_at = -LOOK
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is not Turn:
             self.replication.observe(observation)
             self.groups.observe(observation)

@@ -122,7 +122,6 @@ class Collector:
         return len(self._sends) + len(self._polls)
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is Turn:
             if observation.node in self._life and observation.service == self._service:
                 self._turn(observation)

@@ -55,7 +55,6 @@ class Seeks:
         """The highest offset in any request to commit one. That request may still be under way."""
 
     def requested(self, request: OffsetCommitRequest | TxnOffsetCommitRequest) -> None:
-        """Take a request to commit offsets."""
         for each in request.offsets:
             where = request.group, each.partition
             self._highest[where] = max(self.highest(where), each.offset)

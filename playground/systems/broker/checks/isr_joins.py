@@ -27,8 +27,6 @@ Ends = list[tuple[int, int]]
 
 
 class Joiners:
-    """Checks one service."""
-
     def __init__(self, world: World, service: str, findings: Findings) -> None:
         self._world, self._service, self._findings = world, service, findings
         self._ends: dict[tuple[Log, int], Ends] = {}

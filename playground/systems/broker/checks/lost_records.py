@@ -40,8 +40,6 @@ class _Receipt(NamedTuple):
 
 
 class _Receipts:
-    """The receipts of one partition."""
-
     def __init__(self) -> None:
         self.new: list[_Receipt] = []
         self.found: deque[_Receipt] = deque(maxlen=KEPT)
@@ -59,7 +57,6 @@ class LostRecords:
         self._partitions: dict[TopicPartition, _Receipts] = {}
 
     def observe(self, turn: Turn) -> None:
-        """Take one turn."""
         if type(turn.event) is Asked:
             self._begin(turn.node, turn.event.request_id, turn.event.command)
         for effect in turn.effects:

@@ -40,7 +40,6 @@ class RealConsumers:
         """The offset up to which they have fetched each log, from 0 on and without leaving out any part of it."""
 
     def observe(self, seen: Observation) -> None:
-        """Take one observation."""
         if type(seen) is not Turn or seen.node not in self._clients or seen.service != self._service:
             return
         for effect in seen.effects:

@@ -29,8 +29,6 @@ def find(
 
 
 class _Names:
-    """The names of the records in one history."""
-
     def __init__(self, history: Sequence[Operation], retried: Sequence[Send]) -> None:
         self._retried = {(each.partition, each.offset) for each in retried}
         by_value: dict[str, list[Send]] = {}

@@ -75,7 +75,6 @@ class Replication:
         """By broker: its replicas after its last turn, each with its leader epoch and its high watermark."""
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is Turn:
             if observation.service == self._service:
                 machine = self._world.nodes[observation.node].machines.get(self._service)

@@ -47,7 +47,6 @@ class BrokerWatcher:
         return self._findings.sentences()
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         self._replication.observe(observation)
         self._groups.observe(observation)
         self._joiners.observe(observation)

@@ -61,7 +61,6 @@ class KafkaWitness:
         """The records without a sequence that were sent again, with their clients."""
 
     def observe(self, seen: Observation) -> None:
-        """Take one observation."""
         if type(seen) is not Turn:
             return
         if type(seen.event) is Received and seen.effects and seen.event.source != seen.node:

@@ -55,7 +55,6 @@ class BrokerState(ServiceState):
 
     @cached_property
     def states(self) -> dict[str, State]:
-        """The states of the brokers that are up."""
         return brokers(self.world, self.service)
 
     @cached_property

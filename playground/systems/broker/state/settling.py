@@ -132,8 +132,6 @@ def _apart(world: World, service: str, image: Image) -> str:
 
 
 class BrokerSettling:
-    """The `Settling` of one broker service."""
-
     def __init__(self, session: Running, service: str) -> None:
         self._session, self._service = session, service
         self._looked_at = -LOOK

@@ -50,7 +50,6 @@ class GroupNarrator:
         return all(word == "stable" and group in told for word, group in state.consumers.values())
 
     def narrate(self, state: BrokerState, turn: Turn | None) -> None:
-        """See `Narrator.narrate`."""
         for each in state.groups.values():
             group, coordinator = each.group, each.coordinator
             known = self._known.setdefault(group.name, GroupAccount(coordinator))

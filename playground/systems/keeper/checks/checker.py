@@ -86,7 +86,6 @@ class KeeperChecker:
         """The paths whose watches a client was asked to remove."""
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is Turn and observation.node in self._clients:
             if type(observation.event) is Received:
                 self.servers.origins.server = observation.event.source

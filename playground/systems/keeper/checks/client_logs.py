@@ -58,7 +58,6 @@ class Tapes:
         self._lines: dict[str, _Line] = {}
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is Turn:
             if observation.node in self._clients and observation.service == self._service:
                 machine = client_of(self._world, observation.node, self._service)

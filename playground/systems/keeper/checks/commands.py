@@ -133,7 +133,6 @@ class CommandRules:
         self._must_not_have_failed(command)
 
     def ended(self, client: str, request_id: int, asked: Record, outcome: Record) -> None:
-        """Take the outcome of a command."""
         command = self.begun(client, request_id)
         if type(outcome) is Failed:
             command.failure = outcome
@@ -216,7 +215,6 @@ class FailureRules:
         """The command that this turn has begun, if nothing that its client asked for before can be in its way."""
 
     def begun(self, client: str, command: Record) -> None:
-        """Take a command of a client."""
         if isinstance(command, Delete | Multi):
             parts = command.operations if isinstance(command, Multi) else (command,)
             self._by_hand.update({parent_of(each.path): None for each in parts if isinstance(each, Delete)})
@@ -232,7 +230,6 @@ class FailureRules:
             place.open.append(command)
 
     def ended(self, client: str, command: Record, outcome: Record) -> None:
-        """Take the outcome of a client's command."""
         if not isinstance(command, Entering | Leaving):
             return
         place = self._places[client, RECIPES[type(command)], command.path]

@@ -87,7 +87,6 @@ class LockRules:
         """By client, recipe and path: the different grants under the newest token."""
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is Turn and observation.service == self._service:
             self._turn(observation)
 
@@ -108,7 +107,6 @@ class LockRules:
                     self._findings.add(LOCKS if name == "lock" else ELECTIONS, what, (turn.node,))
 
     def ended(self, client: str, command: Record, outcome: Record) -> None:
-        """Take the outcome of a client's command."""
         if isinstance(command, Lock | Elect) and isinstance(outcome, Ok):
             self._granted(client, command, outcome.value)
         elif isinstance(command, Guarded) and isinstance(outcome, Ok):
@@ -291,7 +289,6 @@ class ResourceRules:
             self._add(turn, name, f"returned {value_words(answer.value)} instead of {value_words(values[name])}")
 
     def ended(self, client: str, command: Record, outcome: Record) -> None:
-        """Take the outcome of a client's command."""
         if type(command) is Guarded and type(outcome) is Ok and (command.name, command.value) not in self._stored:
             what = f"{client} was told that the resource {value_words(command.name)} had accepted"
             self._findings.add(GUARDED, f"{what} {value_words(command.value)}, but it was never stored", (client,))

@@ -70,7 +70,6 @@ class Server:
         self.effects: list[Effect] = []
 
     def handle(self, event: Event, now: int) -> list[Effect]:
-        """One turn."""
         self.effects = []
         match event:
             case Started():
@@ -165,7 +164,6 @@ class Contender:
         return effects
 
     def view(self) -> Record:
-        """The view of the client."""
         return self.keeper.view()
 
 

@@ -27,7 +27,6 @@ class Endings:
         """The request id of the command for which `begun` or `ended` is being called."""
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is Turn:
             if observation.node in self._clients and observation.service == self._service:
                 self._turn(observation)

@@ -71,7 +71,6 @@ class RecipeRules:
     # ------------------------------------------------------------ commands and outcomes
 
     def begun(self, client: str, command: Record) -> None:
-        """Take a command of a client."""
         match command:
             case Lock(path) | Elect(path):
                 self._locks[path] = None
@@ -85,7 +84,6 @@ class RecipeRules:
                 self._by_hand.update({each.path: None for each in operations if isinstance(each, Delete)})
 
     def ended(self, client: str, command: Record, outcome: Record) -> None:
-        """Take the outcome of a client's command."""
         match command:
             case EnterBarrier(path, size) if isinstance(outcome, Ok):
                 self._entered(client, path, size)

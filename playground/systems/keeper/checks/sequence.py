@@ -80,7 +80,6 @@ class Changes:
         self.paths: list[str] = []
 
     def add(self, zxid: int, event: EventType, path: str) -> None:
-        """Append an event."""
         self.zxids.append(zxid)
         self.events.append(event)
         self.paths.append(path)

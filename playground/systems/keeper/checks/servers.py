@@ -54,7 +54,6 @@ class ServerRules:
         self._looked: dict[str, int] = {}
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is Turn:
             if observation.service == self._service:
                 machine = self._world.nodes[observation.node].machines.get(self._service)

@@ -101,7 +101,6 @@ class SessionRules:
         self.replies = self.acknowledged = 0
 
     def of(self, client: str) -> ClientSession:
-        """The session state of this client."""
         return self._clients.get(client) or self._clients.setdefault(client, ClientSession())
 
     def begun(self, client: str) -> None:
@@ -323,7 +322,6 @@ class ReadOnlyRules:
                 self._findings.add(READ_ONLY, what, (name, client.server))
 
     def ended(self, client: str, command: Record, outcome: Record) -> None:
-        """Take the outcome of a client's command."""
         if isinstance(command, Lock | Elect) and isinstance(outcome, Ok):
             key = client, type(command), command.path
             if self._sessions.of(client).read_only and self._tokens.get(key) != outcome.value:

@@ -13,8 +13,6 @@ LOOK = 500_000
 
 
 class KeeperWatcher:
-    """Watches one keeper."""
-
     rules = len(OF_SERVERS)
 
     def __init__(self, world: World, service: str) -> None:
@@ -29,7 +27,6 @@ class KeeperWatcher:
         return self._findings.sentences()
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         self._servers.observe(observation)
         if self._world.now >= self._looked_at + LOOK:
             self._looked_at = self._world.now

@@ -14,8 +14,6 @@ if TYPE_CHECKING:
 
 
 class KeeperFaults:
-    """The random faults of one keeper."""
-
     kinds: tuple[str, ...] = ("pause-client", "kill-client", "reconnect", "close-session")
 
     def __init__(self, service: str, gateways: tuple[str, ...] = ()) -> None:

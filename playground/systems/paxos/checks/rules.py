@@ -116,7 +116,6 @@ class PaxosRules:
     # ------------------------------------------------------------ observing
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is not Turn or observation.service != self.service:
             return
         if type(observation.event) is Started:

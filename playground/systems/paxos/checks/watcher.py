@@ -19,5 +19,4 @@ class PaxosWatcher:
         return self._rules.findings.sentences()
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         self._rules.observe(observation)

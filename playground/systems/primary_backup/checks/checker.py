@@ -83,7 +83,6 @@ class PrimaryBackupChecker:
         """For each acknowledged write that is not lost: the server that acknowledged it, and the client."""
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if not isinstance(observation, Turn) or observation.service != self._service:
             return
         machine = self._world.machine(observation.node, self._service)

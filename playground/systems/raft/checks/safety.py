@@ -116,7 +116,6 @@ class RaftInvariants:
                 self._leaders[state.current_term] = (name, self.world.node(name).life)
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if type(observation) is not Turn or observation.service != self.service:
             return
         if type(observation.event) is Started:

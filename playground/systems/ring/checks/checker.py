@@ -104,7 +104,6 @@ class RingChecker:
     # ------------------------------------------------------------ watching
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if self._damage:
             self._look_at_damage()
         if type(observation) is Turn:

@@ -31,8 +31,6 @@ class Open:
 
 
 class Life:
-    """One life of a client."""
-
     def __init__(self) -> None:
         self.open: dict[int, Open] = {}
         """By the id under which it was asked for."""

@@ -36,6 +36,5 @@ class RingWatcher:
         return tuple(f"{each.name}: {each.detail}" for each in results if each.verdict == "fail")
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if self._checker is not None:
             self._checker.observe(observation)

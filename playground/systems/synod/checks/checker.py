@@ -24,7 +24,6 @@ class SynodChecker:
         self.rules = SynodRules(world, service, quorums)
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         self.rules.observe(observation)
 
     def look(self, world: World) -> None:

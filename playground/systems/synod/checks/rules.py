@@ -56,7 +56,6 @@ class SynodRules:
         self._lost = False
 
     def observe(self, observation: Observation) -> None:
-        """Take one observation."""
         if isinstance(observation, Turn) and observation.service == self._service:
             self.evidence.confirm()
             self._check_acceptor(observation)
