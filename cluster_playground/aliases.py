@@ -57,7 +57,7 @@ class Aliases:
         if (found := _source_of(name, path)) is not None:
             was_package = name in self._parents and found.submodule_search_locations is None
             if not is_listed and not was_package:
-                return None
+                return found
             members = self._members.get(name, {})
             loader: Any = _Extending(found.loader, partial(self._moved_name, name), was_package, members)
             found.loader = loader

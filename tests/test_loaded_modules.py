@@ -12,6 +12,14 @@ RUN = COMMAND_LINE | {f"playground.{name}" for name in ("checks", "debug", "runs
 OF_A_RUN = {"lark", "msgspec", "rich"}
 SLOW_LIBRARIES = OF_A_RUN | {"asyncio", "markdown_it", "multiprocessing", "pygments", "sqlite3", "textual", "trio"}
 OF_LATER_KEYS = {f"tui.screens.{name}" for name in ("causes", "comparison", "help", "lesson", "library", "palette")}
+BY_NEED = """cli.sweep cli.harness checks.histories.reader checks.histories.edn runs.chaos.injector
+systems.broker.checks.invariants systems.keeper.checks.checker systems.ring.checks.invariants"""
+"""Modules that only other commands, random faults or the verdict on another system need."""
+
+
+def modules_of(program: str) -> set[str]:
+    command = [sys.executable, "-c", f"{program}; import sys; print(*sys.modules, file=sys.stderr)"]
+    return set(subprocess.run(command, cwd=ROOT, capture_output=True, check=True).stderr.decode().split())
 
 
 @pytest.mark.parametrize(
@@ -20,12 +28,12 @@ OF_LATER_KEYS = {f"tui.screens.{name}" for name in ("causes", "comparison", "hel
         ("import playground", set()),
         ("import playground.cli.main", COMMAND_LINE),
         ("from playground.cli.main import _main; assert not _main(['run', 'raft-leader-crash'])", RUN | OF_A_RUN),
-        ("import playground.cli.handlers.screen, tui.app", RUN | OF_A_RUN | {"asyncio", "textual"}),
+        ("import playground.cli.handlers.screen, tui.app; tui.app.showcase()", RUN | OF_A_RUN | {"asyncio", "textual"}),
     ],
     ids=["the API", "the command line", "run", "the screen"],
 )
 def test_an_entry_point_loads_only_its_own_packages(program: str, allowed: set[str]) -> None:
-    command = [sys.executable, "-c", f"{program}; import sys; print(*sys.modules, file=sys.stderr)"]
-    loaded = set(subprocess.run(command, cwd=ROOT, capture_output=True, check=True).stderr.decode().split())
+    loaded = modules_of(program)
     layers = {name for name in loaded if name.startswith("playground.") and name.count(".") == 1}
     assert layers | (loaded & (SLOW_LIBRARIES | OF_LATER_KEYS)) == allowed
+    assert not loaded & {f"playground.{name}" for name in BY_NEED.split()}

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from msgspec import Struct
 
 from algorithms.machine import counted
 
 
-@dataclass(slots=True)
-class Harm:
+class Harm(Struct):
     """A watcher that has one as its attribute `harm` counts in it as soon as it knows, and the screen shows that."""
 
     lost: int = 0

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
-from dataclasses import dataclass, field
 
 import msgspec
+from msgspec import Struct, field
 
 from playground.checks.histories.history import Argument, Compound, Key, Operation, Value
 
@@ -18,8 +18,7 @@ KEPT = 500
 """Values of one key. A read of an older one is not noticed."""
 
 
-@dataclass(slots=True)
-class _Value:
+class _Value(Struct):
     """The writes of one value to one key. Times are positions in the order of all beginnings and ends."""
 
     unsure: int = 0
@@ -28,8 +27,7 @@ class _Value:
     """By when all that were acknowledged had taken effect; 0 if there are none."""
 
 
-@dataclass(slots=True)
-class _Register:
+class _Register(Struct):
     values: dict[Argument, _Value] = field(default_factory=dict)
     newest: int = 0
     """The latest beginning of a write that has been acknowledged."""

@@ -6,8 +6,9 @@ Times are microseconds of true time.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from enum import IntEnum
+
+from msgspec import Struct
 
 from playground.status.timeline import Timeline
 from playground.status.values import Line
@@ -16,8 +17,7 @@ QUIET = 300_000
 """What begins this long after all services have come to rest is another episode."""
 
 
-@dataclass(slots=True)
-class Episode:
+class Episode(Struct):
     """It ends with its last outcome. One that has none ends when the services have come to rest, or is under way."""
 
     began: int

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 
+from msgspec import Struct
 from textual.actions import SkipAction
 
 from playground.debug.travel.branches import Branch
@@ -21,8 +21,7 @@ LEAD = 120_000
 """A replay begins this long before its episode (us), but not before the outcome of an earlier one."""
 
 
-@dataclass(slots=True)
-class Replay:
+class Replay(Struct):
     """An episode that is shown again. The user has left the moment `left`, which had the pace `pace`."""
 
     branch: Branch

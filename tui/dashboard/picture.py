@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from msgspec import Struct, field
 from msgspec.structs import replace
 
 from algorithms.machine import Record, counted
@@ -29,8 +29,7 @@ if TYPE_CHECKING:
     from tui.live.live import LiveRun
 
 
-@dataclass(slots=True)
-class EventPlace:
+class EventPlace(Struct):
     """The lines of the event log, and the user's place in them."""
 
     shown: Happenings = field(default_factory=Happenings)
@@ -45,8 +44,7 @@ class EventPlace:
         return not (self.back or self.picked)
 
 
-@dataclass(slots=True)
-class NodePlace:
+class NodePlace(Struct):
     """The rows of the inspector as last drawn, and the user's place in them."""
 
     rows: list[Row] = field(default_factory=list)
@@ -73,8 +71,7 @@ class NodePlace:
         self.select(min(same, key=lambda at: (-len(rows[at].path), abs(at - self.cursor)), default=self.cursor))
 
 
-@dataclass(slots=True)
-class Viewpoint:
+class Viewpoint(Struct):
     """What the user has selected, and the texts that the run does not have."""
 
     tiles: tuple[str, ...]
@@ -114,8 +111,7 @@ class Viewpoint:
     """The names of the keys, by action."""
 
 
-@dataclass(frozen=True, slots=True)
-class Picture:
+class Picture(Struct, frozen=True):
     """Valid until the run goes on."""
 
     run: LiveRun

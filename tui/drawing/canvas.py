@@ -7,9 +7,9 @@ exactly the signs that are on the screen.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from msgspec import Struct, field
 from rich.cells import cell_len
 from rich.style import Style
 
@@ -38,8 +38,7 @@ class Target(NamedTuple):
     value: str
 
 
-@dataclass(slots=True)
-class Marks:
+class Marks(Struct):
     """What was drawn on a page besides its cells."""
 
     targets: list[Target] = field(default_factory=list)

@@ -8,8 +8,9 @@ A request is solid and its reply is hollow.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from enum import Enum
+
+from msgspec import Struct
 
 from playground.session.events.happening import Sort
 
@@ -105,8 +106,7 @@ class Kind(Enum):
     """What is left of a message of any kind where it was lost."""
 
 
-@dataclass(frozen=True, slots=True)
-class Border:
+class Border(Struct, frozen=True):
     """The corners clockwise from the upper left, then the top, the sides and the bottom."""
 
     upper_left: str
@@ -123,8 +123,7 @@ def border(text: str) -> Border:
     return Border(*text)
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class Glyphs:
+class Glyphs(Struct, frozen=True, eq=False):
     """One set. If `braille` is set, links are drawn in Braille dots, else in `thin` and `tail` characters."""
 
     name: str

@@ -6,7 +6,7 @@ A key that has no meaning now raises CannotNow.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from msgspec import Struct
 
 from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
@@ -23,8 +23,7 @@ LOADS = (0.3, 1.0, 3.0, 6.0)
 """The factors on the workloads' rates that the keys step through."""
 
 
-@dataclass(frozen=True, slots=True)
-class NewMachine:
+class NewMachine(Struct, frozen=True):
     """The lines that add a machine."""
 
     name: str

@@ -6,7 +6,7 @@ through such a line, it is recorded, and the same line can be typed.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from msgspec import Struct
 
 from nodes.world import World
 from playground.io.browser import hint
@@ -16,8 +16,7 @@ class CannotNow(Exception):
     """The key has no meaning now. The message says why, and what to press instead."""
 
 
-@dataclass(frozen=True, slots=True)
-class Choice:
+class Choice(Struct, frozen=True):
     """A line of a small menu. `key` selects it and `command` is carried out; an empty command opens the console."""
 
     key: str

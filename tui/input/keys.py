@@ -7,8 +7,9 @@ a function key or a chord, because terminals intercept those.
 from __future__ import annotations
 
 from collections.abc import Container, Mapping
-from dataclasses import dataclass, replace
 
+from msgspec import Struct
+from msgspec.structs import replace
 from textual.binding import Binding
 from textual.keys import Keys, format_key
 
@@ -16,8 +17,7 @@ from playground.io.browser import hint
 from playground.io.errors import BadInput, nearest
 
 
-@dataclass(frozen=True, slots=True)
-class Key:
+class Key(Struct, frozen=True):
     """`action` names a method of a view or a controller, `keys` are Textual's names, and `shown` is the user's."""
 
     action: str

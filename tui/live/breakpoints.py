@@ -6,7 +6,8 @@ A breakpoint is hit when its condition becomes true, not while it stays true, so
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import dataclass
+
+from msgspec import Struct
 
 from playground.io.errors import BadInput
 from playground.runs.predicates import Nodes, evaluate, explain, look_up, tell
@@ -15,8 +16,7 @@ from playground.session.language.conditions import Call
 from playground.session.session import Session
 
 
-@dataclass(slots=True)
-class Breakpoint:
+class Breakpoint(Struct):
     """Waits for `condition` to become true, or for any change of it; without a condition, for a violation."""
 
     condition: Condition | None

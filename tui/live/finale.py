@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from copy import copy
-from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
+
+from msgspec import Struct, field
 
 from playground.debug.travel.branches import Branch, Branches
 from playground.runs.opening import Opening
@@ -16,8 +17,7 @@ if TYPE_CHECKING:
     from playground.runs.conclusion import Conclusion, Ending
 
 
-@dataclass(slots=True)
-class Finale:
+class Finale(Struct):
     """It outlives the runs of its scenario, since going back in time makes new ones."""
 
     opening: Opening = field(default_factory=Opening)

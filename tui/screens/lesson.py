@@ -5,9 +5,9 @@ The keys are in `tui.screens.lesson_keys`, the layout is in `tui.views.lesson`.
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import ClassVar
 
+from msgspec.structs import replace
 from textual import events
 from textual.binding import BindingType
 from textual.content import Content

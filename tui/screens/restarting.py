@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
+from msgspec import Struct
 from msgspec.structs import replace
 from textual.message import Message
 
@@ -30,8 +30,7 @@ MOST_EARLIER = 5
 """Runs that stay in memory after another has taken their place. Each has its keyframes."""
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class Shown:
+class Shown(Struct, frozen=True, eq=False):
     """A run with what its screen knew of it. `what_if` is None unless it has changed settings."""
 
     run: LiveRun

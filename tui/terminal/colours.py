@@ -75,7 +75,10 @@ def nearest_of_256(wanted: Rgb) -> int:
         red, green, blue = (ours - theirs for ours, theirs in zip(wanted, FIXED_COLOURS[number], strict=True))
         return 3 * red * red + 4 * green * green + 2 * blue * blue
 
-    return min(FIXED_COLOURS, key=distance)
+    # The distance is a sum over the channels, so the nearest colour of the cube is the nearest in each of them.
+    gaps = ([abs(level - channel) for level in CUBE] for channel in wanted)
+    red, green, blue = (each.index(min(each)) for each in gaps)
+    return min([16 + 36 * red + 6 * green + blue, *range(232, 256)], key=distance)
 
 
 @lru_cache(maxsize=16_384)

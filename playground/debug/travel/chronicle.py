@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
+
+from msgspec import Struct, field
 
 if TYPE_CHECKING:
     from playground.runs.story.monitor import Monitor
@@ -12,8 +13,7 @@ if TYPE_CHECKING:
     from playground.status.values import Health, Line
 
 
-@dataclass(frozen=True, slots=True)
-class Chronicle:
+class Chronicle(Struct, frozen=True):
     """The branch from time 0 to `until` (us)."""
 
     until: int = 0

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import NamedTuple
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from playground.runs.captions.commands import command_clause, sentence
@@ -77,8 +77,7 @@ def captions(
     return found
 
 
-@dataclass(slots=True)
-class _Name:
+class _Name(Struct):
     """A name from `let`, with its selector in words. Steps that act are numbered from 1."""
 
     name: str

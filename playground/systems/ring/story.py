@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import deque
-from dataclasses import dataclass
 from typing import Any, ClassVar
+
+from msgspec import Struct
 
 from algorithms.machine import Record, Save, counted
 from algorithms.ring import rules
@@ -70,8 +71,7 @@ MAX_WRITES = 300
 MAX_KEYS = 200
 
 
-@dataclass(frozen=True, slots=True)
-class Written:
+class Written(Struct, frozen=True):
     """A node has written a key to its disk."""
 
     at: int

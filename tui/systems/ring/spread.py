@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
 from functools import lru_cache
 from itertools import islice
+
+from msgspec import Struct
 
 from algorithms.placement.ring import HashRing
 from algorithms.ring.machine import RingMachine
@@ -28,8 +29,7 @@ STRIPES = 48
 """With more tokens, an arc is too narrow to be pointed at."""
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class Spread:
+class Spread(Struct, frozen=True, eq=False):
     """One ring store at one moment. `old` and `new` place its keys; without a change so far, they are one object."""
 
     settings: RingSettings
