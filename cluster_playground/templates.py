@@ -127,10 +127,6 @@ class Sentences:
                 whole = self.sentence(each.within.replace("{}", each.example), subject)
                 yield whole or f"(part of a sentence) {self.phrase(each.example, subject)}", each.short
 
-    def template_of(self, text: str) -> Template | None:
-        """The template that counts for the event with this short text."""
-        return next((each for each in self._all_events if each.values(text) is not None), None)
-
     def sentence(self, text: str, subject: str, plural: bool = False) -> str | None:
         """The event with this short text as a sentence; None if no template fits."""
         if len(text) > LONGEST:

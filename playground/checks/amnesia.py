@@ -11,7 +11,6 @@ class Amnesia:
     """The checks that compare one node with another, or with its own past, end when this has `happened`."""
 
     def __init__(self, world: World) -> None:
-        self._world = world
         self.happened = world.now > 0
         """A checker that is attached later does not know the past."""
         self._liars = {name for name, node in world.nodes.items() if node.disk.lying}

@@ -131,7 +131,6 @@ class _Search:
         """The value at each offset that a client or a log has reported."""
         self.place: dict[str, tuple[Partition, int]] = {}
         """Where each value is in the final logs."""
-        self.logs = logs
         self.next: dict[Partition, dict[int, int]] = {}
         self.sent_last: dict[tuple[str, Partition], tuple[int, str]] = {}
         self.polled_last: dict[tuple[str, Partition], int] = {}

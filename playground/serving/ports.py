@@ -92,7 +92,9 @@ class Binding(NamedTuple):
 
 
 class Ports:
-    """Call `exchange` whenever the world has run on, and `close` in the end. Raises BadInput if a port is taken.
+    """Listens for real clients, and passes their bytes to the session and back.
+
+    Call `exchange` whenever the world has run on, and `close` in the end. Raises BadInput if a port is taken.
 
     `notice` gets a sentence whenever a client is slowed, cut off or turned away.
     """

@@ -58,12 +58,12 @@ def _base(file: Path, scenario: object) -> tuple[str, dict[str, Any]]:
     """The file that paths start from, and the tables of the scenario if one is named. Its steps are not played."""
     if scenario is None:
         return str(file), {}
-    path = _beside(file, scenario)
+    path = beside(file, scenario)
     load(path)  # For its errors, which have their lines.
     return path, read_toml(source_of(path) if path in built_in() else read_text(path), path).values
 
 
-def _beside(file: Path, name: object) -> str:
+def beside(file: Path, name: object) -> str:
     """The path of a file next to the test, or else the name as it is."""
     path = file.parent / str(name)
     return str(path if path.is_file() else name)
@@ -71,13 +71,13 @@ def _beside(file: Path, name: object) -> str:
 
 def _node(file: Path, node: object) -> str:
     """The class's file, or the command, with the paths of those files that are next to the test."""
-    if (path := _beside(file, node)) != str(node):
+    if (path := beside(file, node)) != str(node):
         return path
     try:
         words = shlex.split(path)
     except ValueError:  # It is refused when it is started.
         return path
-    found = [_beside(file, each) for each in words]
+    found = [beside(file, each) for each in words]
     return path if found == words else shlex.join(found)
 
 

@@ -6,7 +6,6 @@ from __future__ import annotations
 import warnings
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -16,6 +15,7 @@ from playground.runs.report import summary_lines
 from playground.serving.background import Served, serving
 from playground.serving.remedies import ways_out
 from playground.session.failure import how_to_see
+from playground.testing.markers import beside
 
 OPTIONS = ("nodes", "settings", "chaos", "seed", "real_timings", "may_fail", "allow")
 
@@ -28,7 +28,7 @@ def served_for(item: pytest.Item) -> Iterator[Served]:
     """Serve what the test's marker names."""
     marker = item.get_closest_marker("served_cluster")
     what, options = (marker.args, marker.kwargs) if marker else ((), {})
-    cluster = [_beside(item.path, each) for each in what]
+    cluster = [beside(item.path, each) for each in what]
     with _checked(cluster, options, item.config, f"the marker served_cluster of {item.name}", item.warn) as served:
         yield served
 
@@ -82,9 +82,3 @@ def _untested(served: Served) -> Iterator[str]:
     if not ports.accepted:
         yield f"No client connected to the served cluster. Its addresses are in {', '.join(ports.variables())}."
     yield from served.server.in_vain
-
-
-def _beside(test: Path, name: object) -> str:
-    """The path of a scenario next to the test, or else the name as it is."""
-    path = test.parent / str(name)
-    return str(path if path.is_file() else name)

@@ -30,7 +30,10 @@ SHOWN = 500
 
 
 class ScreenLog(EventLog):
-    """Add it to a world before time 0, with `world.add_observer`. `services` and `clients` are the cluster's."""
+    """The event log, with the marks, losses and last turns that pictures need.
+
+    Add it to a world before time 0, with `world.add_observer`. `services` and `clients` are the cluster's.
+    """
 
     def __init__(self, services: Iterable[ServiceSpec], clients: tuple[str, ...] = ()) -> None:
         services = tuple(services)

@@ -48,7 +48,7 @@ class Controls:
         transcript = Transcript()
         self.mounts, self.menus = Mounts(screen), Menus(screen)
         self.voice = voice = Voice(self.status, transcript, paint)
-        self.playback = playback = Playback(run, config, self.key_names, voice)
+        self.playback = playback = Playback(run, config, voice)
         self.selection = selection = Selection(playback, voice)
         self.jobs = Jobs(screen, playback, voice)
         self.console = console = ConsoleControl(

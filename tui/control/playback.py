@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import replace
 
 from textual.message_pump import MessagePump
@@ -25,7 +25,7 @@ SLOW_PANES = 3
 class Playback:
     """Owns the run that is shown. Other controllers ask for `run` each time, because going back replaces it."""
 
-    def __init__(self, run: LiveRun, config: Config, key_names: Mapping[str, str], voice: Voice) -> None:
+    def __init__(self, run: LiveRun, config: Config, voice: Voice) -> None:
         self.run = run
         self.frames = 0
         """How many frames have passed."""
@@ -37,7 +37,7 @@ class Playback:
         self.waits_for_dialogs = True
         """Whether time stands while a window is open. It cannot if real clients use the cluster."""
         self._is_covered = False
-        self._config, self._key_names, self._voice = config, key_names, voice
+        self._config, self._voice = config, voice
         self._timer: Timer | None = None
         self._driver: Driver | None = None
 

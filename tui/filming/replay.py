@@ -29,7 +29,10 @@ class _NoHost(Pump):
 
 
 class Replay(LiveRun):
-    """The same frames give the same pictures on every computer. A live run's strides depend on how fast that is."""
+    """A run that the painters take for a live one, and that is moved on frame by frame.
+
+    The same frames give the same pictures on every computer. A live run's strides depend on how fast that is.
+    """
 
     def __init__(
         self, spec: Spec, seed: int | str, observers: Iterable[Observer | Watch] = (), start: Keyframe | None = None

@@ -45,10 +45,6 @@ class Topology(NamedTuple):
         """Whether the servers are on several sides."""
         return len(self.sides) > 1
 
-    def is_cut_off(self, node: str) -> bool:
-        """Whether the node is on another side than the first."""
-        return any(node in side.servers or node in side.clients for side in self.sides[1:])
-
     @property
     def is_whole(self) -> bool:
         """Whether every machine reaches every server."""

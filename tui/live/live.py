@@ -55,7 +55,7 @@ FEWEST_TURNS = 500
 
 
 class LiveRun:
-    """Call `advance` once per frame, `work` in between, and always `close`."""
+    """A cluster on the screen. Call `advance` once per frame, `work` in between, and always `close`."""
 
     patience = MOMENT
     """Real seconds for which a jump in time may hold up everything else."""

@@ -71,7 +71,7 @@ def _size(text: str) -> int:
 
 
 class Terminal(LinuxDriver):
-    """For Linux, macOS and the like."""
+    """The driver of a real terminal. For Linux, macOS and the like."""
 
     def __init__(self, *given: Any, **named: Any) -> None:
         self._loop_of_screen = asyncio.get_running_loop()  # A signal may come as soon as its handler is set.

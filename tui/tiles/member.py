@@ -38,11 +38,13 @@ class Tally(NamedTuple):
 
 
 class Member(NamedTuple):
-    """`sign` marks a role, and `meaning` explains it in the legend. A `loud` caption is news; an `ill` one is trouble.
+    """A machine in a picture.
+
+    `sign` marks a role, and `meaning` explains it in the legend. A `loud` caption is news; an `ill` one is trouble.
 
     `timer` is the share of its election timer that is left. It is drawn in place of the caption. With room to spare,
-    the `badge` stands beside the name, and the `remark` or the `tally` below the caption. Otherwise a remark
-    replaces the caption.
+    the `badge` stands beside the name, and the `remark` or the `tally` below the caption. Otherwise a remark replaces
+    the caption.
     """
 
     name: str

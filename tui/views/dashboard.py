@@ -49,7 +49,9 @@ FAR = 1_000
 
 
 class DashboardView:
-    """Its `action_` and `on_` methods come before those of the controllers.
+    """Keeps the viewpoint, and repaints the parts.
+
+    Its `action_` and `on_` methods come before those of the controllers.
 
     A lesson adds its text to `widgets`, and wraps `place` to make room for it.
     """

@@ -14,23 +14,11 @@ from typing import Any
 import msgspec
 
 from playground.checks.histories import edn
-from playground.checks.histories.columns import ETCD_LOG, column_events
+from playground.checks.histories.columns import column_events
 from playground.checks.histories.edn import UNREADABLE
 from playground.checks.histories.events import Events, Keywords, Line, Lines, Remarks, event
 from playground.checks.histories.porcupine import is_porcupines, porcupine_events
 from playground.checks.histories.values import KEYWORD_MARK, BadLine, shown
-
-__all__ = [
-    "EDN",
-    "ETCD_LOG",
-    "JSON",
-    "JSON_LINES",
-    "LOG",
-    "Events",
-    "Line",
-    "detect",
-    "event",
-]
 
 JSON_LINES, JSON, EDN, LOG = "JSON lines", "JSON", "EDN", "Jepsen's log"
 

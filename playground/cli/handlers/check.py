@@ -17,7 +17,8 @@ from msgspec.structs import replace
 
 from playground.checks.drawing import Proof, words
 from playground.checks.histories import edn
-from playground.checks.histories.formats import EDN, ETCD_LOG, JSON_LINES, LOG
+from playground.checks.histories.columns import ETCD_LOG
+from playground.checks.histories.formats import EDN, JSON_LINES, LOG
 from playground.checks.histories.history import Operation
 from playground.checks.histories.lines import write_lines
 from playground.checks.histories.reader import History, read_history

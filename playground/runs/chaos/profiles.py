@@ -73,7 +73,10 @@ class Aim(NamedTuple):
 
 
 class Profile(NamedTuple):
-    """A seed draws one value of each tuple; a value that is listed twice is twice as likely. Times are microseconds."""
+    """Which faults come, how often and for how long.
+
+    A seed draws one value of each tuple; a value that is listed twice is twice as likely. Times are microseconds.
+    """
 
     summary: str
     schedule: Literal["uniform", "swarm", "recovery", "outages", "retries", "rounds", "programs"]
@@ -256,7 +259,6 @@ PROFILES: dict[str, Profile] = {
         ),
     ),
 }  # fmt: skip
-PROFILE_NAMES = tuple(PROFILES)
 
 
 def profile_of(chaos: Chaos) -> Profile:

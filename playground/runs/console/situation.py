@@ -22,7 +22,7 @@ from playground.session.timelines import title_of
 
 @dataclass(frozen=True, slots=True)
 class Situation:
-    """`service` is the selected one."""
+    """The cluster for which a line is typed. `service` is the selected one."""
 
     session: Session
     service: str

@@ -55,7 +55,10 @@ def sample(session: Session, service: str, is_write: bool, number: int) -> str:
 
 
 class Follower:
-    """Attach it before the world runs on after the request, call `look` between instants, and `close` it."""
+    """Collects the steps of one request.
+
+    Attach it before the world runs on after the request, call `look` between instants, and `close` it.
+    """
 
     def __init__(self, session: Session, request_id: int) -> None:
         ask = session.answers.requests[request_id]

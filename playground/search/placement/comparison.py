@@ -27,7 +27,10 @@ Clock = Callable[[], float]
 
 
 class Question(msgspec.Struct, frozen=True):
-    """`nodes` nodes n1, n2 ... hold `keys` keys. Then the first `remove` nodes leave, and `add` new ones join."""
+    """A change of members, on which the ways to place keys are compared.
+
+    `nodes` nodes n1, n2 ... hold `keys` keys. Then the first `remove` nodes leave, and `add` new ones join.
+    """
 
     nodes: int = 10
     add: int = 1

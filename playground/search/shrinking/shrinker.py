@@ -67,7 +67,9 @@ FAMILIES: tuple[Callable[[Draw], Hashable], ...] = (
 
 
 class Shrinker:
-    """`best` is the smallest run so far in which `check` fails, after it has had `settle` (us) to recover.
+    """Tries smaller and smaller runs, and keeps those that still fail.
+
+    `best` is the smallest run so far in which `check` fails, after it has had `settle` (us) to recover.
 
     Without a `check`, it is the first that fails against what the scenario `expect`s. Raises BadInput if there is none.
     A `bug` is planted for every attempt, and a smaller run counts only if it passes without the bug. `play` plays one

@@ -35,7 +35,9 @@ rest.
 
 
 class EventLog:
-    """Add it to a world before time 0, with `world.add_observer`. `services` are those of the cluster.
+    """Makes a line of each note, fault and loss.
+
+    Add it to a world before time 0, with `world.add_observer`. `services` are those of the cluster.
 
     It keeps the last `limit` lines, or all of them.
     """

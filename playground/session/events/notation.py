@@ -25,10 +25,6 @@ class Notations:
         return list(new.values())
 
 
-def notation_in(lines: Iterable[str]) -> Iterator[str]:
-    yield from Notations().new_in(lines)
-
-
 def _clauses(text: str) -> Iterator[tuple[re.Pattern[str], str]]:
     if found := _VALUE.search(text):
         value, client, boot, request = found.groups()

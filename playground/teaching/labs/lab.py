@@ -31,7 +31,7 @@ class PartSearch(NamedTuple):
 
 
 class Lab(NamedTuple):
-    """`name` is that of a built-in lab, or the path of a teacher's own."""
+    """A graded exercise. `name` is that of a built-in lab, or the path of a teacher's own."""
 
     name: str
     folder: Path

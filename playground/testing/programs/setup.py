@@ -58,7 +58,7 @@ PROMISES = (
 
 
 class Setup(msgspec.Struct, frozen=True, kw_only=True):
-    """Times are microseconds."""
+    """What the user has said about a test of programs. Times are microseconds."""
 
     programs: tuple[str, ...] = ()
     """Command lines, each for a client node of its own."""

@@ -14,7 +14,7 @@ from playground.runs.report import print_report
 from playground.runs.result import expected
 from playground.runs.summary import brief_lines, check_lines, next_command
 from playground.runs.titles import source_of
-from playground.session.events.notation import Notations, notation_in
+from playground.session.events.notation import Notations
 from playground.session.recording import Intervention
 
 LOST = Finding("v1 is lost", 1_500_000, ("n1",), "n2 took over")
@@ -132,7 +132,7 @@ def test_the_promise_of_a_built_in_check_is_a_clause_without_counts(story, name:
     ],
 )
 def test_a_notation_is_explained_once_by_its_first_example(text: str, said: list[str]) -> None:
-    assert list(notation_in([text])) == said
+    assert Notations().new_in([text]) == said
 
 
 def test_a_notation_is_not_explained_again_further_down() -> None:
