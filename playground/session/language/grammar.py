@@ -150,8 +150,7 @@ def _as_meant(text: str, start: str, names: Names | None) -> Any:
 
 def _respelt(text: str, start: str, names: Names | None, goal: Literal["syntax", "certain", "guess"]) -> str | None:
     """The line in the language's own spelling. For the goal `syntax`, it may still have an invalid name or amount."""
-    from playground.session.language.respelling import respell
-    from playground.session.language.spellings import CERTAIN, GUESSES
+    from playground.session.language.spellings import CERTAIN, GUESSES, respell
 
     # The rules recognise a condition by its step.
     prefix = "expect " if start == "condition" else ""

@@ -29,7 +29,7 @@ from tui.drawing.theme import OWN
 from tui.frame.topology import arrange as topology
 from tui.systems.raft.tile import REASONS
 from tui.tiles.election import _refusal
-from tui.tiles.places import arrange
+from tui.tiles.graph import arrange
 
 MS = 1_000
 SERVICES = ("ring", "raft", "broker", "paxos", "keeper")

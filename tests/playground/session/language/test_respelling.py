@@ -6,8 +6,7 @@ import pytest
 
 from playground.io.errors import BadInput
 from playground.session.language import Names, parse_condition, parse_step
-from playground.session.language.respelling import MOST_CHARACTERS, respell
-from playground.session.language.spellings import CERTAIN
+from playground.session.language.spellings import CERTAIN, MOST_CHARACTERS, respell
 
 NAMES = Names(("n1", "n2", "n3", "n4", "n5", "c1"), ("raft", "ring"))
 
