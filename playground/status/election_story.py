@@ -9,7 +9,7 @@ from nodes.observation import Turn
 from playground.status.elections import ASKING, CANDIDATE, LEADER, ElectionState, spare
 from playground.status.story import Narrator
 from playground.status.values import Health
-from playground.status.words import lasting, listed, they
+from playground.status.words import are_needed, lasting, listed, they
 
 MOST_ROUNDS = 3
 """How many rounds of one election the story tells."""
@@ -99,7 +99,7 @@ class ElectionNarrator(Narrator):
             is_tight = spare(own.to_commit, present) <= 0
             enough = "just enough" if is_tight else "enough"
             count = f"{len(present)} of {len(own.voters)} {state.voters_noun} are {enough}"
-            self.say(f"{leader} goes on leading without {listed(new)}: {count}.", (leader, *new), Health.DEGRADED)
+            self.say(f"{leader} goes on leading without {listed(missing)}: {count}.", (leader, *new), Health.DEGRADED)
         goals = {name: self._away[name] for name in present if name in self._away and name != leader}
         back = {name: own.committed if goal is None else goal for name, goal in goals.items()}
         done = [name for name in back if everyone[name].leader == leader and everyone[name].committed >= back[name]]
@@ -116,7 +116,7 @@ class ElectionNarrator(Narrator):
         elif self._is_led and old in state.voters and old not in eligible:
             trouble = self.servers.trouble(old)
             cause = f"is cut off from the {state.quorum_noun}" if trouble == "cut off" else f"is {trouble}"
-            self.say(f"The leader {old} {cause}. Nothing commits until there is a new one.", (old,), Health.DOWN)
+            self.say(f"The leader {old} {cause}, so nothing commits.", (old,), Health.DOWN)
         self._is_led, self._has_quorum = False, bool(eligible)
 
     def _tell_campaign(self, state: ElectionState, turn: Turn) -> None:
@@ -155,8 +155,7 @@ class ElectionNarrator(Narrator):
             self.say(f"{they(new, 'copies', 'copy')} the log from {leader} and cannot vote yet.", (leader, *new))
         if len(own.to_win) == 1 and sorted(voters) != sorted(own.voters):
             if voters:
-                needed = f"{own.to_win[0][1]} of {len(own.voters)} are needed"
-                text = f"The {state.voters_noun} are now {listed(own.voters, 7)}; {needed}."
+                text = f"The {state.voters_noun} are now {listed(own.voters, 7)}; {are_needed(own.to_win[0][1])}."
                 self.say(text, (leader,), is_outcome=True)
             voters = own.voters
         self._members = voters, own.learners

@@ -10,7 +10,7 @@ from typing import Any, ClassVar, NamedTuple
 from playground.io import wording
 from playground.status.state import Leader, ServiceState
 from playground.status.values import Health, Status
-from playground.status.words import lasting, they
+from playground.status.words import are_needed, lasting, they
 
 Quorums = tuple[tuple[tuple[str, ...], int], ...]
 """Groups of servers, each with how many of them are needed. There are two while the members change."""
@@ -136,7 +136,8 @@ class ElectionState(ServiceState):
         for name in self.reached(self.leader):
             own = self.everyone[name]
             has = own.committed if own.stored is None or name in timeline.behind else max(own.stored, own.committed)
-            if name != self.leader and (has < goal or (is_known and own.leader != self.leader)):
+            is_astray = is_known and own.leader != self.leader and own.role != CANDIDATE
+            if name != self.leader and (has < goal or is_astray):
                 found.append(name)
         return tuple(found)
 
@@ -169,9 +170,9 @@ class ElectionState(ServiceState):
             health = Health.DEGRADED if missing else Health.OK
             return Status(health, "changing members", f"{leads} and changes the members.", "change of members")
         if not missing:
-            inside = (*own.voters, *own.learners)
+            inside = (self.leader, *own.voters, *own.learners)
             if out := [name for name, it in self.members.items() if name not in inside and it.role != "observing"]:
-                rest = f"{they(out, 'has', 'have', 2)} no vote without a change of members"
+                rest = they(out, "has no vote without a change of members", "have no vote")
                 return Status(Health.OK, "healthy", f"{leads}; {rest}.")
             rest = f" and reaches all {len(present)} {self.voters_noun}" if len(present) > 1 else " alone"
             return Status(Health.OK, "healthy", f"{leads}{rest}.")
@@ -235,4 +236,4 @@ class ElectionState(ServiceState):
         missing = self.servers.missing(self.voters)
         counts = [(sum(name not in missing for name in group), len(group), needed) for group, needed in self.quorums]
         count, total, needed = min(counts, key=lambda each: each[0] - each[2], default=(0, 0, 1))
-        return f"Only {count} of {total} {self.voters_noun} can work together, and {needed} are needed"
+        return f"Only {count} of {total} {self.voters_noun} can work together, and {are_needed(needed)}"

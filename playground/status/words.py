@@ -22,6 +22,11 @@ def they(names: Sequence[str], one: str, several: str, most: int = MOST_NAMES) -
     return f"{listed(names, most)} {one if len(names) == 1 else several}"
 
 
+def are_needed(count: int) -> str:
+    """`1 is needed`, `3 are needed`."""
+    return f"{count} {'is' if count == 1 else 'are'} needed"
+
+
 def lasting(microseconds: int) -> str:
     """`190 ms`, `1.2 s`: as exact as a reader cares."""
     if microseconds < 999_500:

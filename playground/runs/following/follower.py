@@ -15,7 +15,7 @@ from nodes.faults import Fault, When
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.io.errors import BadInput
 from playground.runs.following.messages import MessageTracer
-from playground.runs.story.actions import action_lines, fired
+from playground.runs.story.actions import action_lines, fired, is_void
 from playground.session.language import Ask, write
 from playground.session.language.requests import verb_of
 from playground.session.plugin.followed import Carrier, Followed, Remark, Step, Tone
@@ -113,7 +113,7 @@ class Follower:
         if not self._faults:
             self._look_for_outcome()
         if type(observation) is Injected:
-            self._faults.append(observation.fault)
+            self._faults += [] if is_void(observation.fault, self._session.world) else [observation.fault]
             self._trigger = self._session.world.firing
             return
         if type(observation) is Lost and self._faults:  # The faults of one command belong into one sentence.

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from nodes import faults
 from nodes.faults import Fault, LinkFault
+from nodes.world import World
 from playground.session.events.faults import fault_line, values_of
 from playground.session.events.happening import Sort
 from playground.session.language.faults import wording_of
@@ -18,6 +19,13 @@ LONGEST_SIDE = 6
 """The most machines that a sentence names on one side of a partition."""
 
 TRIGGERS = {"receives": "received", "sends": "sent", "saves": "saved", "syncs": "synced"}
+
+
+def is_void(fault: Fault, world: World) -> bool:
+    """Whether a fault that is about to strike changes nothing, as `resume all` does to a node that runs."""
+    if isinstance(fault, faults.Resume):
+        return not world.node(fault.node).paused
+    return isinstance(fault, faults.Kill) and not world.node(fault.node).up
 
 
 def continues(earlier: Fault, fault: Fault) -> bool:

@@ -17,7 +17,7 @@ from nodes.faults import Fault, Kill, PowerLoss, Restart, StopService, When
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
-from playground.runs.story.actions import action_line, continues, fired
+from playground.runs.story.actions import action_line, continues, fired, is_void
 from playground.runs.story.losses import Losses
 from playground.session.load import load_of
 from playground.session.plugin.registry import system_of
@@ -122,7 +122,7 @@ class Monitor:
         self.told += 1
 
     def _notice(self, seen: Observation) -> None:
-        if type(seen) is Injected:
+        if type(seen) is Injected and not is_void(seen.fault, self._world):
             self._tell_of(seen.at, seen.fault)
         elif type(seen) is Crashed:
             text = f"{seen.node} crashed: {seen.reason}."

@@ -204,7 +204,7 @@ class RingNarrator(Narrator):
                 self._suspected.append(name)
 
     def _tell_hints(self, state: RingState) -> None:
-        stuck = state.hints - state.owed
+        stuck = [pair for pair in state.hints - state.owed if pair[1] in state.ring.everyone]
         if stuck and not self._hinted:
             holders, targets = state.holders(stuck), state.targets(stuck)
             text = f"{they(holders, 'stands', 'stand')} in for {listed(targets)}: the missed writes are kept as hints."
@@ -229,8 +229,9 @@ class RingNarrator(Narrator):
             if state.owed or any(name in (*state.suspected, *state.dead) for name in running):
                 return
             if self._is_estranged or self._has_delivered:
-                hints = ", and have handed over their hints" if self._has_delivered else ""
-                self.say(f"The sides have found each other again{hints}.", running, is_outcome=True)
+                hints = ", and have handed over their hints" if self._has_delivered and not state.missing else ""
+                who = listed(running, 5) if state.missing else "The sides"
+                self.say(f"{who} have found each other again{hints}.", running, is_outcome=True)
         self._dead = [name for name in state.dead if name not in running]
         self._hinted = state.targets(state.hints - state.owed)
         self._suspected = [name for name in self._suspected if name not in self._dead]

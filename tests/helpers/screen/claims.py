@@ -132,7 +132,6 @@ def needs(f, name, count, rivals):
 ELECTIONS = {
     "no {majority}": lambda f: not any(map(f.has_majority, f.running)),
     "no leader|Nobody leads|leader is cut off|election, {term} <#>": lambda f, _: f.is_leaderless,
-    "Nothing commits until there is a new one": lambda f: f.is_leaderless,
     "no spare {votes}": lambda f: any(f.leads(name) and len(f.reach(name, f.voters)) == 3 for name in f.running),
     "<n> leads {term} <#>( and reaches all <#> {voters})?": lambda f, name, term, count: (
         f.works(name) and f.term(name) == term and (not count or count == len(f.reach(name, f.voters)) == len(f.voters))
@@ -140,7 +139,10 @@ ELECTIONS = {
     "<ns> {is} behind": lambda f, names: all(map(f.runs, names)),
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
     "<n> still leads, but hears no {majority} and commits nothing": lambda f, name: f.leads(name) and f.is_leaderless,
-    "The leader <n> is cut off from the {majority}": lambda f, name: f.runs(name) and not f.has_majority(name),
+    "The leader <n> is cut off from the {majority}, so nothing commits": lambda f, name: (
+        f.runs(name) and not f.has_majority(name) and f.is_leaderless
+    ),
+    "The leader <n> is <why>, so nothing commits": lambda f, name, why: f.is_absent([name], why) and f.is_leaderless,
     "Only <#> of <#> {voters} can work together, and <#> are needed(, so nothing commits)?": lambda f, count, *rest: (
         count == max(len(f.reach(name, f.voters)) for name in f.voters) < 3 and rest == (5, 3)
     ),
@@ -183,7 +185,7 @@ ELECTIONS = {
     ),
     "<n> drops the transactions that the new leader has never seen": lambda f, name: f.turn.node == name,
     "The session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: f.leads(f.turn.node),
-    "<ns> {has} no vote(: a new machine stays out until a change of members adds it| without a change of members)": (
+    "<ns> {has} no vote(: a new machine stays out until a change of members adds it| without a change of members)?": (
         lambda f, names: not set(names) & set(f.voters)
     ),
 }
@@ -221,9 +223,9 @@ RING = {
     "<n> cannot reach <ns>, and keeps the missed writes as hints": lambda f, name, targets: (
         not f.reach(name, targets) and all(f.hints([name], [each]) for each in targets)
     ),
-    "The sides have found each other again": lambda f: all_know(f, f.ring_sides[0]),
+    "(The sides|<ns>) have found each other again": lambda f, names: all_know(f, names or f.ring.everyone),
     "The sides have found each other again, and have handed over their hints": lambda f: (
-        all_know(f, f.ring_sides[0]) and not deliverable(f)
+        all_know(f, f.ring.everyone) and not deliverable(f)
     ),
     "no running node knows that yet": lambda f: any(
         not f.runs(name) and all(f.believes(name, "alive", [it]) for it in f.ring_sides[0]) for name in f.ring.everyone

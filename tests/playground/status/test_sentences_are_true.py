@@ -223,6 +223,30 @@ def test_a_coordinator_does_not_wait_only_for_those_that_it_has_asked():
         assert "without waiting for n2" not in steps_of(hunt)
 
 
+def test_a_fault_names_only_the_nodes_that_it_changes():
+    hunt = Hunt("raft")
+    hunt.do("pause n1", "resume all", "kill n2", then=MS)
+    hunt.do("kill n2 n4")
+    assert "Resumed n1." in story_of(hunt)
+    assert "Killed n4. n3 goes on leading without n2 and n4: " in story_of(hunt)
+
+
+def test_a_single_voter_is_told_in_whole_sentences():
+    hunt = Hunt("raft")
+    leader = hunt.session.leader("raft")
+    hunt.do(f"members {leader}", then=200 * MS)
+    assert hunt.monitor.status("raft").sentence.endswith(" have no vote.")
+    assert story_of(hunt).endswith(f"now {leader}; 1 is needed.")
+
+
+def test_nobody_stands_in_for_a_node_that_has_left_the_ring():
+    hunt = Hunt("ring")
+    hunt.do("kill n4", then=1_500 * MS)
+    hunt.do("remove node n4", then=4_000 * MS)
+    assert " in for " not in story_of(hunt).partition("The keys are on 4 nodes now")[2]
+    assert "The keys are on 4 nodes now" in story_of(hunt)
+
+
 def test_each_of_three_sides_is_named():
     assert "3 sides: n1; n2; n3, n4, n5 and their clients." in story_of(clients_on_three_sides())
 

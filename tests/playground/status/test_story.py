@@ -53,7 +53,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     told = after(session, monitor, f"kill {old}")
     assert_told(
         told["raft"],
-        f"The leader {old} is down. Nothing commits until there is a new one.",
+        f"The leader {old} is down, so nothing commits.",
         r"n\d has heard no leader for (1[5-9]|2\d)\d ms and calls an election.",
         f"{session.leader('raft')} wins term 2 with 3 of 5 votes.",
     )

@@ -80,15 +80,6 @@ def _held(row: Canvas, spread: Spread, name: str) -> None:
         row.explain(mark, colors.gold, "hints: writes that a node keeps for a replica that it cannot reach")
 
 
-def hint_words(canvas: Canvas, spread: Spread) -> str:
-    """Who keeps hints, for a table that has room for their marks only. Like the sentence, it counts running nodes."""
-    mark, machines = canvas.look.glyphs.kinds[Kind.HINT], canvas.machines
-    kept = {name: n for name, n in spread.hints.items() if n and machines[name].up and not machines[name].paused}
-    each = f"{mark} hints: " + ", ".join(f"{count:,} on {name}" for name, count in kept.items())
-    total = f"{mark} {counted(sum(kept.values()), 'hint')}"
-    return "" if not kept else each if len(each) <= canvas.width else total
-
-
 def members_of(canvas: Canvas, scene: Scene, spread: Spread) -> list[Member]:
     """The servers for the graph, each with its copies, and with its hints or its part in a move."""
 

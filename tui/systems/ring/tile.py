@@ -9,13 +9,14 @@ from playground.io.escaping import visible
 from playground.status.words import they
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
+from tui.drawing.glyphs import Kind
 from tui.frame.scene import Flight, Scene
 from tui.systems.ring.band import Oval
 from tui.systems.ring.buckets import draw_buckets
 from tui.systems.ring.change import draw_change, move_of, moved_words
 from tui.systems.ring.chunks import File, draw_file, file_of, rows_of_file
 from tui.systems.ring.replicas import draw_key, draw_key_row, key_in_full, rows_of_key
-from tui.systems.ring.shares import draw_shares, hint_words, members_of, rows_of_shares
+from tui.systems.ring.shares import draw_shares, members_of, rows_of_shares
 from tui.systems.ring.spread import Spread, take_spread
 from tui.systems.ring.wheel import Wheel, margin_of
 from tui.tiles.graph import Graph, draw_graph, draw_strip, fits
@@ -70,8 +71,8 @@ class _Tile:
             draw_shares(canvas.part(width - side, top, side, height - max(0, top)), scene, spread, self._move)
         note = canvas.part(0, height, width, 1)
         is_wanted = bool(scene.chosen or scene.followed) and not spread.is_moving
-        if not is_wanted and (hints := hint_words(note, spread)):
-            note.fitted(0, 0, hints, note.colors.gold)
+        if not is_wanted and any(count for name, count in spread.hints.items() if canvas.is_up(name)):
+            note.fitted(0, 0, f"{note.look.glyphs.kinds[Kind.HINT]} keeps hints for others", note.colors.gold)
         elif not is_wanted and spread.moves:
             note.fitted(0, 0, moved_words(spread, width), note.colors.text)
         elif self._key is not None:

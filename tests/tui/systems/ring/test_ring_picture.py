@@ -155,7 +155,7 @@ def test_copies_label_each_bar_and_hints_have_their_own_mark(board):
             found = re.search(rf"{name} +(?:\d+% +)?[━╸─]+ +{len(state.storage)} ?(◪ ?(\d*))?", text)
             assert found, text
             assert bool(found[1]) == bool(hints[name])
-            assert found[2] == str(hints[name]) or f"{hints[name]} on {name}" in text or not hints[name], text
+            assert found[2] == str(hints[name]) or "◪ keeps hints" in text or not hints[name], text
 
 
 def test_the_count_on_the_ring_is_that_of_the_sentence_in_every_frame():
