@@ -30,8 +30,8 @@ class LaterFields:
     """The later fields of the kinds of records that it was shown. It works on their encoding as MessagePack."""
 
     def __init__(self) -> None:
-        self._defaults: dict[tuple[Any, ...], dict[str, bytes | None]] = {}
-        """By a record's tag and all its keys: the encoded default of each later field, or None for any value."""
+        self._kinds: dict[tuple[Any, ...], tuple[type[Record], tuple[str, ...]]] = {}
+        """By a record's tag and all its keys: its kind, and the keys that it was first released with."""
         self._tags = b""
         """The pattern that finds those records. `re` compiles it at the first search, and so not for each kind."""
         self.kinds_seen = 0
@@ -44,13 +44,9 @@ class LaterFields:
         first = max(released, key=len, default=keys)
         if len(first) == len(keys) or kind.__struct_config__.omit_defaults or not kind.__module__.startswith(PACKAGES):
             return
-        self._defaults[tag, "type", *keys] = {
-            each.encode_name: None if (tag, each.name) in ALWAYS_LEFT_OUT else encode(_default(each))
-            for each in fields(kind)
-            if each.encode_name not in first and not each.required
-        }
+        self._kinds[tag, "type", *keys] = kind, tuple(first)
         # With the first key, since a frequent message may have the same tag, and would be decoded for nothing.
-        tags = dict.fromkeys(re.escape(encode(name) + encode(key)) for name, _, key, *_ in self._defaults)
+        tags = dict.fromkeys(re.escape(encode(name) + encode(key)) for name, _, key, *_ in self._kinds)
         self._tags = re.escape(encode("type")) + b"(?:%b)" % b"|".join(tags)
 
     def occur_in(self, encoded: bytes | bytearray) -> bool:
@@ -68,13 +64,24 @@ class LaterFields:
     def _strip(self, value: Any) -> None:
         if type(value) is dict:
             tag = value.get("type")
-            later = self._defaults.get((tag, *value), {}) if type(tag) is str else {}
-            for key, default in later.items():
+            known = self._kinds.get((tag, *value)) if type(tag) is str else None
+            for key, default in _later_defaults(*known).items() if known else ():
                 if default is None or encode(value[key]) == default:
                     del value[key]
         for each in value.values() if type(value) is dict else value:
             if type(each) in (dict, list):
                 self._strip(each)
+
+
+@cache
+def _later_defaults(kind: type[Record], first: tuple[str, ...]) -> dict[str, bytes | None]:
+    """The encoded default of each later field, or None for any value. `fields` is slow, and most kinds never occur."""
+    tag = kind.__struct_config__.tag
+    return {
+        each.encode_name: None if (tag, each.name) in ALWAYS_LEFT_OUT else encode(_default(each))
+        for each in fields(kind)
+        if each.encode_name not in first and not each.required
+    }
 
 
 def _default(field: FieldInfo) -> Any:

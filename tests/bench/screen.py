@@ -53,6 +53,18 @@ One().run()
 """
 FRAME = "import asyncio, screen; print(asyncio.run(screen.frame(None, {key!r}, {frames})))"
 KEYS = "import asyncio, screen; print(asyncio.run(screen.key_to_paint(100)))"
+AS_IF_IDLE = """
+import selectors, time
+waited, select = 0.0, selectors.DefaultSelector.select
+def without_waiting(self, timeout=None):
+    global waited
+    ready = select(self, timeout and 0)
+    waited += 0 if ready else timeout or 0
+    return ready
+selectors.DefaultSelector.select = without_waiting
+time.perf_counter = time.monotonic = lambda: time.thread_time() + waited
+"""
+"""Makes the clock count only the thread's processor time and the waits of its event loop, as on an idle core."""
 PEAKS = """
 import asyncio, resource, screen
 async def main():
@@ -230,10 +242,12 @@ def first_paint(arguments: tuple[str, ...], *words: bytes, folder: str | None = 
 
 
 def keys(before: str | None) -> Iterator[tuple[str, float, str, float | None]]:
-    name = "from a key to its picture at full speed, p95"
-    yield name, asyncio.run(key_to_paint(100)), "ms", 33
-    if before:
-        yield f"{name}, before", printed(before, KEYS)[0], "ms", None
+    """On the real clock, and on one that leaves out the time in which other processes have the core."""
+    for clock, prelude in (("", ""), (", as if idle", AS_IF_IDLE)):
+        name = f"from a key to its picture at full speed, p95{clock}"
+        yield name, printed(str(Path(__file__).parents[2]), prelude + KEYS)[0], "ms", 33
+        if before:
+            yield f"{name}, before", printed(before, prelude + KEYS)[0], "ms", None
     yield "a paused screen's share of a processor", asyncio.run(paused()), "%", 1
 
 

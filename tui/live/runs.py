@@ -5,6 +5,7 @@ An earlier moment is reached from the last keyframe before it, by repeating the 
 
 from __future__ import annotations
 
+from collections import deque
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -54,7 +55,8 @@ def go_to_work(run: LiveRun) -> None:
     not ready by `LONGEST_START` is shown as it is then.
     """
     run.put_off_keyframes(0.3)  # They would delay the first picture, and the start is quick to replay.
-    while run.now < LONGEST_START and not _ready(run):
+    services = deque(each.name for each in run.session.spec.services)
+    while run.now < LONGEST_START and not _are_ready(run, services):
         run.session.world.run_until(run.now + LOOK)  # Without the host, which takes a third longer.
         checkpoint(run.now)
     run.catch_up()
@@ -67,9 +69,13 @@ def started(spec: Spec, seed: int | str, pace: Pace) -> LiveRun:
     return run
 
 
-def _ready(run: LiveRun) -> bool:
-    spec = run.session.spec
-    return all(run.monitor.is_ready(each.name, spec.work(each.name) is not None) for each in spec.services)
+def _are_ready(run: LiveRun, services: deque[str]) -> bool:
+    """The first that is not stays in front, so the next call usually has to assess only that one."""
+    for _ in range(len(services)):
+        if not run.monitor.is_ready(services[0], run.session.spec.work(services[0]) is not None):
+            return False
+        services.rotate()
+    return True
 
 
 def staged(scenario: Scenario, seed: int | str, pace: Pace, paused: bool = False, defers_host: bool = False) -> LiveRun:
