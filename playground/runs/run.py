@@ -114,7 +114,7 @@ class Run:
             each.checkers = each.kind.checking.all_checkers(world, service, spec.clients, each.history)
             for checker in each.checkers:
                 if checker.observe is not None:
-                    world.add_observer(Watch(checker.observe, service.name))
+                    self.session.watch(service.name, checker.observe, getattr(checker, "sees_only_servers", False))
 
     @classmethod
     def of(

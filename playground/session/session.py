@@ -106,7 +106,11 @@ class Session:
         for timeline in self.timelines.values():
             timeline.attach()
         for service, ledger in self.ledgers.items():
-            self.world.add_observer(Watch(ledger.observe, service))
+            self.watch(service, ledger.observe, getattr(ledger, "sees_only_servers", False))
+
+    def watch(self, service: str, observer: Observer, only_servers: bool) -> None:
+        """Pass the turns of a service to `observer`, with or without those of its clients."""
+        self.world.add_observer(Watch(observer, service, self.timelines[service].servers if only_servers else None))
 
     def choose_like(self, other: Session) -> None:
         """Let selectors choose from now on as they would in `other`. A replay has only names, so it draws nothing."""

@@ -17,7 +17,10 @@ if TYPE_CHECKING:
 
 
 class Checker(Protocol):
-    """Gives the verdicts of one check or of several."""
+    """Gives the verdicts of one check or of several.
+
+    With `sees_only_servers = True` it is spared the turns of clients, which under faults may be most of them.
+    """
 
     @property
     def names(self) -> tuple[str, ...]:

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class Ledger(Protocol):
-    """A session's record of one service."""
+    """A session's record of one service. Like a `Checker`, it may declare that it `sees_only_servers`."""
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""

@@ -23,6 +23,8 @@ from playground.systems.keeper import lookup
 class KeeperLedger:
     """The ledger of one service. Its `observe` must be an observer of the world."""
 
+    sees_only_servers = True
+
     def __init__(self, world: World, service: str) -> None:
         self._world, self._service = world, service
         self.opened = self.closed = self.expired = 0

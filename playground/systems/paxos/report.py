@@ -15,9 +15,14 @@ from playground.status.timeline import Timeline
 from playground.systems.replicated.lookup import log_views
 from playground.systems.replicated.report import vacancy_section
 
+TELLING = frozenset((Accept, Prepare))
+"""The types of messages that give information."""
+
 
 class PaxosLedger:
     """Records the ballots that were started, and the slots that were filled with no-ops."""
+
+    sees_only_servers = True
 
     def __init__(self, world: World, service: str) -> None:
         self._world, self._service = world, service
@@ -38,7 +43,7 @@ class PaxosLedger:
         if type(observation.event) is Received and type(observation.event.message) is Refused:
             self.refused += 1
         for effect in observation.effects:
-            if type(effect) is Send and (type(effect.message) is Accept or type(effect.message) is Prepare):
+            if type(effect) is Send and type(effect.message) in TELLING:
                 self._sent(effect.message)
 
     def _sent(self, message: Record) -> None:

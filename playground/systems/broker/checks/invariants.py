@@ -91,7 +91,8 @@ class BrokerInvariants(ProtocolInvariants[State]):
             leading = replica.leading if replica is not None and replica.topic_id == asked.topic_id else None
             if leading is None or leading.partition_epoch != asked.partition_epoch:
                 continue
-            if dropped := [each for each in asked.in_sync_replicas if each not in leading.maximal_isr()]:
+            awaited = leading.maximal_isr()
+            if dropped := [each for each in asked.in_sync_replicas if each not in awaited]:
                 why = f"the controller may have added it to the ISR of {asked.partition}"
                 self.broken(turn.node, f"stops waiting for {dropped[0]}, though {why}", "KIP-497")
             else:

@@ -62,6 +62,7 @@ class KeeperInvariants(ProtocolInvariants[State]):
     """Epochs only grow, begin with the newest history of a quorum, and reach a disk after that history."""
 
     machine = KeeperMachine
+    sees_only_servers = True
     cell = EPOCHS
     claims = general.CLAIMS
 

@@ -35,6 +35,7 @@ class PaxosInvariants(ReadInvariants[State]):
     counts."""
 
     machine = PaxosMachine
+    sees_only_servers = True
     cell = "acceptor"
     claims = general.CLAIMS
 

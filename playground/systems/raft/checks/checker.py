@@ -18,6 +18,7 @@ class AlwaysTrue:
     """Checks the properties of Figure 3 after every turn that could violate them."""
 
     names = RULES
+    sees_only_servers = True
 
     def __init__(self, invariants: RaftInvariants) -> None:
         self._invariants = invariants

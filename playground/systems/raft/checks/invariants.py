@@ -41,6 +41,7 @@ class RaftProtocolInvariants(ReadInvariants[State]):
     """The invariants of votes, of commitment, and of changes of the configuration."""
 
     machine = RaftMachine
+    sees_only_servers = True
     cell = "hard_state"
     claims = general.CLAIMS
 
