@@ -1,6 +1,6 @@
 """The commands of a broker client, and how each request ends.
 
-The law: a request that may have been carried out ends as `Unknown`. The reason of a `Failed` begins with Kafka's name
+A request that may have been carried out ends as `Unknown`. The reason of a `Failed` begins with Kafka's name
 of the error. What is read ends as a value of its own.
 """
 

@@ -4,7 +4,7 @@ A group's coordinator is the leader of one partition of the internal topic `__co
 that of one in `__transaction_state`. The partition is chosen by the hash of the name, so every broker gives the same
 answer, and a new leader finds in its log what the last coordinator knew (KIP-98).
 
-The law: a broker answers from its own copy of the metadata, which may be a little old. Before it has applied its own
+A broker answers from its own copy of the metadata, which may be a little old. Before it has applied its own
 registration it answers nothing; a Kafka broker would not have opened its port yet.
 """
 

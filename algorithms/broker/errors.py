@@ -1,6 +1,6 @@
 """Error codes, under Kafka's own names (org.apache.kafka.common.protocol.Errors).
 
-The law: after a retriable error the same request may succeed later, or on another broker; every other error is final
+After a retriable error the same request may succeed later, or on another broker; every other error is final
 for its request.
 """
 

@@ -4,7 +4,7 @@ Kafka leaves both to TCP, which adapts to the link (RFC 5681, RFC 6298). In this
 one packet each: an answer larger than a link's queue never arrives, and one that takes longer than the timeout would be
 requested over and over.
 
-The law: an answer that arrives late is used like any other, and shows how slow the link is.
+An answer that arrives late is used like any other, and shows how slow the link is.
 """
 
 from __future__ import annotations

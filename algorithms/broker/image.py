@@ -1,6 +1,6 @@
 """The metadata image: what the records of the metadata log add up to (KIP-631).
 
-The law: an image depends on the records and their order alone, so it is the same on every node that has applied them.
+An image depends on the records and their order alone, so it is the same on every node that has applied them.
 `changed` and `deleted` list what the node has not acted on yet. Only `may_have_left` knows less after a snapshot.
 """
 

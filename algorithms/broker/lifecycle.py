@@ -3,7 +3,7 @@
 A broker registers with the controller at each boot and receives a new broker epoch. It stays fenced, so that it is not
 elected and clients do not see it, until a heartbeat shows that it has applied the metadata up to its registration.
 
-The law: a life's number is on disk before any message names it. A broker stops once the controller says that it leads
+A life's number is on disk before any message names it. A broker stops once the controller says that it leads
 nothing any more; it then leaves the mark of a clean shutdown, which the next boot removes.
 """
 

@@ -1,6 +1,6 @@
 """A broker: the one entry point, and which rule handles each event.
 
-The law: `handle` is deterministic and touches nothing but `state`. Everything durable comes with `Started`: the
+`handle` is deterministic and touches nothing but `state`. Everything durable comes with `Started`: the
 journals `log TOPIC-N` with their checkpoints, and the metadata quorum's part, whose names begin with `metadata `.
 
 Checks may read, at any time: `state.image`, `.replicas` (`log`, `high_watermark`, `leading`, `producers`), `.raft`,

@@ -1,6 +1,6 @@
 """The records of the metadata log, which hold the controller's decisions (KRaft, KIP-631).
 
-The law: the log is the truth, and each node's picture of the cluster is what these records add up to. A PartitionRecord
+The log is the truth, and each node's picture of the cluster is what these records add up to. A PartitionRecord
 describes a partition completely, where KRaft's PartitionChangeRecord holds only the changes.
 """
 

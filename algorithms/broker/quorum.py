@@ -1,6 +1,6 @@
 """The metadata quorum: a Raft group whose state machine is the image (KIP-595).
 
-The law: the image changes only when a record is committed. The first `controllers` nodes vote; the others are learners.
+The image changes only when a record is committed. The first `controllers` nodes vote; the others are learners.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Records and batches (Kafka's message format v2, KIP-98).
 
-The law: a batch is appended, replicated and truncated as a whole; only compaction removes single records. Offsets begin
+A batch is appended, replicated and truncated as a whole; only compaction removes single records. Offsets begin
 at 0. A producer sends a batch with base offset 0 and leader epoch -1, and the leader fills in both.
 """
 

@@ -1,6 +1,6 @@
 """What a broker keeps of the partitions it holds: a replica of each, and beside it what a leader or a follower needs.
 
-The law: a leader's high watermark is the smallest log end offset among the in-sync replicas, a follower's is the one
+A leader's high watermark is the smallest log end offset among the in-sync replicas, a follower's is the one
 its leader last sent, as far as its own log reaches. Within one leader epoch it never goes back.
 """
 

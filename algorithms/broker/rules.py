@@ -1,6 +1,6 @@
 """The rules that brokers and their clients cite in notes, by Kafka's improvement proposals (KIPs) and issues.
 
-The law: an id never changes, whatever becomes of its sentence.
+An id never changes, whatever becomes of its sentence.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """The settings of the brokers. Times are microseconds: Kafka's defaults divided by ten.
 
-The law: every rule that keeps data safe and can be switched off is on, except where Kafka's own default is off:
+Every rule that keeps data safe and can be switched off is on, except where Kafka's own default is off:
 writes are not synced one by one, and eligible leader replicas are a choice.
 """
 

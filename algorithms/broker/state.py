@@ -1,6 +1,6 @@
 """Everything one broker knows, and the few verbs by which it acts on the world.
 
-The law: everything a rule reads or writes is here. Logs, checkpoints and the metadata quorum are on disk as well; the
+Everything a rule reads or writes is here. Logs, checkpoints and the metadata quorum are on disk as well; the
 rest starts empty at each boot.
 """
 

@@ -1,6 +1,6 @@
 """The logs on a broker's disk: written, truncated, checkpointed, restored, cleaned and erased.
 
-The law: nothing waits for a checkpoint, so after a crash it may be older than the log, and a log is never assumed to
+Nothing waits for a checkpoint, so after a crash it may be older than the log, and a log is never assumed to
 reach further than its journal. (Kafka's replication-offset-checkpoint, log-start-offset-checkpoint and
 leader-epoch-checkpoint.) Only the checkpoint knows where a log starts, so it is written whenever that changes.
 """

@@ -1,6 +1,6 @@
 """Topics, partitions and the settings of a topic.
 
-The law: partitions are numbered from 0. A setting that a topic does not have is the cluster's. A deleted topic's name
+Partitions are numbered from 0. A setting that a topic does not have is the cluster's. A deleted topic's name
 can be used again, its id cannot (KIP-516). Kafka's ids are random; here they count from 1, so the smaller one is older.
 """
 

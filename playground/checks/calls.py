@@ -1,4 +1,4 @@
-"""For checks of a client machine, which may run by itself or inside a workload."""
+"""For checks and look-ups of machines. A client machine may run by itself or inside a workload."""
 
 from __future__ import annotations
 
@@ -19,3 +19,9 @@ def call_in(turn: Turn) -> Asked | Invoke | None:
         return turn.event
     first = turn.effects[0] if turn.effects else None
     return first if type(first) is Invoke else None
+
+
+def services_with(world: World, kind: type) -> tuple[str, ...]:
+    """The services that have a running machine of this class, in the order of the world's nodes."""
+    machines = (each for node in world.nodes.values() for each in node.machines.items())
+    return tuple(dict.fromkeys(service for service, machine in machines if isinstance(machine, kind)))

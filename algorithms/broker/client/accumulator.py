@@ -1,6 +1,6 @@
 """Records that wait to be acknowledged, collected into batches by partition (Kafka's RecordAccumulator).
 
-The law: the batches of a partition are sent in order. One that has to be sent again goes before all that have not been
+The batches of a partition are sent in order. One that has to be sent again goes before all that have not been
 sent yet.
 """
 

@@ -1,7 +1,7 @@
 """Administration: requests to the active controller (KIP-4, KIP-455, KIP-460), and to a partition's leader,
 which deletes records (KIP-107) and ends transactions that hang (KIP-664).
 
-The law: a request is repeated until `default_api_timeout`. If an attempt went unanswered it may have been carried out,
+A request is repeated until `default_api_timeout`. If an attempt went unanswered it may have been carried out,
 so a later failure ends as `Unknown`.
 """
 

@@ -1,6 +1,6 @@
 """A consumer's commits.
 
-The law: each commit is an operation of its own in the history, and covers only what the application has finished.
+Each commit is an operation of its own in the history, and covers only what the application has finished.
 """
 
 from __future__ import annotations

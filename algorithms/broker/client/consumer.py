@@ -1,6 +1,6 @@
 """The consumer (Kafka's KafkaConsumer): it joins a group, fetches, delivers records to the application, and commits.
 
-The law: only what the application has finished is committed. Within one assignment a record is delivered once; a new
+Only what the application has finished is committed. Within one assignment a record is delivered once; a new
 assignment continues at the committed offset, so records after it may be delivered again.
 """
 

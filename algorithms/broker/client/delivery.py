@@ -1,6 +1,6 @@
 """Delivery of records to the application, by the consumer's own polls or as part of transactions.
 
-The law: within one assignment a record is delivered once. It is finished when the application has taken `process_time`
+Within one assignment a record is delivered once. It is finished when the application has taken `process_time`
 for every record of its poll.
 """
 

@@ -1,6 +1,6 @@
 """A consumer's fetches: at most one under way to each broker (KIP-74, KIP-320, KIP-392).
 
-The law: a fetch continues at the position. If the log no longer has that offset, the reset policy decides where reading
+A fetch continues at the position. If the log no longer has that offset, the reset policy decides where reading
 continues; if the log was truncated, its leader epochs do.
 """
 

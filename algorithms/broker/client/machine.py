@@ -1,6 +1,6 @@
 """A broker client: the one entry point to an application's producer, consumer and administrator.
 
-The law: each life has a name of its own, which is on disk before any message leaves. Every request ends once.
+Each life has a name of its own, which is on disk before any message leaves. Every request ends once.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """A consumer's membership in its group (KIP-62, KIP-345, KIP-429).
 
-The law: with an eager assignor a member gives up all its partitions before it joins. With a cooperative one it keeps
+With an eager assignor a member gives up all its partitions before it joins. With a cooperative one it keeps
 them, gives up those that the new assignment takes away, and joins again. A member that was removed has lost all of
 them.
 """

@@ -1,6 +1,6 @@
 """How requests end, and operations that the client starts by itself.
 
-The law: every request ends once. The client's own operations have negative ids, far below those of workloads.
+Every request ends once. The client's own operations have negative ids, far below those of workloads.
 """
 
 from __future__ import annotations

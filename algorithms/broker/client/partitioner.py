@@ -1,6 +1,6 @@
 """Which partition a record goes to (Kafka's default partitioner; KIP-480 for records without a key).
 
-The law: a key stays with its partition as long as the number of partitions does not change. The hash is Kafka's
+A key stays with its partition as long as the number of partitions does not change. The hash is Kafka's
 murmur2, so the partition is the one that Kafka would choose.
 """
 

@@ -1,6 +1,6 @@
 """A consumer's position in each of its partitions.
 
-The law: `position` is the next offset to fetch, `consumed` the next to deliver to the application, and `processed` the
+`position` is the next offset to fetch, `consumed` the next to deliver to the application, and `processed` the
 next that the application has not finished. Only `processed` is committed.
 """
 

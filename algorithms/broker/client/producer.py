@@ -1,6 +1,6 @@
 """The producer (Kafka's KafkaProducer; KIP-98 and KIP-360 for idempotence).
 
-The law: a record ends as `Produced`, as `Failed` if no attempt to send its batch can have been appended, else as
+A record ends as `Produced`, as `Failed` if no attempt to send its batch can have been appended, else as
 `Unknown`. With idempotence a batch keeps its sequence over all attempts, so it is appended once; a batch that may have
 been written never gets another sequence.
 """

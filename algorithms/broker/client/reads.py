@@ -1,6 +1,6 @@
 """Reads of a single partition, once and without a group.
 
-The law: a read changes nothing, so it never ends as Unknown. It continues to the end of the log or up to
+A read changes nothing, so it never ends as Unknown. It continues to the end of the log or up to
 `max_poll_records`, in fetches that are small enough for the link.
 """
 

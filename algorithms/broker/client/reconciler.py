@@ -1,6 +1,6 @@
 """A member's side of the consumer protocol: it sends heartbeats, and follows the assignments that it gets (KIP-848).
 
-The law: a member reports a partition as its own until the application has finished with it and its offset is committed.
+A member reports a partition as its own until the application has finished with it and its offset is committed.
 It goes on reading all other partitions meanwhile.
 """
 

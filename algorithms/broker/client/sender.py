@@ -1,6 +1,6 @@
 """Which batches may be sent now, and to which broker (Kafka's Sender).
 
-The law: at most `max_in_flight` requests are under way to a broker, and the batches of a partition are sent in order.
+At most `max_in_flight` requests are under way to a broker, and the batches of a partition are sent in order.
 With idempotence up to five of them may be under way, because the partition accepts them only in the order of their
 sequences; one that is sent again travels alone. Without idempotence a repeated batch can change places with a later
 one, unless `max_in_flight` is 1.

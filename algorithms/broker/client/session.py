@@ -1,6 +1,6 @@
 """A client's requests to brokers, and what it knows of the cluster: leaders and coordinators.
 
-The law: each request has a correlation id of its own and ends once, with its response or its timeout. The client
+Each request has a correlation id of its own and ends once, with its response or its timeout. The client
 machine passes either to the part that sent the request (`owner`); the session does not interpret answers.
 """
 

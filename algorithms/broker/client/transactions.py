@@ -1,6 +1,6 @@
 """The transactional producer (KIP-98, KIP-447, KIP-890).
 
-The law: a record is sent only when its partition is part of the transaction, and the transaction commits only if every
+A record is sent only when its partition is part of the transaction, and the transaction commits only if every
 record was acknowledged. `Failed` means that it does not count; a commit without an answer is `Unknown`.
 """
 

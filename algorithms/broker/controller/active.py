@@ -4,7 +4,7 @@ The controllers are a Raft group whose log holds the metadata, and the leader of
 on one draft at a time: it carries out all waiting requests on a copy of the metadata, and proposes the records that
 this takes as one log entry. Requests that arrive in the meantime go into the next draft.
 
-The law: a controller is active only after it has applied everything that its predecessors committed. When it loses the
+A controller is active only after it has applied everything that its predecessors committed. When it loses the
 leadership, nothing uncommitted counts.
 """
 

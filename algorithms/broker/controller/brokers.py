@@ -1,6 +1,6 @@
 """Brokers as the controller sees them: registration, fencing, controlled shutdown (KIP-631, KIP-841, KIP-966).
 
-The law: a broker that sends no heartbeat for a session timeout is fenced, and a fenced broker neither leads nor is in
+A broker that sends no heartbeat for a session timeout is fenced, and a fenced broker neither leads nor is in
 sync. Every life registers anew, and requests from earlier ones are refused.
 """
 

@@ -1,6 +1,6 @@
 """What the active controller is about to decide: records, and the image as it will be once they are committed.
 
-The law: each decision in a draft takes the earlier ones into account.
+Each decision in a draft takes the earlier ones into account.
 """
 
 from __future__ import annotations

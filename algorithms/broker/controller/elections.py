@@ -3,7 +3,7 @@
 In Raft the servers vote, because only they know whose log is up to date. Here the metadata already say it: every
 in-sync replica has every committed record. So the controller names the first of them that is up, and nobody votes.
 
-The law: a leader comes from the in-sync replicas; if that setting is on, next from the eligible ones; and only where
+A leader comes from the in-sync replicas; if that setting is on, next from the eligible ones; and only where
 losing data is allowed, from any replica that is up. Replicas are tried in their own order, the preferred leader first.
 """
 

@@ -1,6 +1,6 @@
 """Requests for single partitions, from their leaders and from administrators (KIP-455, KIP-460, KIP-497, KIP-841).
 
-The law: a leader names the epochs that it knows. If they are outdated, nothing changes.
+A leader names the epochs that it knows. If they are outdated, nothing changes.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Topics: creation, deletion, settings, and the placement of replicas (KIP-36 for racks).
 
-The law: leaders are spread evenly over the brokers, and the replicas of a partition over as many racks as possible.
+Leaders are spread evenly over the brokers, and the replicas of a partition over as many racks as possible.
 A broker that is registered but down gets a replica only if too few are up. It neither leads nor starts in sync.
 """
 

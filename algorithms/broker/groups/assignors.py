@@ -4,7 +4,7 @@
 (KIP-54) keeps as much of the last one as a balanced assignment allows. `cooperative_sticky` (KIP-429) makes the same
 assignment in two steps, so that members keep reading during a rebalance.
 
-The law: the same members and topics give the same assignment, in whatever order they are given.
+The same members and topics give the same assignment, in whatever order they are given.
 """
 
 from __future__ import annotations

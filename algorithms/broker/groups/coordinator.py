@@ -1,6 +1,6 @@
 """The group coordinator: the leader of a group's partition of `__consumer_offsets`.
 
-The law: everything a coordinator knows is in its log. Its successor reads that, and continues with the same generation.
+Everything a coordinator knows is in its log. Its successor reads that, and continues with the same generation.
 """
 
 from __future__ import annotations

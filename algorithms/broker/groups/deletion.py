@@ -1,6 +1,6 @@
 """An administrator deletes a group (KIP-229), or some of its offsets (KIP-496).
 
-The law: nothing is deleted that a member may still use, and the answer leaves when the deletion is committed.
+Nothing is deleted that a member may still use, and the answer leaves when the deletion is committed.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """The changes that one event makes to a group of the consumer protocol (KIP-848).
 
-The law: they take effect together, when their record is appended, or not at all. The coordinator then takes that record
+The changes take effect together, when their record is appended, or not at all. The coordinator then takes that record
 over exactly as its successor would.
 """
 

@@ -1,6 +1,6 @@
 """A consumer group as its coordinator sees it, in memory and in the log.
 
-The law: a generation is a set of members with one assignment, and ends when the next one begins. A group of the
+A generation is a set of members with one assignment, and ends when the next one begins. A group of the
 consumer protocol (KIP-848) has the same offsets and sessions; its `generation` is its group epoch.
 """
 

@@ -4,7 +4,7 @@ There is no moment at which all members wait for each other. Each heartbeat take
 if the members or their topics have changed, computes the target assignment for that epoch, and moves its own member
 towards the target.
 
-The law: a group changes only by a record in the coordinator's log, and a heartbeat is answered when everything that it
+A group changes only by a record in the coordinator's log, and a heartbeat is answered when everything that it
 has seen is committed there.
 """
 

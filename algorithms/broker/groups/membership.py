@@ -5,7 +5,7 @@ when time is up; that begins a new generation. In the second the member chosen a
 brings it with SyncGroup, and every member receives its part. The brokers need not know the assignors, so applications
 can bring their own.
 
-The law: members receive an assignment once it is committed in the coordinator's log. A member that does not join in
+Members receive an assignment once it is committed in the coordinator's log. A member that does not join in
 time, or is silent for its session timeout, is removed; a static member only by its session.
 """
 

@@ -5,7 +5,7 @@ the place of a heartbeat that reports partitions, SyncGroup fetches the assignme
 generation. None of them leads. The group stays converted until it is empty, as with Kafka's
 group.consumer.migration.policy=upgrade.
 
-The law: a classic member is asked to join again only if the coordinator has something new for it.
+A classic member is asked to join again only if the coordinator has something new for it.
 """
 
 from __future__ import annotations

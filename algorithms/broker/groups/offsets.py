@@ -3,7 +3,7 @@
 A group's offsets are records in its coordinator's partition of `__consumer_offsets`, so the next coordinator finds
 them.
 
-The law: an offset counts once its record is committed there, one in a transaction once that transaction's marker is.
+An offset counts once its record is committed there, one in a transaction once that transaction's marker is.
 Only a member of the current generation may commit. Otherwise a consumer that was removed from the group and does not
 know it yet could set the group back to where it stopped reading.
 """

@@ -2,7 +2,7 @@
 
 These are functions on values. They follow TargetAssignmentBuilder and CurrentAssignmentBuilder of Kafka's coordinator.
 
-The law: revocation comes before assignment. A member gets a partition only after its last owner has said that it no
+Revocation comes before assignment. A member gets a partition only after its last owner has said that it no
 longer owns it, or has been removed.
 """
 

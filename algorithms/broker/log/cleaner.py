@@ -4,7 +4,7 @@ Compaction keeps the last record of every key, so a compacted log is a table: a 
 with the current value of each key. A tombstone, a record without a value, deletes its key. It stays until every reader
 had time to see it, counted from its first cleaning and not from when it was written (KIP-534).
 
-The law: compaction keeps the offsets of records, and touches nothing above the first offset that may still change.
+Compaction keeps the offsets of records, and touches nothing above the first offset that may still change.
 Transaction markers stay, and so do the last batch of each producer and the first after a change of the leader epoch, if
 need be empty. Aborted records replace nothing.
 """

@@ -3,7 +3,7 @@
 It summarises the history of a log in a few lines. Two replicas compare these summaries, not their records, to find out
 how far their logs agree.
 
-The law: epochs and their start offsets both grow. An epoch ends where the next one begins, and the last one at the
+Epochs and their start offsets both grow. An epoch ends where the next one begins, and the last one at the
 log's end.
 """
 

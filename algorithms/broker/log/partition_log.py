@@ -1,6 +1,6 @@
 """A partition's log: a sequence of batches, the oldest of which may have been deleted.
 
-The law: offsets grow, and without compaction there is no gap. The journal on disk holds one batch a record, numbered
+Offsets grow, and without compaction there is no gap. The journal on disk holds one batch a record, numbered
 from 1, and everything else here can be rebuilt from it. A log performs nothing itself: each change returns the effect
 that makes it durable.
 """

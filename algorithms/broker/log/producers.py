@@ -1,6 +1,6 @@
 """What a partition remembers of producers: sequences and open transactions (KIP-98, KIP-360, KIP-890).
 
-The law: all of it can be rebuilt from the log, so replicas with the same log agree on it. Producer id, epoch and first
+All of it can be rebuilt from the log, so replicas with the same log agree on it. Producer id, epoch and first
 sequence identify a batch, which is appended once.
 """
 

@@ -1,6 +1,6 @@
 """Messages of brokers and administrators to the active controller (KIP-500, KIP-631, KIP-455, KIP-460, KIP-966).
 
-The law: the controller answers when its decision is committed. A broker names its epoch, an alteration the partition's,
+The controller answers when its decision is committed. A broker names its epoch, an alteration the partition's,
 and outdated ones are refused.
 """
 

@@ -1,6 +1,6 @@
 """Messages and values of Kafka 4's consumer protocol, in which the coordinator assigns the partitions (KIP-848).
 
-The law: three epochs only grow. The group epoch counts changes of the members and their topics. The assignment epoch is
+Three epochs only grow. The group epoch counts changes of the members and their topics. The assignment epoch is
 the group epoch for which the target assignment was computed. A member epoch is the assignment epoch up to which that
 member has given up what it had to.
 """

@@ -1,6 +1,6 @@
 """Messages for producing, fetching and metadata (Kafka's Produce, Fetch, ListOffsets, OffsetForLeaderEpoch, Metadata).
 
-The law: the partitions of a request are answered one by one, in the request's order.
+The partitions of a request are answered one by one, in the request's order.
 """
 
 from __future__ import annotations

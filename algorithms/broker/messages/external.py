@@ -3,7 +3,7 @@
 Most of these extend a value that the simulated client uses as well, so a rule that needs no more than that treats both
 kinds of client alike, and one group can have members of both.
 
-The law: brokers store a client's bytes and pass them on. They never look inside.
+Brokers store a client's bytes and pass them on. They never look inside.
 """
 
 from __future__ import annotations

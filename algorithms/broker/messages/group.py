@@ -1,6 +1,6 @@
 """Messages of consumer groups (the classic protocol: KIP-62, KIP-345, KIP-394, KIP-429).
 
-The law: a member names its group, generation and member id. The coordinator refuses requests from other generations.
+A member names its group, generation and member id. The coordinator refuses requests from other generations.
 """
 
 from __future__ import annotations

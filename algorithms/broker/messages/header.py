@@ -1,6 +1,6 @@
 """The fields that all requests and responses have.
 
-The law: a response repeats the request's `client_id` and `correlation_id`. `client_id` names one life of one client or
+A response repeats the request's `client_id` and `correlation_id`. `client_id` names one life of one client or
 broker (`c1.3`), so an answer to an earlier life is never mistaken for one to this.
 """
 

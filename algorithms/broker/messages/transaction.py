@@ -1,6 +1,6 @@
 """Messages for producer ids and transactions (KIP-98, KIP-360, KIP-447, KIP-890).
 
-The law: producer id and epoch identify a transaction. A producer that names an older epoch than the coordinator or a
+Producer id and epoch identify a transaction. A producer that names an older epoch than the coordinator or a
 partition has seen is fenced.
 """
 

@@ -1,6 +1,6 @@
 """Fetch, ListOffsets and OffsetForLeaderEpoch requests (KIP-101, KIP-279, KIP-320, KIP-392, KIP-595).
 
-The law: a consumer sees nothing above the high watermark, and with read_committed nothing above the last stable offset.
+A consumer sees nothing above the high watermark, and with read_committed nothing above the last stable offset.
 A follower's fetch reports how far its log reaches. A fetch that finds nothing new waits (a long poll).
 """
 

@@ -7,7 +7,7 @@ wrote it. A leader writes an epoch's records in one order, so two logs agree up 
 have: the follower names its latest epoch, the leader says where that ends in its own log, and the follower truncates
 there (KIP-101).
 
-The law: a follower's log becomes a prefix of its leader's before it grows, and its high watermark is never above its
+A follower's log becomes a prefix of its leader's before it grows, and its high watermark is never above its
 own end. One fetch is under way to each leader.
 """
 

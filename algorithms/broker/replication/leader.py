@@ -5,7 +5,7 @@ up every write; the leader therefore removes a follower from the ISR when it lag
 it has caught up. Only the controller makes such a change, because it elects the next leader from the ISR: each of its
 members must have every committed record.
 
-The law: the high watermark is the first offset that is not committed, and no client learns of a record's success before
+The high watermark is the first offset that is not committed, and no client learns of a record's success before
 the high watermark has passed it.
 """
 

@@ -4,7 +4,7 @@ With idempotence a producer numbers its records in each partition. A request who
 the leader knows the batch by producer id, epoch and sequence: it does not append it twice, and answers as it did the
 first time.
 
-The law: with acks=1 a record is acknowledged when the leader has it, with acks=all when every in-sync replica has it.
+With acks=1 a record is acknowledged when the leader has it, with acks=all when every in-sync replica has it.
 """
 
 from __future__ import annotations

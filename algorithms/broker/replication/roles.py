@@ -1,6 +1,6 @@
 """Which partitions this broker leads and which it follows, as the metadata say (KIP-631).
 
-The law: only the controller decides this. A broker acts on the metadata once they include its registration, and begins
+Only the controller decides this. A broker acts on the metadata once they include its registration, and begins
 each leader epoch once.
 """
 

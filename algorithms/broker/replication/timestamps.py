@@ -1,6 +1,6 @@
 """What a leader does with the timestamps of a real producer's records (KIP-32, KIP-937).
 
-The law: a topic either keeps the producer's timestamps and refuses those that are too far from the present, or replaces
+A topic either keeps the producer's timestamps and refuses those that are too far from the present, or replaces
 them by the time of the append. The present is the real date, which the request brings from its gateway.
 """
 

@@ -4,7 +4,7 @@ The marker of an aborted transaction fences its late batches. A replica forgets 
 silent for too long, or when it rebuilds its producers from a log whose old records are deleted. A late batch would then
 open a transaction that no coordinator ends.
 
-The law: a producer that may have been forgotten opens a transaction only with its coordinator's consent.
+A producer that may have been forgotten opens a transaction only with its coordinator's consent.
 """
 
 from __future__ import annotations

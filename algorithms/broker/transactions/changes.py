@@ -1,6 +1,6 @@
 """Changes of a transactional id: written to the coordinator's log, and answered when they are committed (KIP-98).
 
-The law: a producer learns of a change only when the next coordinator would find it in the log as well.
+A producer learns of a change only when the next coordinator would find it in the log as well.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """The transaction coordinator: the leader of a transactional id's partition of `__transaction_state` (KIP-98, KIP-890).
 
-The law: a request that names another producer id or epoch than the one on record is refused. A transaction is decided
+A request that names another producer id or epoch than the one on record is refused. A transaction is decided
 when its Prepare record is committed; from then on only the same decision can be requested, and it completes when every
 partition has its marker. A new coordinator answers nobody until all that it found in its log is committed.
 """

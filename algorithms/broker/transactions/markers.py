@@ -5,7 +5,7 @@ coordinator has a control batch, COMMIT or ABORT, appended to each partition. Re
 the first transaction without a marker, and skip the records of those whose marker says ABORT. From the decision on
 there is no way back: markers are requested until every partition has one, if need be by the next coordinator.
 
-The law: a marker is acknowledged once it is committed.
+A marker is acknowledged once it is committed.
 """
 
 from __future__ import annotations

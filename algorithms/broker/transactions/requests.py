@@ -3,7 +3,7 @@
 Each InitProducerId raises the epoch of the transactional id. So when a program restarts while its earlier process is
 still running somewhere, that process is fenced: coordinator and partitions refuse its older epoch (KIP-98).
 
-The law: a transaction that was left open is aborted before its producer receives a new epoch.
+A transaction that was left open is aborted before its producer receives a new epoch.
 """
 
 from __future__ import annotations

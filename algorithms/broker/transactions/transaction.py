@@ -1,6 +1,6 @@
 """A transactional id as its coordinator sees it, in memory and in the log (KIP-98, KIP-890).
 
-The law: a change counts once it is committed in the coordinator's log. While one is being written, no other begins for
+A change counts once it is committed in the coordinator's log. While one is being written, no other begins for
 the same transactional id.
 """
 

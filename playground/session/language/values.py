@@ -173,3 +173,9 @@ class Ask(Record, frozen=True, metaclass=AcceptsOldField):
 
 
 Command = OnNodes | OnLinks | OnMessage | OnPoint | Partition | HealAll | Calm | SetLoad | Ask
+
+
+def name_of(who: Who) -> str:
+    """The node that a resolved command names."""
+    assert isinstance(who, Named), f"{who} has not been resolved."
+    return who.name

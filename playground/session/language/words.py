@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import math
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from lark import Token, Transformer, v_args
@@ -31,6 +31,14 @@ class GrammarError(Exception):
         super().__init__(sentence)
         self.column = place.column or 1
         self.sentence = sentence
+
+
+def only_flags(flags: Mapping[str, tuple[Token, Any]], verb: str, known: tuple[str, ...]) -> None:
+    """Raise GrammarError for a flag that the verb does not have. Names are without their dashes."""
+    for name, (token, _) in flags.items():
+        if name not in known:
+            there = ", ".join(f"--{each}" for each in known)
+            raise GrammarError(token, f"{verb} has no {token}; its flag{' is' if len(known) == 1 else 's are'} {there}")
 
 
 def _amount(read: Any, token: Token) -> Any:

@@ -1,4 +1,4 @@
-"""Load balancers in front of workers."""
+"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs load balancers in front of workers."""
 
 from __future__ import annotations
 

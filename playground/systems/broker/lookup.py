@@ -53,13 +53,7 @@ def client_of(world: World, name: str, service: str) -> BrokerClient | None:
 
 def broker_services(world: World) -> tuple[str, ...]:
     """The services that have at least one running broker."""
-    found = [
-        service
-        for node in world.nodes.values()
-        for service, machine in node.machines.items()
-        if isinstance(machine, BrokerMachine)
-    ]
-    return tuple(dict.fromkeys(found))
+    return calls.services_with(world, BrokerMachine)
 
 
 def newest_image(world: World, service: str) -> Image | None:

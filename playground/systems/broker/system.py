@@ -1,4 +1,4 @@
-"""The broker system: brokers, their clients, and everything that the playground needs to run them."""
+"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs the brokers."""
 
 from __future__ import annotations
 

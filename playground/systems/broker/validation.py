@@ -17,7 +17,7 @@ from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.io.errors import BadInput
 from playground.session.language.requests import verb_of
-from playground.session.language.values import Ask, Named, PlaceSelector, Reach, Who
+from playground.session.language.values import Ask, PlaceSelector, Reach, Who, name_of
 from playground.systems.broker import lookup
 from playground.systems.broker.language import consumers
 from playground.systems.broker.language.verbs import AddConsumer, LeaveGroup, Reassign, RemoveConsumer, read_partition
@@ -77,7 +77,7 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
             return Ask(commands.StopConsuming(), client, ask.service, ask.reach)
         case commands.Consume((), group):
             return Ask(commands.Consume(_topics_of(group, name, world), group), ask.client, ask.service, ask.reach)
-        case Reassign(_, replicas, _, 0) if any(_name(each) not in lookup.brokers(world, name) for each in replicas):
+        case Reassign(_, replicas, _, 0) if any(name_of(each) not in lookup.brokers(world, name) for each in replicas):
             _must_be_brokers(replicas, name, world)
         case ShutDown(who):
             _must_be_brokers((who,), name, world)
@@ -121,25 +121,20 @@ def _must_be_brokers(who: Sequence[Who], service: str, world: World) -> None:
     image = lookup.newest_image(world, service)
     known = tuple(image.brokers) if image is not None else ()
     for each in who:
-        name = _name(each)
+        name = name_of(each)
         if name not in known:
             raise BadInput(f'"{name}" is not a broker; brokers are {", ".join(known)}')
-
-
-def _name(who: Who) -> str:
-    assert isinstance(who, Named), f"{who} has not been resolved."
-    return who.name
 
 
 def request(ask: Ask, session: Running) -> Record:
     """The command for the client's machine."""
     match ask.request:
         case Reassign(partition, replicas, throttle, wait) if wait:
-            return commands.ReassignWhenReady(partition, tuple(_name(each) for each in replicas), throttle, wait)
+            return commands.ReassignWhenReady(partition, tuple(name_of(each) for each in replicas), throttle, wait)
         case Reassign(partition, replicas, throttle):
-            return commands.Reassign(partition, tuple(_name(each) for each in replicas), throttle)
+            return commands.Reassign(partition, tuple(name_of(each) for each in replicas), throttle)
         case ShutDown(who):
-            return commands.ShutDown(_name(who))
+            return commands.ShutDown(name_of(who))
         case command:
             assert isinstance(command, commands.BrokerCommand), f"{ask} has not been resolved for brokers."
             return command

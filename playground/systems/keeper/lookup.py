@@ -43,13 +43,7 @@ def clients(world: World, service: str) -> dict[str, KeeperClientView]:
 
 def keeper_services(world: World) -> tuple[str, ...]:
     """The services that have at least one running server."""
-    found = (
-        service
-        for name in world.names
-        for service, machine in world.node(name).machines.items()
-        if isinstance(machine, KeeperMachine)
-    )
-    return tuple(dict.fromkeys(found))
+    return calls.services_with(world, KeeperMachine)
 
 
 def role_of(state: State) -> str:

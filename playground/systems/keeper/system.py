@@ -1,4 +1,4 @@
-"""The keeper system: servers, their clients, and everything that the playground needs to run them."""
+"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs the keeper."""
 
 from __future__ import annotations
 

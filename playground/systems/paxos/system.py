@@ -1,4 +1,4 @@
-"""Multi-Paxos and its clients."""
+"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs Multi-Paxos."""
 
 from __future__ import annotations
 

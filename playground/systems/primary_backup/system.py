@@ -1,4 +1,4 @@
-"""Primary-backup replication, with the clients of a replicated log."""
+"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs primary-backup replication."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Raft and its clients."""
+"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs Raft."""
 
 from __future__ import annotations
 

@@ -12,6 +12,7 @@ from algorithms.ring.state import State
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Version, Versions, join, live_values
 from nodes.world import World
+from playground.checks import calls
 from playground.systems.ring.checks.reading import told
 
 
@@ -23,13 +24,7 @@ def servers(world: World, service: str) -> dict[str, State]:
 
 def ring_services(world: World) -> tuple[str, ...]:
     """The ring services with a running server."""
-    found = (
-        service
-        for name in world.names
-        for service, machine in world.node(name).machines.items()
-        if isinstance(machine, RingMachine)
-    )
-    return tuple(dict.fromkeys(found))
+    return calls.services_with(world, RingMachine)
 
 
 def newest(world: World, service: str) -> State | None:

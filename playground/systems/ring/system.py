@@ -1,4 +1,4 @@
-"""The ring store and its clients."""
+"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs the ring store."""
 
 from __future__ import annotations
 

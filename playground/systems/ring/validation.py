@@ -20,7 +20,7 @@ from nodes.random_streams import RandomStream
 from nodes.world import World
 from playground.io.errors import BadInput, nearest
 from playground.session.language.requests import verb_of
-from playground.session.language.values import Ask, Named, PlaceSelector, Who
+from playground.session.language.values import Ask, PlaceSelector, name_of
 from playground.systems.ring.language.spool import spool_of
 from playground.systems.ring.language.verbs import AddNode, Delete, GetFile, PutFile, RemoveNode, SetWeight
 from playground.systems.ring.lookup import alive, newest, table
@@ -60,9 +60,9 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
         case AddNode(node) if node in _names(ring.goal):
             raise BadInput(f"{node} is already a member of {service.name}")
         case RemoveNode(who):
-            _leaves(_name(who), ring)
+            _leaves(name_of(who), ring)
         case SetWeight(who):
-            _member(_name(who), ring)
+            _member(name_of(who), ring)
         case GetFile(name):
             _file(name, service.name, world)
         case kv.Get():
@@ -70,11 +70,6 @@ def resolve(ask: Ask, service: ServiceSpec, world: World) -> Ask:
         case kv.Put() | Delete():
             _reach(ask.reach.n, "W", ask.reach.w, _settings(service).w, service, ring)
     return ask
-
-
-def _name(who: Who) -> str:
-    assert isinstance(who, Named), f"{who} has not been resolved."
-    return who.name
 
 
 def _names(members: tuple[Member, ...]) -> tuple[str, ...]:
@@ -148,9 +143,9 @@ def request(ask: Ask, session: Running) -> Record:
         case AddNode(node, weight):
             return commands.AddNode(node, weight)
         case RemoveNode(who):
-            return commands.RemoveNode(_name(who))
+            return commands.RemoveNode(name_of(who))
         case SetWeight(who, weight):
-            return commands.SetWeight(_name(who), weight)
+            return commands.SetWeight(name_of(who), weight)
         case PutFile(_, name, sha256):
             return commands.PutFile(name, spool_of(session).manifest(sha256))
         case GetFile(name):

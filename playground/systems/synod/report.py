@@ -21,7 +21,7 @@ class SynodLedger:
     """The record of one service. Attach `observe` to the world."""
 
     def __init__(self, world: World, service: str, clients: tuple[str, ...]) -> None:
-        self._world, self._service = world, service
+        self._service = service
         self._clients = dict.fromkeys(clients)
         there = next(iter(views(world, service).values()), None)
         self.evidence = Evidence(world, service, there.quorums if there is not None else Quorums(1 << 30, 1 << 30))

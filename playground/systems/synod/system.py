@@ -1,4 +1,4 @@
-"""Single-decree Paxos (the synod), and its clients."""
+"""`SYSTEM`: how the playground builds, asks, inspects, checks and disturbs single-decree Paxos."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ from playground.io.ranges import COUNT, NODES, SIZE, TIME_OR_NONE, Range, range_
 from playground.session.language.quoting import quote, write_key, write_place
 from playground.session.language.requests import Request
 from playground.session.language.values import Ask, Group
-from playground.session.language.words import GrammarError, Words
+from playground.session.language.words import GrammarError, Words, only_flags
 from playground.session.language.write import write_group
 from playground.systems.broker.settings import PARTITIONS, RANGES
 
@@ -95,7 +95,7 @@ class Verbs(Words):
 
     def create_topic(self, topic: str, flags: Flags) -> Record:
         known = ("partitions", "replicas", *CONFIG)
-        _only(flags, "topic create", known)
+        only_flags(flags, "topic create", known)
         partitions, replicas = _count(flags, "partitions", PARTITIONS), _count(flags, "replicas", NODES)
         return commands.CreateTopic(topic, partitions, replicas, _config(flags))
 
@@ -103,13 +103,13 @@ class Verbs(Words):
         return commands.DeleteTopic(topic)
 
     def alter_topic(self, topic: str, flags: Flags) -> Record:
-        _only(flags, "topic alter", ("partitions", *CONFIG))
+        only_flags(flags, "topic alter", ("partitions", *CONFIG))
         return commands.AlterTopic(topic, _config(flags), _count(flags, "partitions", PARTITIONS))
 
     # ------------------------------------------------------------ producing and consuming
 
     def produce(self, topic: str, key: str, value: kv.Value, flags: Flags) -> Record:
-        _only(flags, "produce", ("acks", "partition"))
+        only_flags(flags, "produce", ("acks", "partition"))
         token, acks = flags.get("acks", (None, ""))
         if str(acks) not in ("", "0", "1", "all"):
             assert token is not None
@@ -138,7 +138,7 @@ class Verbs(Words):
 
     def consume(self, topics: tuple[str, ...], flags: Flags) -> Record:
         """Read a partition once, or topics continuously."""
-        _only(flags, "consume", ("group", "offset"))
+        only_flags(flags, "consume", ("group", "offset"))
         if len(topics) == 1 and "/" in topics[0]:
             if "group" in flags:
                 raise GrammarError(flags["group"][0], "a group reads topics, not one partition; leave out the /")
@@ -182,7 +182,7 @@ class Verbs(Words):
                 return commands.AbortTransaction()
 
     def abort_hanging(self, partition: TopicPartition, flags: Flags) -> Record:
-        _only(flags, "transaction abort", ("offset",))
+        only_flags(flags, "transaction abort", ("offset",))
         offset = _count(flags, "offset", OFFSETS) if "offset" in flags else -1
         return commands.AbortHangingTransaction(partition, offset)
 
@@ -196,7 +196,7 @@ class Verbs(Words):
         return found
 
     def reassign(self, partition: TopicPartition, replicas: Group, flags: Flags) -> Record:
-        _only(flags, "reassign", ("throttle", "wait"))
+        only_flags(flags, "reassign", ("throttle", "wait"))
         return Reassign(partition, replicas, _count(flags, "throttle", SIZE), _count(flags, "wait", TIME_OR_NONE))
 
     def cancel_reassignment(self, partition: TopicPartition) -> Record:
@@ -204,14 +204,6 @@ class Verbs(Words):
 
     def elect(self, partition: TopicPartition, unclean: Token | None) -> Record:
         return commands.ElectLeader(partition, unclean is not None)
-
-
-def _only(flags: Flags, verb: str, known: tuple[str, ...]) -> None:
-    """Raise GrammarError for a flag that the verb does not have."""
-    for name, (token, _) in flags.items():
-        if name not in known:
-            there = ", ".join(f"--{each}" for each in known)
-            raise GrammarError(token, f"{verb} has no {token}; its flags are {there}")
 
 
 def _count(flags: Flags, name: str, allowed: Range) -> int:

@@ -6,6 +6,7 @@ A path begins with "/" and is not quoted. This distinguishes a keeper's `get /a`
 from __future__ import annotations
 
 import re
+from functools import partial
 from typing import Any
 
 from lark import Token
@@ -18,7 +19,7 @@ from algorithms.machine import Record
 from playground.io.amounts import write_duration
 from playground.session.language.quoting import quote, write_key
 from playground.session.language.requests import Request
-from playground.session.language.words import GrammarError, Words
+from playground.session.language.words import GrammarError, Words, only_flags
 
 Flags = dict[str, tuple[Token, Any]]
 PERMS = "cdrwa"
@@ -52,7 +53,7 @@ class Verbs(Words):
     # ------------------------------------------------------------ writes
 
     def create(self, path: Token, data: str | None, flags: Flags) -> commands.Create:
-        _only(flags, "create", ("ephemeral", "sequential", "container", "ttl", "acl"))
+        only_flags(flags, "create", ("ephemeral", "sequential", "container", "ttl", "acl"))
         mode, ttl = _mode(flags), _duration(flags, "ttl")
         _path(path, mode.sequential)
         if path == "/" and not mode.sequential:
@@ -65,17 +66,17 @@ class Verbs(Words):
         return commands.Create(str(path), data or "", mode, acl, ttl)
 
     def set_data(self, path: Token, data: str, flags: Flags) -> commands.SetData:
-        _only(flags, "set", ("version",))
+        only_flags(flags, "set", ("version",))
         return commands.SetData(str(path), data, _version(flags))
 
     def delete_znode(self, path: Token, flags: Flags) -> commands.Delete:
-        _only(flags, "delete PATH", ("version",))
+        only_flags(flags, "delete PATH", ("version",))
         if path == "/":
             raise GrammarError(path, "the root cannot be deleted")
         return commands.Delete(str(path), _version(flags))
 
     def check_znode(self, path: Token, flags: Flags) -> commands.Check:
-        _only(flags, "check", ("version",))
+        only_flags(flags, "check", ("version",))
         return commands.Check(str(path), _version(flags))
 
     def multi(self, *operations: Any) -> commands.Multi:
@@ -83,7 +84,7 @@ class Verbs(Words):
 
     def set_acl(self, path: Token, flags: Flags) -> commands.SetAcl | commands.GetAcl:
         """Read the ACL, or replace it if --acl is given."""
-        _only(flags, "acl", ("acl", "version"))
+        only_flags(flags, "acl", ("acl", "version"))
         if "acl" in flags:
             return commands.SetAcl(str(path), _acl(*flags["acl"]), _version(flags))
         if "version" in flags:
@@ -93,15 +94,15 @@ class Verbs(Words):
     # ------------------------------------------------------------ reads and watches
 
     def get_data(self, path: Token, flags: Flags) -> commands.GetData:
-        _only(flags, "get PATH", ("watch",))
+        only_flags(flags, "get PATH", ("watch",))
         return commands.GetData(str(path), "watch" in flags)
 
     def exists(self, path: Token, flags: Flags) -> commands.Exists:
-        _only(flags, "exists", ("watch",))
+        only_flags(flags, "exists", ("watch",))
         return commands.Exists(str(path), "watch" in flags)
 
     def get_children(self, path: Token, flags: Flags) -> commands.GetChildren:
-        _only(flags, "ls", ("watch",))
+        only_flags(flags, "ls", ("watch",))
         return commands.GetChildren(str(path), "watch" in flags)
 
     def stat(self, path: Token) -> commands.GetStat:
@@ -111,7 +112,7 @@ class Verbs(Words):
         return commands.Sync(str(path))
 
     def watch(self, path: Token, flags: Flags) -> commands.AddWatch:
-        _only(flags, "watch", ("recursive",))
+        only_flags(flags, "watch", ("recursive",))
         mode = WatchMode.PERSISTENT_RECURSIVE if "recursive" in flags else WatchMode.PERSISTENT
         return commands.AddWatch(str(path), mode)
 
@@ -138,7 +139,7 @@ class Verbs(Words):
     # ------------------------------------------------------------ recipes
 
     def lock(self, path: Token, flags: Flags) -> commands.Lock:
-        _only(flags, "lock", ("shared", "herd", "no-guid", "timeout", "permits"))
+        only_flags(flags, "lock", ("shared", "herd", "no-guid", "timeout", "permits"))
         token, permits = flags.get("permits", (path, 1))
         if type(permits) is not int or permits < 1:
             raise GrammarError(token, "--permits must be a whole number, 1 or above")
@@ -194,14 +195,6 @@ def _path(token: Token, sequential: bool = False) -> Token:
 
 
 # ---------------------------------------------------------------- flags
-
-
-def _only(flags: Flags, verb: str, known: tuple[str, ...]) -> None:
-    """Raise GrammarError for a flag that the verb does not have."""
-    for name, (token, _) in flags.items():
-        if name not in known:
-            there = ", ".join(f"--{each}" for each in known)
-            raise GrammarError(token, f"{verb} has no {token}; its flag{' is' if len(known) == 1 else 's are'} {there}")
 
 
 def _mode(flags: Flags) -> Mode:
@@ -273,9 +266,12 @@ def _value_or_done(value: kv.Value) -> kv.Value:
     return "done" if value is None else value
 
 
-def _on_path(verb: str, shown: str = "", **flags: Any) -> Request:
+_request = partial(Request, answer=_value_or_done)
+
+
+def _on_path(verb: str, shown: str = "") -> Request:
     """A request whose only argument is a path."""
-    return Request(shown or verb, lambda command: f"{verb} {command.path}", answer=_value_or_done, **flags)
+    return _request(shown or verb, lambda command: f"{verb} {command.path}")
 
 
 def _write(operation: Record) -> str:
@@ -332,62 +328,40 @@ def _written(acl: tuple[Acl, ...]) -> str:
 
 
 REQUESTS: dict[type[Record], Request] = {
-    commands.Create: Request("create", _write, answer=_value_or_done),
-    commands.SetData: Request("set", _write, answer=_value_or_done),
-    commands.GetData: Request(
-        "get PATH", lambda command: f"get {command.path}{_watched(command.watch)}", answer=_value_or_done
-    ),
-    commands.Delete: Request("delete PATH", _write, answer=_value_or_done),
-    commands.Exists: Request(
-        "exists", lambda command: f"exists {command.path}{_watched(command.watch)}", answer=_value_or_done
-    ),
+    commands.Create: _request("create", _write),
+    commands.SetData: _request("set", _write),
+    commands.GetData: _request("get PATH", lambda command: f"get {command.path}{_watched(command.watch)}"),
+    commands.Delete: _request("delete PATH", _write),
+    commands.Exists: _request("exists", lambda command: f"exists {command.path}{_watched(command.watch)}"),
     commands.GetStat: _on_path("stat"),
-    commands.GetChildren: Request(
-        "ls", lambda command: f"ls {command.path}{_watched(command.watch)}", answer=_value_or_done
-    ),
+    commands.GetChildren: _request("ls", lambda command: f"ls {command.path}{_watched(command.watch)}"),
     commands.GetAcl: _on_path("acl"),
-    commands.SetAcl: Request(
-        "acl",
-        lambda command: f"acl {command.path} --acl {_written(command.acl)}{_versioned(command.version)}",
-        answer=_value_or_done,
+    commands.SetAcl: _request(
+        "acl", lambda command: f"acl {command.path} --acl {_written(command.acl)}{_versioned(command.version)}"
     ),
     commands.Sync: _on_path("sync"),
-    commands.Multi: Request(
-        "multi",
-        lambda command: f"multi {'; '.join(_write(each) for each in command.operations)}",
-        answer=_value_or_done,
+    commands.Multi: _request(
+        "multi", lambda command: f"multi {'; '.join(_write(each) for each in command.operations)}"
     ),
-    commands.AddWatch: Request(
-        "watch", lambda command: f"watch {command.path}{_recursive(command.mode)}", answer=_value_or_done
-    ),
+    commands.AddWatch: _request("watch", lambda command: f"watch {command.path}{_recursive(command.mode)}"),
     commands.RemoveWatches: _on_path("unwatch"),
-    commands.AddAuth: Request(
-        "auth", lambda command: f"auth {command.scheme} {quote(command.auth)}", answer=_value_or_done
-    ),
-    commands.Reconnect: Request(
-        "reconnect", lambda command: f"reconnect {command.server}".rstrip(), "server", answer=_value_or_done
-    ),
-    commands.CloseSession: Request("close session", lambda command: "close session", answer=_value_or_done),
-    commands.Lock: Request("lock", _lock, answer=_value_or_done),
+    commands.AddAuth: _request("auth", lambda command: f"auth {command.scheme} {quote(command.auth)}"),
+    commands.Reconnect: _request("reconnect", lambda command: f"reconnect {command.server}".rstrip(), "server"),
+    commands.CloseSession: _request("close session", lambda command: "close session"),
+    commands.Lock: _request("lock", _lock),
     commands.Unlock: _on_path("unlock"),
     commands.Elect: _on_path("elect", "elect PATH"),
     commands.Resign: _on_path("resign"),
-    commands.EnterBarrier: Request(
-        "barrier enter", lambda command: f"barrier enter {command.path} {command.size}", answer=_value_or_done
-    ),
+    commands.EnterBarrier: _request("barrier enter", lambda command: f"barrier enter {command.path} {command.size}"),
     commands.LeaveBarrier: _on_path("barrier leave"),
-    commands.Enqueue: Request(
-        "enqueue", lambda command: f"enqueue {command.path} {_data(command.item)}", answer=_value_or_done
-    ),
+    commands.Enqueue: _request("enqueue", lambda command: f"enqueue {command.path} {_data(command.item)}"),
     commands.Dequeue: _on_path("dequeue"),
     commands.Join: _on_path("join"),
     commands.Leave: _on_path("leave"),
     commands.Members: _on_path("membership"),
-    commands.Guarded: Request(
-        "guarded",
-        lambda command: f"guarded {command.path} {write_key(command.name)} {_data(command.value)}",
-        answer=_value_or_done,
+    commands.Guarded: _request(
+        "guarded", lambda command: f"guarded {command.path} {write_key(command.name)} {_data(command.value)}"
     ),
-    commands.Look: Request("look", lambda command: f"look {write_key(command.name)}", answer=_value_or_done),
+    commands.Look: _request("look", lambda command: f"look {write_key(command.name)}"),
 }
 """The requests in the order of the help. PATH marks verbs that other systems have, too."""
