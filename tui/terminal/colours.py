@@ -76,9 +76,11 @@ def nearest_of_256(wanted: Rgb) -> int:
         return 3 * red * red + 4 * green * green + 2 * blue * blue
 
     # The distance is a sum over the channels, so the nearest colour of the cube is the nearest in each of them.
-    gaps = ([abs(level - channel) for level in CUBE] for channel in wanted)
-    red, green, blue = (each.index(min(each)) for each in gaps)
-    return min([16 + 36 * red + 6 * green + blue, *range(232, 256)], key=distance)
+    place = 0
+    for channel in wanted:
+        gaps = [abs(level - channel) for level in CUBE]
+        place = 6 * place + gaps.index(min(gaps))
+    return min([16 + place, *range(232, 256)], key=distance)
 
 
 @lru_cache(maxsize=16_384)
