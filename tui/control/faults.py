@@ -7,6 +7,7 @@ from tui.control.playback import Playback
 from tui.control.selection import Selection
 from tui.control.voice import Voice
 from tui.input import key_commands
+from tui.input.actions import idle_clients
 from tui.input.key_commands import CannotNow, Choice
 from tui.widgets.part import LinkDrawn
 
@@ -67,8 +68,8 @@ class Faults:
 
     def action_links(self) -> None:
         """Choose the other end of a link, then what to do to it."""
-        source = self._selection.node
-        others = key_commands.other_ends(self._playback.run.session.world, source)
+        source, session = self._selection.node, self._playback.run.session
+        others = key_commands.other_ends(session.world, source, hidden=idle_clients(session))
         self._menus.open(f"a link of {source}", others, lambda other: self.open_link(source, other.command))
 
     def on_link_drawn(self, event: LinkDrawn) -> None:

@@ -71,9 +71,9 @@ def partition_choices(selected: str) -> tuple[Choice, ...]:
     )
 
 
-def other_ends(world: World, source: str) -> tuple[Choice, ...]:
+def other_ends(world: World, source: str, hidden: tuple[str, ...] = ()) -> tuple[Choice, ...]:
     """The nodes at the other end of a link of `source`, and what is wrong with each link. `command` is the node."""
-    others = [name for name in world.names if name != source]
+    others = [name for name in world.names if name not in (source, *hidden)]
     return tuple(
         Choice(str(place), f"{source} -- {name}{_trouble(world, source, name)}", name)
         for place, name in enumerate(others, 1)

@@ -78,12 +78,16 @@ def draw_logs(canvas: Canvas, scene: Scene, state: BrokerState, partition: Parti
     axis = _axis(canvas.width - note, max(map(len, names)) + 3, max(each.end for each in copies.values()), followed)
     canvas.text(0, 0, f"p{partition.key.partition}", canvas.colors.bright, bold=True)
     _ruler(canvas, axis, followed)
+    # Followers learn of the watermark late, so consumers may have read beyond theirs.
+    read = () if partition.is_led else (each.positions.get(partition.key, 0) for each in groups)
+    safe = max([partition.log.high_watermark, *read]) if partition.log is not None else axis.offsets.stop
     remarks = {each.name: each for each in with_remarks(scene, [Member(name) for name in names]) if each.remark}
     for y, name in enumerate(names, 1):
         draw_replica(canvas, 0, y, partition, name)
         for offset in range(axis.offsets.start, min(axis.offsets.stop, copies[name].end)):
             is_followed = offset == followed and scene.followed is not None and name in scene.followed.holders
-            _record(canvas.part(axis.column_of(offset), y, 1, 1), partition, copies, name, offset, is_followed)
+            cell = canvas.part(axis.column_of(offset), y, 1, 1)
+            _record(cell, partition, copies, name, offset, is_followed, is_safe=offset < safe)
         row = canvas.part(axis.column_of(max(axis.offsets.start, min(axis.offsets.stop, copies[name].end))), y, 99, 1)
         if name in remarks:
             row.fitted(1, 0, remarks[name].remark, remarks[name].remark_color(row), bold=True)
@@ -133,10 +137,15 @@ def _ruler(canvas: Canvas, axis: Axis, followed: int | None) -> None:
 
 
 def _record(
-    cell: Canvas, partition: Partition, copies: dict[str, Copy], name: str, offset: int, is_followed: bool
+    cell: Canvas,
+    partition: Partition,
+    copies: dict[str, Copy],
+    name: str,
+    offset: int,
+    is_followed: bool,
+    is_safe: bool,
 ) -> None:
     colors, glyphs, batch = cell.colors, cell.look.glyphs, copies[name].batch_at(offset)
-    is_safe = partition.log is None or offset < partition.log.high_watermark
     color = cell.color_of(name) if cell.is_up(name) else mix(cell.ground, cell.color_of(name), 0.45)
     if batch is None:
         cell.sign(0, 0, glyphs.missing, colors.faint, "a record that was deleted or compacted away")
@@ -196,7 +205,6 @@ def _places(canvas: Canvas, partition: Partition, groups: Sequence[Group]) -> li
     if log is None:
         return []
     mark = log.high_watermark
-    # Followers learn of the watermark late, so consumers may have read beyond theirs.
     whose = "high" if partition.is_led else "a follower's"
     found = [Marker(mark, (f"{whose} watermark {mark}", f"watermark {mark}"), colors.mint)]
     if log.last_stable_offset < mark:

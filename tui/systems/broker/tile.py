@@ -169,6 +169,6 @@ def _in_full(scene: Scene, partitions: Sequence[Partition], needs_one: bool) -> 
 def _about(canvas: Canvas, partition: Partition) -> None:
     replicas = counted(len(partition.record.replicas), "replica")
     flow = Flow(canvas.part(0, 0, canvas.width, 1)).say(visible(partition.key.topic), canvas.colors.text, bold=True)
-    rule = f"a safe write (acks=all) needs at least {partition.needs} in sync"
+    rule = f"a safe write (acks=all) needs {partition.needs} in sync"
     options = (f"has {replicas}; {rule}", f"has {replicas}")
     flow.say(next((each for each in options if flow.x + len(each) <= canvas.width), ""))

@@ -109,7 +109,7 @@ class BrokerNarrator(Narrator):
             controller, patience = state.states[turn.node], self.settings.broker_session_timeout
             silent = [
                 name
-                for name, broker in state.image.brokers.items()
+                for name, broker in sorted(state.image.brokers.items())
                 if not broker.is_fenced
                 and controller.now - controller.active.contact.get(name, controller.now) > patience
             ]

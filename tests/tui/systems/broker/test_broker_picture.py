@@ -57,3 +57,12 @@ def test_a_consumer_of_hidden_partitions_stands_beside_none_of_the_others():
         board.do(then=2_000 * MS - board.run.now)
         rows = [line for line in board.text("broker", (40, 12)).splitlines() if "c3" in line]
         assert [" more partitions, with c3" in each for each in rows] == [True]
+
+
+def test_a_record_that_a_consumer_has_read_stays_readable_when_its_leader_dies():
+    with closing(Watched()) as board:
+        board.do(then=1_000 * MS)
+        board.do("kill n1", then=400 * MS)
+        text = board.text("broker", (120, 24))
+        row = next(line for line in text.splitlines() if "in sync" in line and "■" in line)
+        assert f"c1 next: {row.count('■')}" in text
