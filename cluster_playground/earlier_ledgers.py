@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from algorithms.paxos.messages import Accept, Prepare
 from cluster_playground.earlier_status import ServiceLog
 from nodes.observation import Observation
 from nodes.world import World
@@ -10,9 +9,6 @@ from playground.session.plugin.system import Section
 from playground.status.timeline import Seat, Timeline, Vacancy
 from playground.systems.replicated import story
 from playground.systems.replicated.report import vacancy_section
-
-TELLING = frozenset((Accept, Prepare))
-"""The messages that the ledger of Multi-Paxos looks at."""
 
 
 class ReplicatedLog(ServiceLog, story.ReplicatedLog):

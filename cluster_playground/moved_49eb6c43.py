@@ -170,7 +170,6 @@ OF_0_2_0 = {
     "playground.systems.keeper.status": "playground.systems.keeper.state playground.systems.keeper.story",
     "playground.systems.maelstrom.system:in_role": "cluster_playground.earlier_programs",
     "playground.systems.paxos.ledger": "playground.systems.paxos.report",
-    "playground.systems.paxos.report:TELLING": "cluster_playground.earlier_ledgers",
     "playground.systems.paxos.log": "playground.systems.paxos.story",
     "playground.systems.paxos.section": "playground.systems.paxos.report",
     "playground.systems.paxos.status": "playground.systems.paxos.state playground.systems.paxos.story",
