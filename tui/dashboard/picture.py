@@ -112,7 +112,7 @@ class Viewpoint(Struct):
 
 
 class Picture(Struct, frozen=True):
-    """Valid until the run goes on."""
+    """A run and the user's viewpoint on it. Valid until the run goes on."""
 
     run: LiveRun
     view: Viewpoint

@@ -55,7 +55,7 @@ class Marks(Struct):
 
 
 class Canvas:
-    """Whatever is drawn outside its `width` and `height` is cut off. Colours are `#rrggbb`."""
+    """A rectangle to draw on. Whatever is drawn outside its `width` and `height` is cut off. Colours are `#rrggbb`."""
 
     __slots__ = ("colors", "ground", "height", "left", "look", "machines", "marks", "page", "top", "width")
 

@@ -18,7 +18,10 @@ from playground.io.errors import BadInput, nearest
 
 
 class Key(Struct, frozen=True):
-    """`action` names a method of a view or a controller, `keys` are Textual's names, and `shown` is the user's."""
+    """One row of the table of keys.
+
+    `action` names a method of a view or a controller, `keys` are Textual's names, and `shown` is the user's.
+    """
 
     action: str
     keys: str

@@ -32,7 +32,7 @@ from playground.status.words import lasting, listed
 
 
 class Caption(NamedTuple):
-    """`place` is the number of its step, from 0. A step that only waits does not act."""
+    """One step as a sentence. `place` is the number of its step, from 0. A step that only waits does not act."""
 
     place: int
     text: str

@@ -1,5 +1,5 @@
 """Follows one request through a running cluster, and tells its way in steps.
 
-Start with `follower`. A system tells the steps of its own requests (see `playground.session.plugin.following`); if it
-does not, `messages` lists the messages that the request causes. Following only observes, and changes no run.
+All of it is in `follower`. A system tells the steps of its own requests (see `playground.session.plugin.following`); if
+it does not, the steps are the messages that the request causes. Following only observes, and changes no run.
 """

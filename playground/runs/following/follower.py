@@ -1,7 +1,8 @@
 """Follows one request of a session. It only observes, so a run has the same history with it and without it.
 
-The system's tracer tells what the machines do. What is the same for all systems is told here: faults, lost packets, the
-client's answer, and what is still open once nothing happens any more.
+The system's tracer tells what the machines do; without one, the messages that the request causes are told. What is the
+same for all systems is told here: faults, lost packets, the client's answer, and what is still open once nothing
+happens any more.
 """
 
 from __future__ import annotations
@@ -10,16 +11,15 @@ from importlib import import_module
 
 from msgspec.structs import replace
 
-from algorithms.machine import Asked, Failed, Ok, Received, Record, Unknown
+from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTimer, TimerFired, Unknown
 from nodes.faults import Fault, When
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.io.errors import BadInput
-from playground.runs.following.messages import MessageTracer
 from playground.runs.story.actions import action_lines, fired, is_void
 from playground.session.language import Ask, write
 from playground.session.language.requests import verb_of
 from playground.session.plugin.followed import Carrier, Followed, Remark, Step, Tone
-from playground.session.plugin.following import Following, Tracer, Trail, shown
+from playground.session.plugin.following import WRITES, Following, Tracer, Trail, shown
 from playground.session.plugin.system import System
 from playground.session.requests import comparable
 from playground.session.session import Session
@@ -38,6 +38,55 @@ LOSSES = {
     "lost in transit": "the link loses packets",
 }
 """The world's reasons that do not fit into a sentence as they are."""
+MOST_STEPS = 24
+"""A request can set off an exchange that never ends, as heartbeats do."""
+
+
+class MessageTracer(Tracer):
+    """A turn belongs to the request if it takes a message that such a turn has sent, or a timer set by the client's."""
+
+    def __init__(self, trail: Trail, system: System, label: str) -> None:
+        super().__init__(trail)
+        self.label = label
+        self._system = system
+        self._under_way: list[tuple[str, str, Record]] = []
+        self._timers: set[str] = set()
+
+    def _name(self, message: Record) -> str:
+        return shown(self._system.message_name(message))
+
+    def take(self, turn: Turn) -> None:
+        if self.trail.outcome is not None or (cause := self._cause(turn)) is None:
+            return
+        node, targets = turn.node, dict[str, list[str]]()
+        for effect in turn.effects:
+            if type(effect) is Send and self._system.messaging.payload(effect.message) is not None:
+                self._under_way.append((node, effect.target, effect.message))
+                if effect.target != node:
+                    targets.setdefault(self._name(effect.message), []).append(effect.target)
+            elif type(effect) is SetTimer and node == self.trail.client:
+                self._timers.add(effect.name)
+        actions = ["writes to its disk"] if any(isinstance(each, WRITES) for each in turn.effects) else []
+        actions += [f"sends {name} to {listed(list(dict.fromkeys(names)))}" for name, names in targets.items()]
+        if actions and len(self.trail.steps) < MOST_STEPS:
+            text = f"{node} {listed([cause, *actions] if cause else actions)}."
+            self.trail.tell_once(text, text, node)
+
+    def _cause(self, turn: Turn) -> str | None:
+        """What the node does first, as in "gets Prepare from n1"; None if the turn is not the request's."""
+        event = turn.event
+        if type(event) is Asked:
+            return "" if event.request_id == self.trail.request_id else None
+        if type(event) is TimerFired:
+            return "has waited" if turn.node == self.trail.client and event.name in self._timers else None
+        if type(event) is not Received or (event.source, turn.node, event.message) not in self._under_way:
+            return None
+        self._under_way.remove((event.source, turn.node, event.message))
+        return "" if event.source == turn.node else f"gets {self._name(event.message)} from {event.source}"
+
+    def carried(self, source: str, target: str, message: Record) -> str | None:
+        is_ours = self.trail.outcome is None and (source, target, message) in self._under_way
+        return self._name(message) if is_ours else None
 
 
 def following_of(system: System) -> Following:
