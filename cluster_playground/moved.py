@@ -139,6 +139,8 @@ MOVED = {
     "playground.checks.histories.formats:NEMESIS": "playground.checks.histories.values",
     "playground.checks.histories.reader:MAY_BE_WHOLE": "playground.checks.histories.values",
     "playground.checks.histories.reader:SHORT": "playground.checks.histories.values",
+    "playground.debug.causes.absence:DELAYS": "nodes.faults:DELAYING",
+    "playground.debug.causes.absence:LOSSES": "nodes.faults:LOSING",
     "playground.checks.history_result:Ruling": ":HistoryResult",
     "playground.checks.history_result:ruled": ":from_proofs",
     "playground.checks.invariants:LEMMAS": ":INVARIANTS",

@@ -387,3 +387,16 @@ TimerFault = FireTimer | PostponeTimer
 NetworkFault = LinkFault | Mute | Deafen | Partition | Heal
 
 Fault = LifeFault | ServiceFault | ClockFault | DiskFault | NetworkFault | MessageFault | TimerFault | When | Calm
+
+DELAYING = (Slow, Delay, Hold, Reorder, Limit, HoldMessage, DelayMessage)
+"""The faults that can make a packet late."""
+LOSING: dict[str, tuple[type[Fault], ...]] = {
+    "the link is cut": (Cut, Mute, Deafen),
+    "the link was cut": (Cut, Mute, Deafen),
+    "the network is partitioned": (Partition,),
+    "the network was partitioned": (Partition,),
+    "lost in transit": (Lose,),
+    "it was dropped": (DropMessage,),
+    "the link's queue is full": (Limit,),
+}
+"""By the reason for which the network loses a packet: the faults behind it. Any other reason lies with the target."""

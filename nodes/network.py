@@ -159,8 +159,12 @@ class Link:
 
     def update_plain(self) -> None:
         """Update `plain`. Call it after every change."""
-        disorder = self.extra or self.loss or self.duplicate or self.reorder or self.limit or self.held or self.kinds
-        self.plain = not (self.blocked or disorder or self._mean)
+        self.plain = not (self.blocked or self.disordered or self._mean)
+
+    @property
+    def disordered(self) -> bool:
+        """Whether a fault is active, other than a cut, a partition or another latency."""
+        return any((self.extra, self.loss, self.duplicate, self.reorder, self.limit, self.held, self.kinds))
 
     @property
     def blocked(self) -> bool:

@@ -8,19 +8,13 @@ from typing import Any
 import msgspec
 
 from algorithms.machine import Record, Send
+from nodes import faults
 from nodes.observation import Lost, Observation, Turn
 from playground.session.plugin.registry import system_of
 from playground.session.spec import ServiceSpec
 
-CAUSES = {
-    "the link is cut": "cut",
-    "the link was cut": "cut",
-    "the network is partitioned": "cut",
-    "the network was partitioned": "cut",
-    "lost in transit": "loss",
-    "it was dropped": "loss",
-    "the link's queue is full": "full queue",
-}
+_WORDS: dict[type, str] = {faults.Cut: "cut", faults.Partition: "cut", faults.Limit: "full queue"}
+CAUSES = {reason: _WORDS.get(kinds[0], "loss") for reason, kinds in faults.LOSING.items()}
 """The short word for each reason for which a packet is lost. All others are that nobody was there: `dead`."""
 
 

@@ -7,7 +7,9 @@ from typing import get_args
 import pytest
 from helpers.screen.boards import Watched
 
+from algorithms.machine import Cell
 from nodes import faults
+from nodes.network import Link
 from playground.debug.export.page import embed
 from playground.runs.captions.commands import caption
 from playground.runs.console.answers import carry_out
@@ -20,6 +22,7 @@ from playground.session.events.sentences import fault_sentence
 from playground.session.language import parse, write
 from playground.session.language.faults import DESCRIPTIONS
 from playground.session.spec import Spec
+from tui.frame.link_words import disorder
 
 SENTENCE = re.compile(r"([A-Z]|[nc]\d)[^][{}@]*\.")
 
@@ -39,6 +42,16 @@ def test_every_example_is_written_back_and_has_a_caption():
     for command in (parse(each.example) for each in DESCRIPTIONS):
         assert parse(write(command)) == command
         assert SENTENCE.fullmatch(caption(command))
+
+
+@pytest.mark.parametrize("fault", [each for each in FAULTS if isinstance(each, faults.LinkFault)], ids=repr)
+def test_a_fault_of_a_link_has_a_badge_and_is_named_for_the_packets_that_it_loses(fault):
+    link = Link(fault.source, fault.target, faults.Constant(1_000), 1)
+    link.disturb(fault)
+    assert bool(disorder(link)) == (link.disordered or link.latency != link.usual)
+    carried = [link.carry("s", 0, Cell("x" * 10_000, None)) for _ in range(50)]
+    for reason in {each for each in carried if isinstance(each, str)}:
+        assert type(fault) in faults.LOSING[reason]
 
 
 @pytest.mark.slow

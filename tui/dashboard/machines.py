@@ -150,8 +150,8 @@ def _remarks(canvas: Canvas, picture: Picture) -> None:
     """Cuts that separate no sides, and other trouble of links, are spelt out in the lower border."""
     network = picture.run.session.world.network
     remarks = [_cut(each) for each in picture.topology.cuts]
-    links = (link for each in network.links_from.values() for link in each.values())
-    if disturbed := sum(not link.plain and not link.blocked and link.latency is link.usual for link in links):
+    links = (link for each in network.links_from.values() for link in each.values() if not link.plain)
+    if disturbed := sum(link.disordered and not link.blocked and link.latency is link.usual for link in links):
         remarks.append(f"{disturbed} one-way link{' is' if disturbed == 1 else 's are'} disturbed")
     if len(remarks) == 1 and len(picture.topology.sides) == 1 and not (disturbed or picture.topology.stranded):
         remarks[0] += ", other links work"

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from nodes.network import Link
-from playground.io.amounts import duration
 from playground.session.events.faults import latency_words
+from playground.session.language.faults.network import NETWORK
 
 
 def badge_of(there: Link, back: Link) -> str:
@@ -19,12 +19,7 @@ def disorder(link: Link) -> str:
     """The faults of one direction except cuts, in words."""
     parts = (
         latency_words(link.latency) if link.latency != link.usual else "",
-        f"+{duration(link.extra)}" if link.extra else "",
-        f"-{link.loss:.0%}" if link.loss else "",
-        f"×2 {link.duplicate:.0%}" if link.duplicate else "",
-        f"mix {link.reorder:.0%}" if link.reorder else "",
-        f"{link.limit:,}B/s" if link.limit else "",
-        "holds" if link.held else "",
+        *(each.badge(link) for each in NETWORK if each.badge),
         *(f"{kind} {'cut' if own.cut else disorder(own)}" for kind, own in link.kinds.items()),
     )
     return " ".join(part for part in parts if part)

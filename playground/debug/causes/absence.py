@@ -11,16 +11,7 @@ from nodes.agenda import is_of_kind
 from playground.debug.causes.graph import DOWN, PAUSED, Flight, Graph, Point
 
 ENDS = (faults.Kill, faults.PowerLoss, faults.Restart, faults.StopService)
-DELAYS = (faults.Slow, faults.Delay, faults.Hold, faults.Reorder, faults.Limit, faults.HoldMessage, faults.DelayMessage)
 HEALS = (faults.Heal, faults.Calm, faults.HealLink, faults.Release)
-LOSSES: dict[str, tuple[type[faults.Fault], ...]] = {
-    "cut": (faults.Cut, faults.Mute, faults.Deafen),
-    "partitioned": (faults.Partition,),
-    "transit": (faults.Lose,),
-    "full": (faults.Limit,),
-    "dropped": (faults.DropMessage,),
-}
-"""The faults of the network that lose a packet, by the last word of the reason that the world gives."""
 
 
 class Absence(NamedTuple):
@@ -115,7 +106,7 @@ def fates(graph: Graph, flights: list[Flight], now: int) -> Iterator[Absence]:
 
 def lost_by(graph: Graph, flight: Flight) -> Point | None:
     """The fault that lost the message; None if it is older than the graph."""
-    kinds = LOSSES.get(flight.loss.rpartition(" ")[2])
+    kinds = faults.LOSING.get(flight.loss)
     if kinds is None:
         return stopped_by(graph, flight.target, flight.lost_at, DOWN)
     return _last(graph, flight.lost_at, lambda fault: _hits(fault, kinds, flight))
@@ -126,7 +117,7 @@ def delayed_by(graph: Graph, flight: Flight, now: int) -> Point | None:
     for since, until, state in graph.bands(flight.target, flight.sender.service):
         if state == PAUSED and since <= now and until > flight.at:
             return stopped_by(graph, flight.target, since, PAUSED)
-    found = _last(graph, now, lambda fault: _hits(fault, DELAYS, flight))
+    found = _last(graph, now, lambda fault: _hits(fault, faults.DELAYING, flight))
     healed = _last(graph, flight.at, lambda fault: _hits(fault, HEALS, flight))
     return None if found and healed and healed.number > found.number else found
 

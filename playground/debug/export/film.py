@@ -182,8 +182,7 @@ class _Camera:
 def _trouble(link: Link) -> str:
     if link.blocked:
         return "cut"
-    faults = link.extra, link.loss, link.duplicate, link.reorder, link.limit, link.held, link.kinds
-    return "disturbed" if any(faults) or link.latency != link.usual else ""
+    return "disturbed" if link.disordered or link.latency != link.usual else ""
 
 
 def film(

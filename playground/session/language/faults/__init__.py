@@ -1,7 +1,8 @@
-"""Every kind of fault, described once: its command, its help, and all that is said about it.
+"""Every kind of fault, described once: its command, its help, and the sentences about it.
 
 Read `description` first; `processes`, `disks`, `network` and `moments` hold the descriptions. The grammar, help,
-completion, captions, the event log and the story are made from them. What a fault does is in `nodes`.
+completion, captions, the event log, the story and the badges of links are made from them. What a fault does is in
+`nodes`.
 
 All faults of a command happen at one instant, in the order of its words.
 """

@@ -1,4 +1,4 @@
-"""The record that describes a kind of fault: its command, and all that is said about it."""
+"""The record that describes a kind of fault: its command, and the sentences about it."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any, Literal, NamedTuple
 
 from nodes.faults import Fault
+from nodes.network import Link
 from nodes.node import Node
 from playground.session.events.happening import Sort
 from playground.session.plugin.forms import Form
@@ -73,6 +74,8 @@ class Description(NamedTuple):
     """Makes the arguments from the values in the line. Needed only if they differ."""
     suits: Callable[[Node], bool] = is_up
     """Whether the fault has a point for this node now; `random` chooses only among such nodes."""
+    badge: Callable[[Link], str] | None = None
+    """For a fault that makes a link `disordered`: a few characters for the screen while it is active, else nothing."""
 
     @property
     def form(self) -> Form:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from nodes import faults
-from playground.io.amounts import write_duration, write_latency, write_share, write_size
+from playground.io.amounts import duration, write_duration, write_latency, write_share, write_size
 from playground.session.events.happening import Sort
 from playground.session.language.faults.description import Description, Wording
 
@@ -143,6 +143,7 @@ NETWORK = (
             "Held back the messages on {links}.",
         ),
         samples=(faults.Hold(*_LINK),),
+        badge=lambda link: "holds" if link.held else "",
     ),
     Description(
         "release",
@@ -169,6 +170,7 @@ NETWORK = (
         samples=(faults.Slow(*_LINK, 20_000), faults.Slow(*_LINK, 0)),
         write=lambda links, extra: f"slow {links} {write_duration(extra) if extra else 'off'}",
         read=lambda extra: (extra or 0,),
+        badge=lambda link: f"+{duration(link.extra)}" if link.extra else "",
     ),
     Description(
         "delay",
@@ -198,6 +200,7 @@ NETWORK = (
         ),
         samples=(faults.Lose(*_LINK, 0.3),),
         write=lambda links, share: f"lose {links} {write_share(share)}",
+        badge=lambda link: f"-{link.loss:.0%}" if link.loss else "",
     ),
     Description(
         "duplicate",
@@ -215,6 +218,7 @@ NETWORK = (
         ),
         samples=(faults.Duplicate(*_LINK, 0.3),),
         write=lambda links, share: f"duplicate {links} {write_share(share)}",
+        badge=lambda link: f"×2 {link.duplicate:.0%}" if link.duplicate else "",
     ),
     Description(
         "reorder",
@@ -233,6 +237,7 @@ NETWORK = (
         ),
         samples=(faults.Reorder(*_LINK, 0.3, 20_000),),
         write=lambda links, share, window: f"reorder {links} {write_share(share)} within {write_duration(window)}",
+        badge=lambda link: f"mix {link.reorder:.0%}" if link.reorder else "",
     ),
     Description(
         "limit",
@@ -246,5 +251,6 @@ NETWORK = (
         samples=(faults.Limit(*_LINK, 8_000), faults.Limit(*_LINK, 0)),
         write=_write_limit,
         read=lambda bandwidth: bandwidth,
+        badge=lambda link: f"{link.limit:,}B/s" if link.limit else "",
     ),
 )
