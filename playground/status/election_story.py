@@ -112,11 +112,11 @@ class ElectionNarrator(Narrator):
     def _tell_vacancy(self, state: ElectionState) -> None:
         old, eligible = self._leader_told[0], state.eligible
         if self._has_quorum and not eligible:
-            self.say(f"{state.shortage}, so nothing commits.", (), Health.DOWN)
+            self.say(f"{state.shortage}, so nothing new commits.", (), Health.DOWN)
         elif self._is_led and old in state.voters and old not in eligible:
             trouble = self.servers.trouble(old)
             cause = f"is cut off from the {state.quorum_noun}" if trouble == "cut off" else f"is {trouble}"
-            self.say(f"The leader {old} {cause}, so nothing commits.", (old,), Health.DOWN)
+            self.say(f"The leader {old} {cause}, so nothing new commits.", (old,), Health.DOWN)
         self._is_led, self._has_quorum = False, bool(eligible)
 
     def _tell_campaign(self, state: ElectionState, turn: Turn) -> None:

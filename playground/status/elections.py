@@ -189,7 +189,7 @@ class ElectionState(ServiceState):
             return Status(Health.DOWN, headline, self._campaign(name), "election", due=due)
         old = self.timeline.seat.last
         if old in self.members and self.members[old].leads and first and self.servers.hears(first, old):
-            sentence = f"{old} still leads, but hears no {self.quorum_noun} and commits nothing."
+            sentence = f"{old} still leads, but hears no {self.quorum_noun} and commits nothing new."
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
         is_lost = old in self.voters and old not in self.eligible
         title = "The old leader" if old in self.members and not self.members[old].leads else "The leader"

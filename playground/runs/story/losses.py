@@ -50,6 +50,6 @@ class Losses:
         if harm.stale > self._stale and now >= self._stale_at + GAP:
             text = f"{harm.reader} has read stale data: it missed a write that was already acknowledged."
             if self._stale:
-                text = f"That makes {counted(harm.stale, 'stale read')}; {harm.reader} got the latest."
+                text = f"That makes {counted(harm.stale, 'stale read')}, the last by {harm.reader}."
             say(text, (harm.reader,), Health.DOWN, not self._stale)
             self._stale, self._stale_at = harm.stale, now

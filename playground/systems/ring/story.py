@@ -200,7 +200,8 @@ class RingNarrator(Narrator):
         for name, watcher in state.suspected.items():
             if name not in (*self._suspected, *self._dead) and (name in state.missing or not self._hinted):
                 if not self._suspected and not self._is_estranged:
-                    self.say(f"{name} answers no probe, so {watcher} suspects it.", (watcher, name), Health.DEGRADED)
+                    text = f"{watcher} gets no answer from {name}, and suspects it."
+                    self.say(text, (watcher, name), Health.DEGRADED)
                 self._suspected.append(name)
 
     def _tell_hints(self, state: RingState) -> None:

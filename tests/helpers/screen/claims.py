@@ -112,7 +112,7 @@ COMMON = {
     ),
     "<#> (more )?acknowledged writes? {is} lost: <*>": anything,  # These come from the checkers.
     "<#> lost writes? came back with a leader that had kept (it|them)": anything,
-    "<n> has read stale data: <*>|That makes <#> stale reads|<n> got the latest": anything,
+    "<n> has read stale data: <*>|That makes <#> stale reads, the last by <n>": anything,
 }
 
 
@@ -138,15 +138,19 @@ ELECTIONS = {
     ),
     "<ns> {is} behind": lambda f, names: all(map(f.runs, names)),
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
-    "<n> still leads, but hears no {majority} and commits nothing": lambda f, name: f.leads(name) and f.is_leaderless,
-    "The leader <n> is cut off from the {majority}, so nothing commits": lambda f, name: (
+    "<n> still leads, but hears no {majority} and commits nothing new": lambda f, name: (
+        f.leads(name) and f.is_leaderless
+    ),
+    "The leader <n> is cut off from the {majority}, so nothing new commits": lambda f, name: (
         f.runs(name) and not f.has_majority(name) and f.is_leaderless
     ),
-    "The leader <n> is <why>, so nothing commits": lambda f, name, why: f.is_absent([name], why) and f.is_leaderless,
-    "Only <#> of <#> {voters} can work together, and <#> are needed(, so nothing commits)?": lambda f, count, *rest: (
-        count == max(len(f.reach(name, f.voters)) for name in f.voters) < 3 and rest == (5, 3)
+    "The leader <n> is <why>, so nothing new commits": lambda f, name, why: (
+        f.is_absent([name], why) and f.is_leaderless
     ),
-    "No server is running, so nothing commits": lambda f: not any(map(f.runs, f.voters)),
+    "Only <#> of <#> {voters} can work together, and <#> are needed(, so nothing new commits)?": lambda f, most, *it: (
+        most == max(len(f.reach(name, f.voters)) for name in f.voters) < 3 and it == (5, 3)
+    ),
+    "No server is running, so nothing new commits": lambda f: not any(map(f.runs, f.voters)),
     "<n> times out in <t>": lambda f, name, time: any(f.timer_in(name, it, time) for it in ("election", "zab silence")),
     "<n> asks whether the others have lost the leader too": lambda f, name: (
         f.state(name).role in ("pre_candidate", "probing")
@@ -227,13 +231,13 @@ RING = {
     "The sides have found each other again, and have handed over their hints": lambda f: (
         all_know(f, f.ring.everyone) and not deliverable(f)
     ),
-    "no running node knows that yet": lambda f: any(
+    "the failure detector does not know yet": lambda f: any(
         not f.runs(name) and all(f.believes(name, "alive", [it]) for it in f.ring_sides[0]) for name in f.ring.everyone
     ),
     "<n> suspects <n>, and declares it dead in <t>": lambda f, watcher, name, time: (
         f.believes(name, "suspected", [watcher]) and f.timer_in(watcher, f"suspicion {name}", time)
     ),
-    "<n> answers no probe, so <n> suspects it": lambda f, name, watcher: f.believes(name, "suspected", [watcher]),
+    "<n> gets no answer from <n>, and suspects it": lambda f, watcher, name: f.believes(name, "suspected", [watcher]),
     "<ns> {has} stayed silent, and {is} declared dead": lambda f, names: (
         len(f.ring_sides) == 1 and all(f.believes(name, "dead") for name in names)
     ),

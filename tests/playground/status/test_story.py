@@ -53,14 +53,14 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     told = after(session, monitor, f"kill {old}")
     assert_told(
         told["raft"],
-        f"The leader {old} is down, so nothing commits.",
+        f"The leader {old} is down, so nothing new commits.",
         r"n\d has heard no leader for (1[5-9]|2\d)\d ms and calls an election.",
         f"{session.leader('raft')} wins term 2 with 3 of 5 votes.",
     )
     assert_told(
         sorted(told["ring"], key=lambda line: "hints" not in line),
         rf".* in for {old}: the missed writes are kept as hints.",
-        rf"{old} answers no probe, so n\d suspects it.",
+        rf"n\d gets no answer from {old}, and suspects it.",
         f"{old} has stayed silent, and is declared dead.",
     )
     assert told["broker"][0].startswith(f"{old} is down, so nothing commits in ")
