@@ -29,6 +29,8 @@ class Playback:
         self.run = run
         self.frames = 0
         """How many frames have passed."""
+        self.painted_whole_at = 0
+        """The last frame in which everything was painted. A key does that too, and saves the next frames the work."""
         self.before_new_run: list[Callable[[LiveRun], None]] = []
         """Called with a run that is about to replace `run`."""
         self.before_new_pace: list[Callable[[Pace], None]] = []
@@ -63,7 +65,7 @@ class Playback:
         if self.run.standing:
             self.go_or_stand()
         else:
-            self._voice.paint(everything=self.frames % SLOW_PANES == 0)
+            self._voice.paint(everything=self.frames >= self.painted_whole_at + SLOW_PANES)
 
     def go_or_stand(self) -> None:
         """Start or stop the frames. While time stands still there are none, so a paused screen costs nothing."""

@@ -134,6 +134,8 @@ class MainScreen(SteadyScreen[None]):
 
     def paint(self, everything: bool = True) -> None:
         """Show the world as it is; unless `everything`, only what moves. Raises the exception that ended the run."""
+        if everything:
+            self.playback.painted_whole_at = self.playback.frames
         self.playback.report()
         self.controls.concluding.look()
         self.controls.following.look()

@@ -80,7 +80,8 @@ def nearest_of_256(wanted: Rgb) -> int:
     for channel in wanted:
         gaps = [abs(level - channel) for level in CUBE]
         place = 6 * place + gaps.index(min(gaps))
-    return min([16 + place, *range(232, 256)], key=distance)
+    nearest: int = min(16 + place, *range(232, 256), key=distance)
+    return nearest
 
 
 @lru_cache(maxsize=16_384)
