@@ -146,7 +146,9 @@ class Copies:
             return "No other replica is in sync."
         if self._acks == ALL:
             return f"With acks=all, it answers only when in-sync {they(followers, 'has', 'have')} it too."
-        return "With acks=1, it answers at once, before any follower has it." if self._acks else "Nobody else has it."
+        return (
+            "With acks=1, it answers at once, without waiting for a follower." if self._acks else "Nobody else has it."
+        )
 
     def _look_at_watermark(self, node: str, replica: Replica, in_sync: tuple[str, ...]) -> None:
         if left := [each for each in self.in_sync if each not in in_sync]:
@@ -356,11 +358,12 @@ class ProduceTracer(Tracer):
         copies, readers = self._copies, self._readers
         if copies is None or copies.offset is None:
             return ()
-        found = [
-            Remark(name, f"has {self.label}", "good") if name in copies.offsets else Remark(name, "not yet")
-            for name in self.replicas
-            if self.trail.machine(name)
-        ]
+        found = []
+        for name in filter(self.trail.machine, self.replicas):
+            if copies.offset in copies.offsets.get(name, ()):
+                found.append(Remark(name, f"has {self.label}", "good"))
+            else:
+                found.append(Remark(name, "earlier try" if name in copies.offsets else "not yet"))
         for name, group in readers.groups.items():
             found.append(Remark(name, "committed" if group in readers.committed else f"read {self.label}", "good"))
         return found
@@ -392,7 +395,7 @@ class ProduceTracer(Tracer):
         if not copies.is_committed:
             return f"The record is above the high watermark. Only {they(self.holders(), 'has', 'have')} it."
         if self._readers.expected():
-            return "The record is in the log, and waits for a consumer."
+            return "The record is readable, but no consumer has fetched it yet."
         groups = [shown(each) for each in self._readers.uncommitted()]
         return (
             f"{they(groups, 'has', 'have')} not committed the offset, and may read the record again." if groups else ""

@@ -316,7 +316,9 @@ BROKER = {
         count == sum(not f.can_commit(each) or len(each.in_sync_replicas) < 2 for each in f.partitions())
     ),
     "<#> of <#> leaderless": lambda f, count, _: count == sum(not f.is_led(each) for each in f.partitions()),
-    "<#> of <#> lack replicas": lambda f, count, _: count == sum(len(it.in_sync_replicas) < 2 for it in f.partitions()),
+    "<#> of <#> lacks? replicas": lambda f, count, _: (
+        count == sum(len(it.in_sync_replicas) < 2 for it in f.partitions())
+    ),
     "<#> under-replicated": lambda f, count: count == sum(len(it.in_sync_replicas) < 3 for it in f.partitions()),
     "no controller": lambda f: not any(map(f.works, f.running)),
     "The brokers must first elect a new controller": lambda f: (
@@ -328,7 +330,7 @@ BROKER = {
     ),
     "The controller <n> cannot reach <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
     "The controller <n> declares <ns> dead .fenced. after <t> without a heartbeat": lambda f, name, *_: f.leads(name),
-    "The controller hears <n> again and lets it catch up": lambda f, name: not f.image.brokers[name].is_fenced,
+    "The controller hears <n> again, and takes it back": lambda f, name: not f.image.brokers[name].is_fenced,
     "The brokers elect <n> as their controller": lambda f, name: f.works(name),
     "<ns> {is} <why>( from <ns>)?, so nothing commits in (<ps>|<#> partitions) until <*> acts": (
         lambda f, names, why, whence, numbers, count, _: f.is_absent(names, why, whence) and stuck(f, numbers, count)
@@ -349,7 +351,7 @@ BROKER = {
     "Every partition has a leader, but <ns> {is} <why>( from <ns>)?": lambda f, *values: (
         all(map(f.is_led, f.partitions())) and f.is_absent(*values)
     ),
-    "<ns> {is} not yet back among the in-sync replicas": lambda f, names: all(lags(f, it) for it in names),
+    "<ns> {is} missing from the in-sync replicas": lambda f, names: all(lags(f, it) for it in names),
     "<n> had fallen behind in (<ps>|<#> partitions), and no longer counts as in sync": lambda f, name, numbers, count: (
         set(numbers or ()) <= set(lags(f, name)) and (count or 0) <= len(lags(f, name))
     ),
@@ -381,6 +383,12 @@ BROKER = {
     # `Truth` compares the lags, on the tile, where a second figure stands beside them.
     "group rebalances|consumers lag|<#> records are unread|The group billing (is|has|waits) <*>": anything,
     "a consumer waits|The members of billing receive their partitions": anything,
+    "<n> cannot reach <n>, the leader of <ps>": lambda f, name, leader, numbers: (
+        not f.talk(name, leader) and f.partitions(numbers)[0].leader == leader
+    ),
+    "<n> still takes <n> for the leader of <ps>, and gets nothing new": lambda f, name, old, numbers: all(
+        f.machine(name).session.leader(each.partition) == old != each.leader for each in f.partitions(numbers)
+    ),
     "<n> waits to join billing": lambda f, name: f.runs(name) and f.machine(name).consumer.state_word != "stable",
     "<n> cannot reach <n>, the coordinator of billing": lambda f, name, it: f.runs(name) and not f.talk(name, it),
     "<n> assigns the partitions for the new generation": lambda f, name: any(name in each for each in f.members()),

@@ -182,7 +182,8 @@ STEPS = {
     ),
     "<n> appends the (record at offset <#>|retry as well, <*>)": has,
     "With acks=all, it answers only when in-sync <ns> {has} it too": lambda w, names: w.outcome is None,
-    "With acks=1, it answers at once, before any follower has it|Nobody else has it": lambda w: w.copies == 1,
+    "Nobody else has it": lambda w: w.copies == 1,
+    "With acks=1, it answers at once, without waiting for a follower": anything,
     "No other replica is in sync|With acks=0 it waits for nothing, and will never hear of a loss": anything,
     "Follower <n> gets the record that it has fetched from <n>, and appends it": has,
     "The (leader|high watermark) still waits for <ns>": waits_for,
@@ -207,7 +208,7 @@ STEPS = {
         w.has(*names) and len(names) == w.copies
     ),
     "No broker has got the record": lambda w: not w.copies,
-    "The record is in the log, and waits for a consumer": lambda w: w.copies,
+    "The record is readable, but no consumer has fetched it yet": lambda w: w.copies,
     "billing has not committed the offset, and may read the record again": anything,
     # Primaries.
     "<n> (sets <*> at once, and saves its state|gets the primary's state with the write, and saves it)": has,

@@ -146,6 +146,20 @@ def test_a_consumer_that_is_cut_off_does_not_keep_its_group_rebalancing():
     assert re.fullmatch(r"c1 cannot reach n\d, the coordinator of billing.", monitor.status("broker").sentence)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("fault", "cause"),
+    [
+        ("cut c1 -- n1", "c1 cannot reach n1, the leader of p0."),
+        ("isolate n5", "c2 still takes n5 for the leader of p4, and gets nothing new."),
+    ],
+)
+def test_a_group_that_falls_behind_is_told_with_the_cause(fault, cause):
+    session, monitor = watched(showcase())
+    told = after(session, monitor, fault, 4 * SECOND)["broker"]
+    assert (monitor.status("broker").sentence, told[-1].endswith(cause)) == (cause, True)
+
+
 def test_why_explains_the_very_turn_that_a_line_tells_of():
     session, monitor = watched(Spec())
     after(session, monitor, "kill leader(raft)", SECOND)

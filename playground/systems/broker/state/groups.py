@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import cached_property
 
 from algorithms.broker.groups.group import ASSIGNING, COMPLETING, REBALANCING, Group
@@ -102,6 +102,21 @@ class GroupState:
         behind = (each for each in members if not each.has_reached(self.group.generation))
         timers = (world.timer(each.client, service, "consumer heartbeat") for each in behind)
         return min((each.due for each in timers if each is not None), default=0)
+
+    def hindrance(self, leaders: Mapping[TopicPartition, str], names: Callable[[list[TopicPartition]], str]) -> str:
+        """A sentence on a member that cannot fetch from a partition's leader; empty if all can."""
+        servers = self._servers
+        for member in self.group.members.values():
+            name, client = member.client, client_of(servers.world, member.client, servers.service)
+            if client is None or not servers.runs(name):
+                continue
+            for key in member.assignment:
+                leader, asked = leaders.get(key), client.session.leader(key)
+                if leader and asked not in ("", leader):
+                    return f"{name} still takes {asked} for the leader of {names([key])}, and gets nothing new."
+                if leader and not servers.talk(name, leader):
+                    return f"{name} cannot reach {leader}, the leader of {names([key])}."
+        return ""
 
     def backlog(self) -> Status | None:
         """None unless the group is behind, or records pile up while it has no members."""

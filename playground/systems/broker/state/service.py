@@ -236,6 +236,7 @@ class BrokerState(ServiceState):
             or self._unavailable()
             or self._rebalance()
             or self._reassignment()
+            or self._hindered()
             or self._at_risk()
             or next(filter(None, (each.backlog() for each in self.groups.values())), None)
             or Status(Health.OK, "healthy", self._calm())
@@ -298,7 +299,8 @@ class BrokerState(ServiceState):
         if short := self.too_few():
             sentence = f"A safe write to {self.listed(short)} needs more in-sync replicas."
             episode = "repair" if any(name not in self.gone for name in self.out_of_sync(short)) else ""
-            return Status(Health.DEGRADED, f"{len(short)} of {total} lack replicas", sentence, episode)
+            headline = f"{len(short)} of {total} {'lack' if short[1:] else 'lacks'} replicas"
+            return Status(Health.DEGRADED, headline, sentence, episode)
         return None
 
     def _rebalance(self) -> Status | None:
@@ -335,6 +337,10 @@ class BrokerState(ServiceState):
         progress = min(1.0, copied / records) if records else None
         return Status(Health.DEGRADED, headline, sentence, "reassignment", progress=progress)
 
+    def _hindered(self) -> Status | None:
+        causes = (each.hindrance(self.shard_leaders, self.names) for each in self.groups.values() if each.is_behind)
+        return next((Status(Health.DEGRADED, "consumers lag", cause) for cause in causes if cause), None)
+
     def _at_risk(self) -> Status | None:
         if thin := self.under_replicated():
             headline = f"{len(thin)} under-replicated"
@@ -342,7 +348,7 @@ class BrokerState(ServiceState):
             if pairs and not any(self.servers.talk(*each) for each in pairs):
                 return Status(Health.DEGRADED, headline, "{} cannot reach {}, which is not in sync.".format(*pairs[0]))
             if back := sorted({name for leader, name in pairs if self.servers.talk(leader, name)}):
-                sentence = f"{they(back, 'is', 'are', 3)} not yet back among the in-sync replicas."
+                sentence = f"{they(back, 'is', 'are', 3)} missing from the in-sync replicas."
                 return Status(Health.DEGRADED, headline, sentence, "repair")
             absence = self.servers.absence(self.out_of_sync(thin))
             return Status(Health.DEGRADED, headline, f"Every partition has a leader, but {absence}.")

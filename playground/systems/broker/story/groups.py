@@ -57,20 +57,21 @@ class GroupNarrator:
                 self._say(f"{coordinator} takes over as the coordinator of {group.name}.", (coordinator,))
                 known.members = each.members  # It has them from its log, so nobody has joined or left.
             known.coordinator = coordinator
-            self._tell_lag(each, known)
+            self._tell_lag(state, each, known)
             self._tell_absent(state, group, known)
             self._tell_members(group, known, turn)
             if group.consumer is not None:
                 self._tell_moves(state, group.consumer, known)
             self._tell_assignment(state, group, known)
 
-    def _tell_lag(self, group: GroupState, known: GroupAccount) -> None:
+    def _tell_lag(self, state: BrokerState, group: GroupState, known: GroupAccount) -> None:
         if group.group.state != STABLE or group.absent or group.is_behind == known.is_behind:
             return
         known.is_behind = not known.is_behind
         if known.is_behind:
             text = f"The group {group.name} has fallen behind: {group.lag:,} records are unread."
-            self._say(text, group.members, Health.DEGRADED)
+            text += f" {group.hindrance(state.shard_leaders, state.names)}"
+            self._say(text.rstrip(), group.members, Health.DEGRADED)
         else:
             self._say(f"The group {group.name} has caught up.", group.members)
 
