@@ -14,6 +14,7 @@ may have an entry in turn, so no entry needs to change when its target moves. Ol
 and pickles. The playground's own code uses the new ones.
 """
 
+from cluster_playground.moved_28f93e45 import OF_0_3_0
 from cluster_playground.moved_49eb6c43 import OF_0_2_0
 from cluster_playground.moved_f575810 import EARLIER
 
@@ -386,6 +387,7 @@ MOVED = {
     "tui.screens.waiting": "tui.dialogs.waiting",
     "tui.widgets.console:MAX_LINES": "tui.input.transcript",
     "tui.widgets.console:WELCOME": "tui.input.transcript",
+    **OF_0_3_0,
     **OF_0_2_0,
     **EARLIER,
     "tui.screens.panes:About": "tui.control.view",

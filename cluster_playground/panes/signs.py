@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from rich.style import Style
 
+from tui.capture.happenings import SORTS
 from tui.drawing.glyphs import Glyphs, Kind, Role
 from tui.drawing.paper import Row
 
@@ -78,6 +79,41 @@ ROLES = {
 }
 """Any other role is explained by its name."""
 
+KINDS = {
+    Kind.APPEND: "log entries for a follower",
+    Kind.BEAT: "a heartbeat",
+    Kind.ACK: "an acknowledgement",
+    Kind.REFUSAL: "a refusal",
+    Kind.VOTE_REQUEST: "a request for a vote",
+    Kind.VOTE: "a vote that is granted",
+    Kind.NO_VOTE: "a vote that is denied",
+    Kind.CLIENT: "a client's request",
+    Kind.ANSWER: "an answer to a client",
+    Kind.STORE: "a write to a replica",
+    Kind.STORED: "a replica's acknowledgement of a write",
+    Kind.HINT: "a write that is kept for a node that cannot be reached",
+    Kind.FETCH: "a request to read",
+    Kind.FETCHED: "the answer to a read",
+    Kind.COMPARE: "replicas that compare their data",
+    Kind.KEYS: "keys that move to another node",
+    Kind.TABLE: "the table of who owns which keys",
+    Kind.PRODUCE: "a producer's records",
+    Kind.PRODUCED: "the answer to a producer",
+    Kind.RECORDS: "fetched records",
+    Kind.PULL: "a follower's request for records",
+    Kind.GROUP: "a message of a consumer group",
+    Kind.PREPARE: "a request to promise a ballot",
+    Kind.ACCEPT: "a request to accept a value",
+    Kind.NOTIFICATION: "a vote in the election of a leader",
+    Kind.EPOCH: "the agreement on a new epoch",
+    Kind.SYNC: "what a follower needs to catch up",
+    Kind.SEGMENT: "a connection's own acknowledgement or reset",
+    Kind.OTHER: "a message",
+    Kind.LOST: "a message that was lost here",
+}
+"""Any other kind is explained by its name."""
+
+
 VALUES = Sign(r"(?<![\w.])c\d+\.\d+(\.\d+)?\b", "a value that a client wrote: its name and a running number")
 
 
@@ -88,6 +124,17 @@ def of_roles(roles: Iterable[Role], glyphs: Glyphs) -> Iterator[Sign]:
     if glyphs.braille:  # In the ASCII set these two cannot be told from a border or a bracket.
         yield glyph(glyphs.frozen, "a node whose process is paused")
         yield glyph(glyphs.isolated, "a node that is cut off from all other servers")
+
+
+def of_kinds(kinds: Iterable[Kind], glyphs: Glyphs) -> Iterator[Sign]:
+    """Messages."""
+    for kind in dict.fromkeys(kinds):
+        yield glyph(glyphs.kinds[kind], KINDS.get(kind) or f"{_with_article(kind.value)} message")
+
+
+def of_events(glyphs: Glyphs) -> Iterator[Sign]:
+    """The sorts of events."""
+    return (glyph(glyphs.sorts[sort], f"event: {meaning}") for sort, meaning in SORTS.items())
 
 
 def of_requests(glyphs: Glyphs) -> Iterator[Sign]:
