@@ -169,6 +169,8 @@ class ElectionState(ServiceState):
         if len(own.to_win) > 1:
             health = Health.DEGRADED if missing else Health.OK
             return Status(health, "changing members", f"{leads} and changes the members.", "change of members")
+        if not missing and self.servers.runs(old := self.leaders[-1].node) and old != self.leader:
+            return Status(Health.DEGRADED, "catching up", f"{leads}; {old} still thinks that it leads.")
         if not missing:
             inside = (self.leader, *own.voters, *own.learners)
             if out := [name for name, it in self.members.items() if name not in inside and it.role != "observing"]:

@@ -82,7 +82,8 @@ def _health(picture: Picture) -> tuple[Status, str]:
         each.latest.health is Health.OK for name, each in monitor.services.items() if name not in statuses
     ):
         return worst, "all healthy" if len(monitor.services) > 1 else "healthy"
-    who = listed([picture.called(each) for each in names]) if len(names) < 3 else f"{len(names)} services"
+    many = f"{len(names)} services{' on screen' if len(statuses) < len(monitor.services) else ''}"
+    who = listed([picture.called(each) for each in names]) if len(names) < 3 else many
     if worst.is_starting or worst.health is Health.OK:
         return worst, f"{who} {'starting' if worst.is_starting else 'healthy'}"
     if all(statuses[each].headline == worst.headline for each in names):

@@ -15,6 +15,7 @@ from playground.io.escaping import visible
 from tui.drawing.canvas import Canvas
 from tui.drawing.flow import Flow
 from tui.drawing.paper import clip
+from tui.drawing.theme import ink
 from tui.frame.scene import Flight, Scene
 from tui.tiles.election import Campaign, Refusal, tell_election
 from tui.tiles.graph import Graph
@@ -81,6 +82,10 @@ def _notes(flow: Flow, scene: Scene, consensus: Consensus, logs: Logs) -> None:
     tell_election(flow, consensus.campaigns, consensus.refusals)
     if logs.last:
         explain_cells(flow.gap(3), logs.terms)
+        if "?=" in flow.canvas.page.plain():
+            flow.line().key(
+                "?=", ink(flow.canvas.colors.text, flow.canvas.ground), "compare-and-set: it may change nothing"
+            )
     name = scene.selected
     if name not in consensus.states:
         return
@@ -109,7 +114,7 @@ def payload_words(payload: object, room: int) -> str:
         case ClientCommand(command=kv.Append(key, value)):
             return _assigned(key, "+", value, room)
         case ClientCommand(command=kv.CompareAndSet(key, _, new)):
-            return _assigned(key, "→", new, room)
+            return _assigned(key, "?=", new, room)
         case ClientCommand(command=command):
             return clip(visible(words(command)), room)
         case NoOp():
@@ -121,7 +126,7 @@ def payload_words(payload: object, room: int) -> str:
 
 
 def _assigned(key: str, sign: str, value: kv.Value, room: int) -> str:
-    start = clip(visible(key), max(1, room - 2)) + sign
+    start = clip(visible(key), max(1, room - 1 - len(sign))) + sign
     return start + _tail(visible(str(value)), max(1, room - len(start)))
 
 

@@ -37,12 +37,13 @@ class Campaign(NamedTuple):
 
 
 def refusals_of(scene: Scene, campaigns: Sequence[Campaign], reasons: Reasons) -> dict[str, Refusal]:
-    """By voter that is up: its refusal in a campaign that goes on, or in one that has just ended."""
+    """By voter that is up: its refusal in a campaign that goes on, or has just ended without a new leader."""
     going = {each.name: each for each in campaigns}
     began = min((each.since for each in campaigns), default=scene.world.now + 1)
+    won_at = scene.timeline.elected[-1].since if scene.timeline.elected else -1
     found: dict[str, Refusal] = {}
     for line in scene.latest_lines():
-        is_news = scene.is_news(line.at, LINGERS)
+        is_news = line.at > won_at and scene.is_news(line.at, LINGERS)
         if line.at < began and not is_news:
             break
         refusal = _refusal(line.words, reasons)

@@ -189,9 +189,7 @@ class RingState(ServiceState):
             return self._absence()  # Other nodes vouch for it, so it may never count as dead.
         else:
             is_noticed = any(name in self.suspected for name in undecided)
-            sentence = (
-                f"{self.servers.absence(undecided)}{'' if is_noticed else '; the failure detector does not know yet'}."
-            )
+            sentence = f"{self.servers.absence(undecided)}{'' if is_noticed else ', and not suspected yet'}."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, "failure detection", due=due)
 
     def _absence(self) -> Status:

@@ -218,7 +218,9 @@ class RingNarrator(Narrator):
         self._hinted = [name for name in state.ring.everyone if name in hinted]
 
     def _tell_split(self, state: RingState) -> None:
-        self._sides = state.sides
+        """A kill can leave only nodes that have made up their minds. That is no news of the split."""
+        is_same, self._sides = self._sides == state.sides, state.sides
+        self._is_estranged |= not is_same and state.is_estranged
         if not self._is_estranged and state.is_estranged:
             text = "No answer crosses the split, so the sides take each other for dead."
             self.say(text, [name for side in state.sides for name in side], Health.DEGRADED, is_outcome=True)

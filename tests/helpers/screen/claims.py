@@ -231,8 +231,8 @@ RING = {
     "The sides have found each other again, and have handed over their hints": lambda f: (
         all_know(f, f.ring.everyone) and not deliverable(f)
     ),
-    "the failure detector does not know yet": lambda f: any(
-        not f.runs(name) and all(f.believes(name, "alive", [it]) for it in f.ring_sides[0]) for name in f.ring.everyone
+    "<ns> {is} <why>, and not suspected yet": lambda f, names, why: (
+        f.is_absent(names, why) and all(f.believes(name, "alive", [it]) for name in names for it in f.ring_sides[0])
     ),
     "<n> suspects <n>, and declares it dead in <t>": lambda f, watcher, name, time: (
         f.believes(name, "suspected", [watcher]) and f.timer_in(watcher, f"suspicion {name}", time)

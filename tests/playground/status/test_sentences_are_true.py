@@ -247,6 +247,24 @@ def test_nobody_stands_in_for_a_node_that_has_left_the_ring():
     assert "The keys are on 4 nodes now" in story_of(hunt)
 
 
+def test_no_kill_gets_the_blame_for_what_the_sides_think_of_each_other():
+    hunt = Hunt("ring")
+    hunt.do("partition n1 | n2 n3 n4 n5")
+    while not hunt.facts.believes("n1", "dead") or not hunt.facts.believes("n2", "dead", ["n1"]):
+        hunt.run(20 * MS)
+    hunt.do("kill n3 n4 n5")
+    assert hunt.monitor.story[-1].text.startswith("Killed")
+
+
+def test_a_service_with_two_leaders_is_not_healthy_although_every_link_works():
+    hunt = Hunt("raft")
+    old = hunt.session.leader("raft")
+    hunt.do(f"slow {old} -- {' '.join(name for name in hunt.facts.servers if name != old)} 1s")
+    while not hunt.monitor.story[-1].is_outcome:
+        hunt.session.run_until(hunt.world.next_at())
+    assert hunt.session.state("raft").status.sentence.endswith(f"{old} still thinks that it leads.")
+
+
 def test_each_of_three_sides_is_named():
     assert "3 sides: n1; n2; n3, n4, n5 and their clients." in story_of(clients_on_three_sides())
 

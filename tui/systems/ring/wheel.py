@@ -146,7 +146,8 @@ class Wheel:
         named = set[str]()
         for place in sorted(places, key=lambda place: (place in old and place in new, -widths[place])):
             node, sign = (old | new)[place], "+" if place not in old else "-" if place not in new else ""
-            if self._is_crowded and (node in named or widths[place] * oval.length < TOKEN):
+            is_narrow = self._spread.is_striped and widths[place] * oval.length < TOKEN
+            if self._is_crowded and (node in named or is_narrow):
                 continue
             named.add(node)
             style = ink(canvas.colors.ink, canvas.color_of(node), bold=True)
