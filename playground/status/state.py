@@ -59,6 +59,8 @@ class ServiceState:
     term_noun: ClassVar[str] = "term"
     has_leaders: ClassVar[bool] = False
     """Whether a member can lead. Only then does the timeline follow the service's turns."""
+    has_shards: ClassVar[bool] = False
+    """Whether clients talk to the `shard_leaders`, and not to the service's leader."""
     lists_leaders: ClassVar[bool] = False
     """Whether a report lists its leaders. Other systems say that in their own section."""
     blocking: ClassVar[tuple[str, ...]] = ()

@@ -74,6 +74,14 @@ def test_each_entry_of_the_short_list_is_found_by_the_line_that_it_shows():
         assert item.name in [each.name for shelf in search(item.line).values() for each in shelf]
 
 
+@pytest.mark.slow
+async def test_every_sign_in_the_short_list_can_be_typed_into_the_search():
+    signs = "".join(sorted({it for shelf in short_list().values() for each in shelf for it in each.line if it < "A"}))
+    async with opened((80, 24)) as (app, pilot):
+        await press(pilot, "L", *signs)
+        assert app.screen.words == signs
+
+
 def test_a_word_is_not_found_inside_another():
     found = [item.name for items in search("lock").values() for item in items]
     assert ("keeper-herd-effect" in found, "clocks-lie" in found) == (True, False)

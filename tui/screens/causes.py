@@ -149,9 +149,9 @@ class Causes(Sheet):
                 self._along(1 if key in ("right", "l") else -1)
             case "up" | "k" | "down" | "j":
                 self._scroll(1 if key in ("down", "j") else -1)
-            case "+" | "-":
+            case "+" | "=" | "-":
                 at = self.selected.at if self.selected and since <= self.selected.at <= until else middle
-                self._frame(at, span // 2 if key == "+" else span * 2)
+                self._frame(at, span * 2 if key == "-" else span // 2)
             case "pageup" | "pagedown" | "home" | "end":
                 places = {"pageup": since, "pagedown": until, "home": 0, "end": self.diagram.graph.recording.until}
                 self._frame(places[key], span)

@@ -120,8 +120,8 @@ class Comparison(Sheet):
         places = {"left": self.at - self._stride, "right": self.at + self._stride, "home": 0, "end": end}
         if key in ("escape", "q"):
             self.dismiss()
-        elif key in ("+", "-"):
-            self._stride = min(self._stride * 10, 50_000_000) if key == "+" else max(self._stride // 10, 50)
+        elif key in ("+", "=", "-"):
+            self._stride = min(self._stride * 10, 50_000_000) if key != "-" else max(self._stride // 10, 50)
         elif key == "v":
             self.controls.selection.action_service()
             self._go(self.at)

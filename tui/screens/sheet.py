@@ -26,8 +26,8 @@ from tui.widgets.parts import MOVES
 T = TypeVar("T")
 
 SIGNS = {
-    "space": " ", "minus": "-", "plus": "+", "equals_sign": "+", "comma": ",", "full_stop": ".", "slash": "/",
-    "underscore": "_", "colon": ":",
+    "space": " ", "minus": "-", "plus": "+", "equals_sign": "=", "comma": ",", "full_stop": ".", "slash": "/",
+    "underscore": "_", "colon": ":", "apostrophe": "'", "question_mark": "?",
 }  # fmt: skip
 NAMED = ("enter", "escape", "backspace", "tab", "shift+tab", *MOVES, "left", "right")
 SHOWN = {"esc": "escape", "↑": "up", "↓": "down", "←": "left", "→": "right", "pgup": "pageup", "pgdn": "pagedown"}

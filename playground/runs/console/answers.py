@@ -47,7 +47,7 @@ def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str
     done = parse(do(aimed).text)
     typed = read(session, aimed) or done
     if isinstance(done, Ask):
-        return "\n".join((_request(situation, done), *_about_request(situation, done, before)))
+        return "\n".join((_request(situation, done), *_about_request(situation, typed, done, before)))
     return "\n".join((_fault(situation, typed, done, before), *_about_fault(situation, typed, done)))
 
 
@@ -143,16 +143,17 @@ def _request(situation: Situation, done: Ask) -> str:
     return f"Sent to {situation.title(service)}: {clause}."
 
 
-def _about_request(situation: Situation, done: Ask, before: dict[str, str]) -> Iterator[str]:
+def _about_request(situation: Situation, typed: Command, done: Ask, before: dict[str, str]) -> Iterator[str]:
     service, verb = done.service or situation.service, verb_of(done.request)
     title, nodes = situation.title(service), _names(nodes_of(done.request))
     others = [situation.title(each) for each in situation.services if each != service]
     where = "" if service in situation.tiles else ", whose tile is not on the screen"
+    is_diverted = service != situation.service and not (isinstance(typed, Ask) and typed.service)
     if verb == "reconnect":
         yield f"This is a command of {title}{where}; it mends no link.{offer(situation, 'restore all links', 'heal')}"
     elif nodes and others and verb in ("add node", "remove node", "members", "shut down"):
         yield _only_there(situation, verb, nodes[0], title + where, others, before)
-    elif service != situation.service and not _takes(situation, done) and (where or verb in OF_STORES):
+    elif is_diverted and not _takes(situation, done) and (where or verb in OF_STORES):
         yield sentence(f"{situation.title(situation.service)} takes no such request, so it went to {title}{where}")
     elif where:
         yield f"The tile of {title} is not on the screen."

@@ -293,13 +293,13 @@ class ServiceMonitor:
     def _stray(self, state: ServiceState, now: int) -> str:
         """The only client that has asked, if it is cut off from a leader that others reach. It speaks for one side."""
         unserved, talk = self.requests.unserved(now), state.servers.talk
-        if len(unserved) != 1 or state.shard_leaders or talk(unserved[0], state.leader):
+        if len(unserved) != 1 or state.has_shards or talk(unserved[0], state.leader):
             return ""
         return unserved[0] if any(talk(each, state.leader) for each in self._clients) else ""
 
     def _unserved(self, state: ServiceState, status: Status, stalled: int) -> Status:
         """The words for an outage of a service whose servers work. They admit a leader that the picture shows."""
-        leads = f"{state.leader} leads" if state.leader and not state.shard_leaders else ""
+        leads = f"{state.leader} leads" if state.leader and not state.has_shards else ""
         if self._world.now - self.narrator.last_outcome < min(stalled, LONG * self.requests.outages.patience):
             sentence = f"{leads} now, but the clients have yet to get through." if leads else status.sentence
             return replace(status, headline=RECOVERING, sentence=sentence)

@@ -60,6 +60,7 @@ def recorded(situation):
         ("remove n3", "ring: remove node n3 on app1", "only the ring; Raft, the broker, Paxos and", ["kill n3"]),
         ("add n6", "ring: add node n6 on app1", "No data of Raft, the broker, Paxos and the keeper moves", []),
         ("get /a", "keeper: get /a on app1", "went to the keeper, whose tile is not on the screen", []),
+        ("keeper: get /a", "keeper: get /a on app1", "reads /a.\nThe tile of the keeper is not on the screen.", []),
         ("resume n1", "resume n1", "Nothing changed: n1 is running.", []),
     ],
 )

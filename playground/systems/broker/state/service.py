@@ -31,7 +31,7 @@ class BrokerState(ServiceState):
     """
 
     title, term_noun = "the broker", "epoch"
-    has_leaders = True
+    has_leaders = has_shards = True
     blocking = ("poll",)
 
     @classmethod
