@@ -211,8 +211,8 @@ def test_a_client_whose_session_has_ended_behind_its_back_stays_in_the_picture(c
     assert "session c1 has ended, and its client does not know" in text_of(board, "keeper")
 
 
-def test_the_watermark_of_a_partition_without_a_leader_is_only_a_followers():
+def test_a_partition_without_a_leader_shows_no_outdated_watermark():
     with closing(Watched()) as board:
         board.do(then=500 * MS)
         board.do(f"kill {board.run.session.state('broker').partitions[1].leader}")
-        assert "a follower's watermark" in text_of(board, "broker")
+        assert "watermark" not in text_of(board, "broker")

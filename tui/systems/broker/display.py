@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from algorithms.machine import Record
+from algorithms.machine import Ok, Record
 from tui.systems.broker.tile import draw_tile
 from tui.systems.broker.words import MESSAGES, outcome_words
 from tui.systems.display import Display
@@ -11,6 +11,8 @@ from tui.systems.display import Display
 def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
     """Records that were written or read."""
     words = outcome_words(outcome)
+    if isinstance(outcome, Ok) and " --group " in request:
+        words = f"ok, in generation {outcome.value}"
     return (f"{request}: {words}", True) if words else None
 
 

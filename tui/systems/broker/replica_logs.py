@@ -78,9 +78,9 @@ def draw_logs(canvas: Canvas, scene: Scene, state: BrokerState, partition: Parti
     axis = _axis(canvas.width - note, max(map(len, names)) + 3, max(each.end for each in copies.values()), followed)
     canvas.text(0, 0, f"p{partition.key.partition}", canvas.colors.bright, bold=True)
     _ruler(canvas, axis, followed)
-    # Followers learn of the watermark late, so consumers may have read beyond theirs.
-    read = () if partition.is_led else (each.positions.get(partition.key, 0) for each in groups)
-    safe = max([partition.log.high_watermark, *read]) if partition.log is not None else axis.offsets.stop
+    # Followers learn of the watermark late. Without a leader, it is where the shortest in-sync log ends.
+    safe = min((each.end for name, each in copies.items() if name in partition.record.in_sync_replicas), default=0)
+    safe = partition.log.high_watermark if partition.is_led and partition.log is not None else safe
     remarks = {each.name: each for each in with_remarks(scene, [Member(name) for name in names]) if each.remark}
     for y, name in enumerate(names, 1):
         draw_replica(canvas, 0, y, partition, name)
@@ -205,8 +205,7 @@ def _places(canvas: Canvas, partition: Partition, groups: Sequence[Group]) -> li
     if log is None:
         return []
     mark = log.high_watermark
-    whose = "high" if partition.is_led else "a follower's"
-    found = [Marker(mark, (f"{whose} watermark {mark}", f"watermark {mark}"), colors.mint)]
+    found = [Marker(mark, (f"high watermark {mark}", f"watermark {mark}"), colors.mint)] if partition.is_led else []
     if log.last_stable_offset < mark:
         stable = log.last_stable_offset
         found.append(Marker(stable, (f"open transaction from {stable}", f"stable {stable}"), colors.gold))

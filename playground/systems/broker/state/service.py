@@ -246,7 +246,9 @@ class BrokerState(ServiceState):
         if self.leader and not self.unfenced:
             return None
         blocked, total = self.blocked(), len(self.partitions)
-        health = Health.DOWN if blocked and len(blocked) == total else Health.DEGRADED
+        # Unless producers wait for all replicas, a leader that is cut off goes on acknowledging.
+        refusing = blocked if self.timeline.spec.client.acks == "all" else self.leaderless()
+        health = Health.DOWN if refusing and len(refusing) == total else Health.DEGRADED
         headline = f"{len(blocked)} of {total} cannot commit" if blocked else "no controller"
         if blocked and (others := [each for each in self.too_few() if each not in blocked]):
             headline = f"{len(blocked + others)} of {total} in trouble"

@@ -66,3 +66,15 @@ def test_a_record_that_a_consumer_has_read_stays_readable_when_its_leader_dies()
         text = board.text("broker", (120, 24))
         row = next(line for line in text.splitlines() if "in sync" in line and "■" in line)
         assert f"c1 next: {row.count('■')}" in text
+
+
+def test_a_leader_that_is_cut_off_is_down_only_for_producers_that_wait_for_all():
+    with played("two-designs-acks-all-and-acks-1") as board:
+        board.do(then=1_900 * MS - board.run.now)
+        healths = [
+            {health.value for at, health in board.run.monitor.lane(name) if at > 1_000 * MS}
+            for name in ("acks_all", "acks_1")
+        ]
+        assert healths == [{"down"}, {"degraded"}]
+        board.do(then=200 * MS)
+        assert not re.search("□.*in sync", board.text("acks_all", (60, 16)))
