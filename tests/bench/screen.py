@@ -252,16 +252,16 @@ def keys(before: str | None) -> Iterator[tuple[str, float, str, float | None]]:
 
 
 def starts(before: str | None) -> Iterator[tuple[str, float, str, float | None]]:
-    """The programs take turns, and the quickest of seven rounds counts: other work only ever adds time."""
+    """The programs take turns, and each figure is the median of nine rounds."""
     programs = [partial(first_paint, ("-c", ONE_LABEL), b"one label"), partial(first_paint, *TILES)]
     programs += [partial(first_paint, *TILES, folder=before)] if before else []
-    rounds = [[each() for each in programs] for _ in range(7)]
-    one, ours, *old = (min(spent for _, spent in times) for times in zip(*rounds, strict=True))
-    yield "first paint", min(times[1][0] for times in rounds), "s", 1
-    yield "first paint, processor time", ours, "s", None
-    yield "first paint, over an app with one label", ours / one, "", 1.8
-    for spent in old:
-        yield "first paint, over an app with one label, before", spent / one, "", None
+    rounds = [[each() for each in programs] for _ in range(9)]
+    ours, *old = (median(each[place][1] / each[0][1] for each in rounds) for place in range(1, len(programs)))
+    yield "first paint", median(each[1][0] for each in rounds), "s", 1
+    yield "first paint, processor time", median(each[1][1] for each in rounds), "s", None
+    yield "first paint, over an app with one label", ours, "", 1.8
+    for ratio in old:
+        yield "first paint, over an app with one label, before", ratio, "", None
 
 
 async def growth(minutes: float) -> float:

@@ -1,7 +1,7 @@
 """The start-up time of the program, compared with that of its essential imports.
 
 Times are processor time, which equals wall time on an idle machine. The commands and the trees take turns with
-`import trio`, and the quickest round of each counts, since other work on the machine only ever adds time.
+`import trio`, and a ratio is the median over all rounds.
 
 Run alone: python tests/bench/startup.py [--rounds 9] [--only run] [--before ../another-worktree]
 """
@@ -14,6 +14,7 @@ import subprocess
 import sys
 from pathlib import Path
 from resource import RUSAGE_CHILDREN, getrusage
+from statistics import median
 
 from figures import Figure
 
@@ -46,14 +47,14 @@ def main() -> int:
     names = [name for name in STARTS if chosen.only in name]
     starts = [(STARTS[name][0], tree) for name in names for tree in filter(None, (TREE, chosen.before))]
     rounds = [{each: start(*each) for each in ((BASE, TREE), *starts)} for _ in range(chosen.rounds)]
-    best = {each: min(times[each] for times in rounds) for each in rounds[0]}
-    base, good = best[BASE, TREE], True
-    Figure("import trio", base, "s").report()
+    ratio = {each: median(times[each] / times[BASE, TREE] for times in rounds) for each in starts}
+    good = True
+    Figure("import trio", median(times[BASE, TREE] for times in rounds), "s").report()
     for name in names:
         arguments, wanted = STARTS[name]
-        good &= Figure(f"{name} / import trio", best[arguments, TREE] / base, at_most=wanted).report()
+        good &= Figure(f"{name} / import trio", ratio[arguments, TREE], at_most=wanted).report()
         if chosen.before:
-            Figure(f"{name} / import trio, before", best[arguments, chosen.before] / base).report()
+            Figure(f"{name} / import trio, before", ratio[arguments, chosen.before]).report()
     return int(not good)
 
 
