@@ -116,6 +116,8 @@ class Playback:
             run.hit = ""
 
     def _in_words(self, text: str, outcome: Record) -> tuple[str, bool]:
+        if own := next(filter(None, (each.outcome(text, outcome) for each in self.run.log.displays.values())), None):
+            return own
         match outcome:
             case Ok(value):
                 nothing = "null" if text.split(": ")[-1].startswith("get ") else "ok"
@@ -125,8 +127,7 @@ class Playback:
             case Unknown(reason):
                 return f"{text}: unknown (perhaps done), {reason}", False
             case _:
-                found = (each.outcome(text, outcome) for each in self.run.log.displays.values())
-                return next(filter(None, found), (f"{text}: {outcome}", True))
+                return f"{text}: {outcome}", True
 
     # ------------------------------------------------------------ pausing
 

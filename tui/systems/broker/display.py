@@ -12,7 +12,7 @@ def outcome(request: str, outcome: Record) -> tuple[str, bool] | None:
     """Records that were written or read."""
     words = outcome_words(outcome)
     if isinstance(outcome, Ok) and " --group " in request:
-        words = f"ok, in generation {outcome.value}"
+        words = "ok"  # Its value is the generation, which would be a bare number.
     return (f"{request}: {words}", True) if words else None
 
 

@@ -5,6 +5,7 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.boards import Watched
+from helpers.screen.piloting import answer, let_pass, newcomer
 
 from playground.runs.scenario import load, read_scenario
 from tui.live.pace import AUTOMATIC
@@ -78,3 +79,11 @@ def test_a_leader_that_is_cut_off_is_down_only_for_producers_that_wait_for_all()
         assert healths == [{"down"}, {"degraded"}]
         board.do(then=200 * MS)
         assert not re.search("□.*in sync", board.text("acks_all", (60, 16)))
+
+
+async def test_the_answer_to_a_new_consumer_is_no_bare_number():
+    app = newcomer()
+    async with app.run_test(size=(120, 36)) as pilot:
+        answer(app, "add consumer")
+        await let_pass(app, pilot, 500 * MS)
+        assert '--group billing": ok' in app.main.console.plain
