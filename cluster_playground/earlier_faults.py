@@ -1,10 +1,10 @@
-"""What earlier releases offered for random faults, made from today's table. `moved` points here."""
+"""What earlier releases offered for faults and random faults, made from today's tables. `moved` points here."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from enum import StrEnum
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from playground.io.keywords import old_keywords
 from playground.runs.chaos.drawing import SwarmDraw, as_stated
@@ -16,11 +16,15 @@ from playground.runs.chaos.programs import at_programs
 from playground.runs.chaos.schedule import SCHEDULES, random_faults
 from playground.runs.chaos.swarm import with_a_core
 from playground.runs.chaos.uniform import one_fault
+from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.steps import At, StepActions
 from playground.session.spec import Spec
 
 if TYPE_CHECKING:
+    from nodes.faults import Fault
+    from nodes.node import Node
     from nodes.random_streams import RandomStream
+    from playground.session.language.faults.description import Description
     from playground.session.language.values import Ask
     from playground.session.plugin.faults import ServiceFaults
 
@@ -33,6 +37,41 @@ OF_CLIENTS = tuple(name for name, each in KINDS.items() if each.hits == "client"
 SEQUENCES = tuple(name for name, each in PROFILES.items() if each.is_thorough)
 CALM = PROFILES["swarm"].calm_runs
 USUAL = PROFILES[PROGRAMS].times
+
+
+class NodeFault(NamedTuple):
+    """A fault that applies to nodes one by one."""
+
+    write: Callable[..., str]
+    """(nodes as text, *arguments)"""
+    faults: Callable[..., tuple[Fault, ...]]
+    """(node, *arguments)"""
+    suits: Callable[[Node], bool]
+    """Whether the fault applies to this node now; `random` chooses only among such nodes."""
+
+
+class LinkFault(NamedTuple):
+    """A fault that applies to links one by one."""
+
+    write: Callable[..., str]
+    """(links as text, *arguments)"""
+    fault: Callable[..., Fault]
+    """(source, target, *arguments)"""
+
+
+def _on_a_node(described: Description) -> NodeFault:
+    def made(node: str, *arguments: Any) -> tuple[Fault, ...]:
+        assert described.fault, f"{described.name} becomes a fault of links when it is resolved."
+        return (described.fault(node, *arguments),)
+
+    return NodeFault(described.written, made, described.suits)
+
+
+OF_NODES = {each.name: _on_a_node(each) for each in DESCRIPTIONS if each.subject == "nodes"}
+OF_LINKS = {
+    each.name: LinkFault(each.written, each.fault) for each in DESCRIPTIONS if each.subject == "links" and each.fault
+}
+OF_MESSAGES = {each.name: each.fault for each in DESCRIPTIONS if each.subject == "MESSAGE" and each.fault}
 
 
 def drawn_faults(

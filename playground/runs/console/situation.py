@@ -11,7 +11,7 @@ from nodes.random_streams import RandomStream
 from playground.io.errors import BadInput
 from playground.runs.console.aiming import in_view
 from playground.session.language import Ask, Command, Form, names_of, parse, resolve
-from playground.session.language.faults import OF_NODES
+from playground.session.language.faults import description_of
 from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.table import language
 from playground.session.language.values import Named, OnNodes
@@ -91,7 +91,7 @@ class Situation:
         world = self.session.world
         if isinstance(command, OnNodes):
             nodes = (world.node(who.name) for who in command.nodes if isinstance(who, Named))
-            odd = next((each for each in nodes if not OF_NODES[command.fault].suits(each)), None)
+            odd = next((each for each in nodes if not description_of(command).suits(each)), None)
             if odd is not None:
                 return f"{odd.name} is {'down' if not odd.up else 'paused' if odd.paused else 'running'}"
         if isinstance(command, Ask) and command.service and verb_of(command.request) == "transfer":

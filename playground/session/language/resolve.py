@@ -20,7 +20,7 @@ from nodes.world import World
 from playground.io.browser import hint
 from playground.io.errors import BadInput
 from playground.io.ranges import NODES
-from playground.session.language.faults import OF_NODES
+from playground.session.language.faults import description_of
 from playground.session.language.names import IT, next_name, no_such
 from playground.session.language.requests import nodes_of, request_of, with_nodes
 from playground.session.language.sockets import is_socket_request
@@ -168,7 +168,7 @@ class Resolution:
     # ------------------------------------------------------------ kinds of commands
 
     def on_nodes(self, command: OnNodes) -> Command:
-        suits = OF_NODES[command.fault].suits
+        suits = description_of(command).suits
         self.eligible = tuple(name for name in self.servers if suits(self.world.node(name)))
         nodes = self.group(command.nodes)
         if not nodes:

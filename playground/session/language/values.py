@@ -81,7 +81,7 @@ Argument = int | float | str | Latency | None
 
 
 class OnNodes(Record, frozen=True):
-    """Applies the fault of this name (a key of `faults.OF_NODES`) to each of `nodes`, in order."""
+    """Applies the fault of this name (see `faults.description_of`) to each of `nodes`, in order."""
 
     fault: str
     nodes: Group
@@ -89,7 +89,7 @@ class OnNodes(Record, frozen=True):
 
 
 class OnLinks(Record, frozen=True):
-    """Applies the fault of this name (a key of `faults.OF_LINKS`) to the links from each of `sources` to each of
+    """Applies the fault of this name (see `faults.description_of`) to the links from each of `sources` to each of
     `targets`; with `both`, also to the reverse links. With `message` it concerns only messages of this type."""
 
     fault: str
@@ -101,7 +101,7 @@ class OnLinks(Record, frozen=True):
 
 
 class OnMessage(Record, frozen=True):
-    """Applies the fault of this name (a key of `faults.OF_MESSAGES`) to the message under way with this number."""
+    """Applies the fault of this name (see `faults.description_of`) to the message under way with this number."""
 
     fault: str
     number: int

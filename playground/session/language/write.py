@@ -9,7 +9,7 @@ from typing import assert_never
 
 from playground.io.amounts import write_duration
 from playground.session.language import conditions, steps, values
-from playground.session.language.faults import OF_LINKS, OF_NODES, description_of
+from playground.session.language.faults import description_of
 from playground.session.language.keywords import RESERVED
 from playground.session.language.quoting import quote, write_key, write_number, write_place, write_value
 from playground.session.language.requests import request_of
@@ -19,11 +19,11 @@ from playground.session.language.table import language
 def write(command: values.Command) -> str:
     """The command as one line."""
     match command:
-        case values.OnNodes(fault, nodes, arguments):
-            return OF_NODES[fault].write(write_group(nodes), *_quoted(command, arguments))
-        case values.OnLinks(fault, sources, targets, both, arguments, message):
+        case values.OnNodes():
+            return _fault(command, write_group(command.nodes))
+        case values.OnLinks(_, sources, targets, both, _, message):
             links = f"{write_group(sources)} {'--' if both else '->'} {write_group(targets)}"
-            return f"{OF_LINKS[fault].write(links, *_quoted(command, arguments))}{f' of {message}' if message else ''}"
+            return f"{_fault(command, links)}{f' of {message}' if message else ''}"
         case values.OnMessage(fault, number, times):
             return " ".join((fault, f"#{number}", *map(write_duration, times)))
         case values.OnPoint(who, trigger, what, inner, always):
@@ -42,11 +42,12 @@ def write(command: values.Command) -> str:
             assert_never(command)
 
 
-def _quoted(command: values.OnNodes | values.OnLinks, arguments: tuple[values.Argument, ...]) -> tuple[object, ...]:
+def _fault(command: values.OnNodes | values.OnLinks, subject: str) -> str:
     """A description cannot quote its own key: that takes the parser, which is made from the descriptions."""
-    if arguments and "key" in description_of(command).grammar.replace("[key]", "key").split():
-        return write_key(str(arguments[0])), *arguments[1:]
-    return arguments
+    described, arguments = description_of(command), command.arguments
+    if arguments and "key" in described.grammar.replace("[key]", "key").split():
+        arguments = write_key(str(arguments[0])), *arguments[1:]
+    return described.written(subject, *arguments)
 
 
 def _request(ask: values.Ask) -> str:

@@ -9,12 +9,10 @@ All faults of a command happen at one instant, in the order of its words.
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any, NamedTuple, assert_never
+from typing import Any, assert_never
 
 from nodes import faults
 from nodes.faults import Fault
-from nodes.node import Node
 from playground.session.language.faults.description import Description, Wording
 from playground.session.language.faults.disks import DISKS
 from playground.session.language.faults.moments import MOMENTS
@@ -26,13 +24,13 @@ from playground.session.language.values import (
     Command,
     Group,
     HealAll,
-    Named,
     OnLinks,
     OnMessage,
     OnNodes,
     OnPoint,
     Partition,
     SetLoad,
+    name_of,
 )
 
 DESCRIPTIONS = (*PROCESSES, *DISKS, *NETWORK, *MOMENTS)
@@ -61,55 +59,18 @@ def wording_of(fault: Fault) -> Wording:
     return found if isinstance(found, Wording) else found(fault)
 
 
-class NodeFault(NamedTuple):
-    """A fault that applies to nodes one by one."""
-
-    write: Callable[..., str]
-    """(nodes as text, *arguments)"""
-    faults: Callable[..., tuple[Fault, ...]]
-    """(node, *arguments)"""
-    suits: Callable[[Node], bool]
-    """Whether the fault applies to this node now; `random` chooses only among such nodes."""
-
-
-class LinkFault(NamedTuple):
-    """A fault that applies to links one by one."""
-
-    write: Callable[..., str]
-    """(links as text, *arguments)"""
-    fault: Callable[..., Fault]
-    """(source, target, *arguments)"""
-
-
-def _on_a_node(described: Description) -> NodeFault:
-    def made(node: str, *arguments: Any) -> tuple[Fault, ...]:
-        assert described.fault, f"{described.name} becomes a fault of links when it is resolved."
-        return (described.fault(node, *arguments),)
-
-    return NodeFault(described.written, made, described.suits)
-
-
-OF_NODES = {each.name: _on_a_node(each) for each in DESCRIPTIONS if each.subject == "nodes"}
-OF_LINKS = {
-    each.name: LinkFault(each.written, each.fault) for each in DESCRIPTIONS if each.subject == "links" and each.fault
-}
-OF_MESSAGES = {each.name: each.fault for each in DESCRIPTIONS if each.subject == "MESSAGE" and each.fault}
-
-
 def faults_of(command: Command) -> tuple[Fault, ...]:
     """The faults of a resolved command; empty for a client request."""
     match command:
-        case OnNodes(verb, nodes, arguments):
-            of_nodes = OF_NODES[verb].faults
-            return tuple(each for name in _names(nodes) for each in of_nodes(name, *arguments))
-        case OnLinks(verb, sources, targets, both, arguments, message):
-            of_links: Callable[..., Any] = OF_LINKS[verb].fault
-            found = (of_links(*link, *arguments) for link in _links(sources, targets, both))
+        case OnNodes(_, nodes, arguments):
+            return tuple(_made(command, name, *arguments) for name in _names(nodes))
+        case OnLinks(_, sources, targets, both, arguments, message):
+            found = (_made(command, *link, *arguments) for link in _links(sources, targets, both))
             return tuple(faults.OfKind(message, each) if message else each for each in found)
-        case OnMessage(verb, number, times):
-            return (OF_MESSAGES[verb](number, *times),)
+        case OnMessage(_, number, times):
+            return (_made(command, number, *times),)
         case OnPoint(who, trigger, what, fault, always):
-            return tuple(faults.When(name, trigger, what, faults_of(fault), always) for name in _names((who,)))
+            return (faults.When(name_of(who), trigger, what, faults_of(fault), always),)
         case Partition(groups):
             return (faults.Partition(tuple(_names(group) for group in groups)),)
         case HealAll():
@@ -122,9 +83,14 @@ def faults_of(command: Command) -> tuple[Fault, ...]:
             assert_never(command)
 
 
+def _made(command: OnNodes | OnLinks | OnMessage, *arguments: object) -> Any:
+    make = description_of(command).fault
+    assert make, f"{command.fault} becomes a fault of links when it is resolved."
+    return make(*arguments)
+
+
 def _names(group: Group) -> tuple[str, ...]:
-    assert all(isinstance(who, Named) for who in group), f"{group} has not been resolved."
-    return tuple(who.name for who in group if isinstance(who, Named))
+    return tuple(map(name_of, group))
 
 
 def _links(sources: Group, targets: Group, both: bool) -> tuple[tuple[str, str], ...]:

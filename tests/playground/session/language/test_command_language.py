@@ -32,7 +32,7 @@ from playground.session.language.conditions import (
     ValueComparison,
     Word,
 )
-from playground.session.language.faults import DESCRIPTIONS, OF_LINKS, OF_MESSAGES, OF_NODES
+from playground.session.language.faults import DESCRIPTIONS
 from playground.session.language.grammar import keywords, literals
 from playground.session.language.steps import (
     After,
@@ -118,10 +118,14 @@ def arguments(subject, fault, varied):
     return st.just(example.arguments)
 
 
-on_nodes = st.sampled_from(sorted(OF_NODES)).flatmap(
+def faults_on(subject):
+    return sorted(each.name for each in DESCRIPTIONS if each.subject == subject)
+
+
+on_nodes = st.sampled_from(faults_on("nodes")).flatmap(
     lambda fault: st.builds(OnNodes, st.just(fault), groups, arguments("nodes", fault, arguments_of_nodes))
 )
-on_links = st.sampled_from(sorted(OF_LINKS)).flatmap(
+on_links = st.sampled_from(faults_on("links")).flatmap(
     lambda fault: st.builds(
         OnLinks,
         st.just(fault),
@@ -132,7 +136,7 @@ on_links = st.sampled_from(sorted(OF_LINKS)).flatmap(
         st.sampled_from(("", "AppendEntries")),
     )
 )
-on_messages = st.sampled_from(sorted(OF_MESSAGES)).flatmap(
+on_messages = st.sampled_from(faults_on("MESSAGE")).flatmap(
     lambda fault: st.builds(
         OnMessage, st.just(fault), st.integers(0, 10**9), arguments("MESSAGE", fault, {"delay": st.tuples(times)})
     )
