@@ -154,10 +154,10 @@ def linearizability_result(operations: Iterable[Operation], expired: Callable[[]
 def _misplaced(witness: Witness) -> Finding:
     """The operation that cannot be placed, with the clients whose operations prove it and the server that answered."""
     last = witness.last
-    clients = dict.fromkeys(str(each.process).partition("/")[0] for each in witness.operations)
+    clients = dict.fromkeys(each.client for each in witness.operations)
     possible = f"must have held {either(witness.possible)}" if witness.possible else "had no possible value"
     server = dict(last.details).get("node")
-    client, key = str(last.process).partition("/")[0], short(witness.key)
+    client, key = last.client, short(witness.key)
     if last.f == "get":
         source = f" from {server}" if server else ""
         got = "found no value" if last.result is None else f"got the value {short(last.result)}"

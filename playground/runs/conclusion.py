@@ -299,8 +299,8 @@ def _figures(
     errors = Counter(reason for each, reason in ended if reason and not kind.is_served(each.outcome, reason))
     by_client: dict[tuple[str, int], list[Operation]] = {}
     for each in asked:  # A client that has restarted is a new one: it did not wait while it was down.
-        client = str(each.process).partition("/")[0]
-        by_client.setdefault((client, bisect_right(boots.get(client, ()), each.invoked_at or 0)), []).append(each)
+        life = bisect_right(boots.get(each.client, ()), each.invoked_at or 0)
+        by_client.setdefault((each.client, life), []).append(each)
     took = latencies(tuple(each for each in asked if each.f not in kind.blocking))
     broken = tuple(each for each in checks if each.service == service and each.holds is False)
     return Figures(

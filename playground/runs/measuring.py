@@ -93,7 +93,7 @@ def effort_of(run: Run, result: RunResult, real_clients: Iterable[Any] = ()) -> 
     operations, which, end = list(run.operations), "", run.session.world.now
     healed_at = run.recording_before_settling.until
     if real:
-        operations = [each for each in operations if str(each.process).partition("/")[0] in real]
+        operations = [each for each in operations if each.client in real]
         which = " of real clients"
     elif any((each.invoked_at or 0) + FAIR_TIME <= healed_at for each in operations):
         operations = [each for each in operations if (each.invoked_at or 0) <= healed_at]

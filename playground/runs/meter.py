@@ -89,7 +89,7 @@ def _requests(inquiry: Inquiry, node: str, service: str = "") -> int:
     if inquiry.node(node) not in inquiry.session.spec.clients:
         return sum(meter.requests[node, each] for each in services)
     operations = (operation for each in services for operation in meter.run.histories[each])
-    return sum(str(each.process).partition("/")[0] == node for each in operations)
+    return sum(each.client == node for each in operations)
 
 
 def _rate(inquiry: Inquiry, service: str) -> int:

@@ -48,7 +48,7 @@ from playground.session.language.steps import (
     WaitUntil,
     introduced,
 )
-from playground.session.language.values import Group, Named, OnNodes, OnPoint, Who
+from playground.session.language.values import Group, Named, OnNodes, OnPoint, Who, names_in
 
 if TYPE_CHECKING:
     from playground.session.session import Session
@@ -450,4 +450,4 @@ def _instant(claim: Claim) -> int:
 
 def named(names: dict[str, Group]) -> dict[str, tuple[str, ...]]:
     """The nodes that each name denotes, in the form that conditions use."""
-    return {name: tuple([who.name for who in group if isinstance(who, Named)]) for name, group in names.items()}
+    return {name: names_in(group) for name, group in names.items()}

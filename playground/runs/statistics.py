@@ -130,7 +130,7 @@ def longest_wait(operations: tuple[Operation, ...], system: System, world: World
 
 def _is_awaited(operation: Operation, world: World) -> bool:
     """Whether its client still waits for it. One that was killed does not, although its request never ends."""
-    node = world.nodes.get(str(operation.process).partition("/")[0]) if operation.ended is None else None
+    node = world.nodes.get(operation.client) if operation.ended is None else None
     return node is not None and node.up and node.booted_at <= (operation.invoked_at or 0)
 
 
@@ -157,7 +157,7 @@ def longest_outage(
     events = [(each.began, each) for each in asked] + [(each.ended, each) for each in asked if each.ended is not None]
     at = 0
     for position, each in sorted(events, key=itemgetter(0)):
-        client, began = str(each.process).partition("/")[0], each.invoked_at or 0
+        client, began = each.client, each.invoked_at or 0
         if position == each.began:
             outages.begin(client, at := began)
         else:

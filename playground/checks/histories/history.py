@@ -53,6 +53,11 @@ class Operation(Record, frozen=True):
     """What else is known of its end, by name: the `error`, the `node` that answered, versions, zxids. No checker needs
     it."""
 
+    @property
+    def client(self) -> str:
+        """The node that has asked. One client may be several processes, such as `c1/2`."""
+        return str(self.process).partition("/")[0]
+
 
 class VerbatimOperation(Operation, frozen=True):
     """An operation for a user's own model. Its `f` means nothing to us, and `result` is the value of its `ok`."""

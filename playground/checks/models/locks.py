@@ -113,7 +113,7 @@ class _ClientLock(FencedLock):
     """The lock of the playground's own workload. Its requests can be repeated, since their replies may be lost."""
 
     def _holder(self, operation: Operation) -> Hashable:
-        return str(operation.process).partition("/")[0]
+        return operation.client
 
     def after(self, state: Any, call: Any) -> Hashable:
         (holder, *tokens), (f, client, _) = state, call

@@ -12,7 +12,8 @@ from typing import Any
 
 import msgspec
 
-from playground.checks.histories.history import Compound, HistoryRecorder, Operation
+from playground.checks.histories.history import HistoryRecorder, Operation
+from playground.checks.histories.values import plain
 from playground.checks.verdict import Finding
 from playground.debug.causes.absence import Absence, fates, stopped_by
 from playground.debug.causes.graph import DOWN, Graph, Point
@@ -39,17 +40,17 @@ def missed_write(graph: Graph, finding: Finding, service: str) -> Iterator[Absen
         return
     missed = [each for each in operations if _is_missed(each, read) and (proof or _is_named(each, finding))]
     seen = [each.began for each in operations if each.f not in READS and _shows(read, each)]
-    if not isinstance(_plain(read.result), list):  # A later write, which the read has seen, may have replaced it.
+    if not isinstance(plain(read.result), list):  # A later write, which the read has seen, may have replaced it.
         missed = [each for each in missed if each.f == "append" or (each.ended or 0) > max(seen, default=0)]
     if not missed:
         return
     write = max(missed, key=lambda each: each.ended or 0)
-    begun, done = (_turn(graph, _client(write), service, at) for at in (write.invoked_at, write.ended_at))
-    answered = _turn(graph, _client(read), service, read.ended_at)
+    begun, done = (_turn(graph, write.client, service, at) for at in (write.invoked_at, write.ended_at))
+    answered = _turn(graph, read.client, service, read.ended_at)
     if begun is None or done is None or answered is None:  # The write is older than the graph.
         return
     acknowledger = done.received.sender if done.received else None
-    what = f"{_client(write)}'s write of {_written(write)}"
+    what = f"{write.client}'s write of {_written(write)}"
     how = f"{acknowledger.node} acknowledged" if acknowledger else "was acknowledged"
     yield Absence(f"the read missed {what}, which {how} here", done, said=f"{what} is acknowledged.")
     if acknowledger is not None and answered.received is not None:
@@ -76,17 +77,9 @@ def _turn(graph: Graph, client: str, service: str, at: int | None) -> Point | No
 # ---------------------------------------------------------------- operations
 
 
-def _client(operation: Operation) -> str:
-    return str(operation.process).partition("/")[0]
-
-
-def _plain(value: object) -> Any:
-    return msgspec.json.decode(value.text) if isinstance(value, Compound) else value
-
-
 def _value(write: Operation) -> Any:
     """What it writes. The argument of a compare-and-set is the old value and the new one."""
-    return _plain(write.argument[-1] if isinstance(write.argument, tuple) else write.argument)
+    return plain(write.argument[-1] if isinstance(write.argument, tuple) else write.argument)
 
 
 def _written(write: Operation) -> str:
@@ -102,7 +95,7 @@ def _is_missed(write: Operation, read: Operation) -> bool:
 
 
 def _shows(read: Operation, write: Operation) -> bool:
-    value, result = _value(write), _plain(read.result)
+    value, result = _value(write), plain(read.result)
     is_part = write.f == "append" and isinstance(result, str) and str(value) in result
     return write.key == read.key and (is_part or value == result or (isinstance(result, list) and value in result))
 

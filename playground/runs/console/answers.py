@@ -18,7 +18,6 @@ from playground.session.language.requests import done as no_value
 from playground.session.language.requests import nodes_of, request_of, verb_of
 from playground.session.language.values import (
     Choice,
-    Group,
     HealAll,
     InRole,
     Named,
@@ -28,6 +27,7 @@ from playground.session.language.values import (
     Partition,
     SetLoad,
     Some,
+    names_in,
 )
 from playground.session.plugin.running import Done
 from playground.session.session import Session
@@ -43,7 +43,7 @@ OF_STORES = ("put", "get", "cas", "append", "delete", "get PATH", "set", "delete
 def carry_out(situation: Situation, line: str, do: Callable[[str], Done]) -> str:
     """`do` gives a line to the cluster. Raises its BadInput."""
     session, aimed = situation.session, in_view(situation.session, line, situation.service)
-    before = {name: _condition(session, name) for name in session.world.names}
+    before = {name: situation.condition(name) for name in session.world.names}
     done = parse(do(aimed).text)
     typed = read(session, aimed) or done
     if isinstance(done, Ask):
@@ -69,15 +69,6 @@ def offer(situation: Situation, purpose: str, line: str) -> str:
     return f" To {purpose}: `{line}`" if situation.accepts(line) else ""
 
 
-def _condition(session: Session, name: str) -> str:
-    node = session.world.node(name)
-    return "down" if not node.up else "paused" if node.paused else "running"
-
-
-def _names(group: Group) -> list[str]:
-    return [who.name for who in group if isinstance(who, Named)]
-
-
 # ---------------------------------------------------------------- faults
 
 NEEDS = {"kill": ("running", "paused"), "pause": ("running",), "resume": ("paused",)}
@@ -86,24 +77,24 @@ NEEDS = {"kill": ("running", "paused"), "pause": ("running",), "resume": ("pause
 
 def _fault(situation: Situation, typed: Command, done: Command, before: dict[str, str]) -> str:
     if isinstance(done, OnNodes) and done.fault in NEEDS:
-        changed = tuple(Named(name) for name in _names(done.nodes) if before[name] in NEEDS[done.fault])
+        changed = tuple(Named(name) for name in names_in(done.nodes) if before[name] in NEEDS[done.fault])
         if not changed:
-            name = _names(done.nodes)[0]
+            name = names_in(done.nodes)[0]
             way = offer(situation, "start it again", f"restart {name}")
             return f"Nothing changed: {name} is {before[name]}.{way}"
         done = OnNodes(done.fault, changed)
     if isinstance(done, OnLinks):
-        names = _names(done.sources)
-        is_whole = {*names, *_names(done.targets)} == set(situation.session.world.names)
+        names = names_in(done.sources)
+        is_whole = {*names, *names_in(done.targets)} == set(situation.session.world.names)
         if done.fault == "heal" and done.both and not done.message and is_whole:
             return f"Healed all links of {listed(names, ALL)}." if names[1:] else f"Healed all of {names[0]}'s links."
-        if not {*names, *_names(done.targets)} <= set(situation.machines):  # `*` includes spare clients.
+        if not {*names, *names_in(done.targets)} <= set(situation.machines):  # `*` includes spare clients.
             return f"Done: {command_clause(typed, Naming(situation.services))}."
     if isinstance(done, OnPoint | SetLoad):
         return f"Done: {command_clause(done, Naming(situation.services))}."
     text = " ".join(each.text for each in action_lines(0, faults_of(done), situation.servers))
     is_restart = isinstance(done, OnNodes) and done.fault == "restart"
-    if is_restart and (up := [name for name in _names(concerned(done)) if before[name] != "down"]):
+    if is_restart and (up := [name for name in names_in(concerned(done)) if before[name] != "down"]):
         text += f" That killed {listed(up, ALL)} first, which {'were' if up[1:] else 'was'} up."
     return text + _role(situation, typed, done)
 
@@ -121,10 +112,10 @@ def _role(situation: Situation, typed: Command, done: Command) -> str:
 
 
 def _about_fault(situation: Situation, typed: Command, done: Command) -> Iterator[str]:
-    world, names = situation.session.world, _names(concerned(done))
+    world, names = situation.session.world, names_in(concerned(done))
     fault = typed.fault if isinstance(typed, OnNodes) else ""
     is_cut_off = fault == "isolate" or (isinstance(typed, Partition) and typed.groups[1:] == ((Some(Choice.REST),),))
-    is_a_pair = len(names) == 2 and set(names) == set(_names(concerned(typed)))
+    is_a_pair = len(names) == 2 and set(names) == set(names_in(concerned(typed)))
     if is_cut_off and is_a_pair and not (world.network.blocked(*names) or world.network.blocked(*names[::-1])):
         way = offer(situation, "cut the link between them", f"cut {' '.join(names)}")
         yield f"{listed(names)} still reach each other.{way}"
@@ -145,7 +136,7 @@ def _request(situation: Situation, done: Ask) -> str:
 
 def _about_request(situation: Situation, typed: Command, done: Ask, before: dict[str, str]) -> Iterator[str]:
     service, verb = done.service or situation.service, verb_of(done.request)
-    title, nodes = situation.title(service), _names(nodes_of(done.request))
+    title, nodes = situation.title(service), names_in(nodes_of(done.request))
     others = [situation.title(each) for each in situation.services if each != service]
     where = "" if service in situation.tiles else ", whose tile is not on the screen"
     is_diverted = service != situation.service and not (isinstance(typed, Ask) and typed.service)

@@ -14,7 +14,7 @@ from playground.session.language import Ask, Command, Form, names_of, parse, res
 from playground.session.language.faults import description_of
 from playground.session.language.requests import nodes_of, verb_of
 from playground.session.language.table import language
-from playground.session.language.values import Named, OnNodes
+from playground.session.language.values import OnNodes, names_in
 from playground.session.plugin.catalogue import system_called
 from playground.session.session import Session
 from playground.session.timelines import title_of
@@ -47,6 +47,10 @@ class Situation:
     def title(self, service: str) -> str:
         """`Raft`, `the ring`."""
         return title_of(self.session.spec, service)
+
+    def condition(self, name: str) -> str:
+        node = self.session.world.node(name)
+        return "down" if not node.up else "paused" if node.paused else "running"
 
     def service_called(self, word: str) -> str:
         """The service that a person means by its name, its kind or a product such as Kafka; empty if there is none."""
@@ -90,12 +94,11 @@ class Situation:
         """Why a resolved command would be taken, but would not do what it is for; empty if it would."""
         world = self.session.world
         if isinstance(command, OnNodes):
-            nodes = (world.node(who.name) for who in command.nodes if isinstance(who, Named))
-            odd = next((each for each in nodes if not description_of(command).suits(each)), None)
-            if odd is not None:
-                return f"{odd.name} is {'down' if not odd.up else 'paused' if odd.paused else 'running'}"
+            for name in names_in(command.nodes):
+                if not description_of(command).suits(world.node(name)):
+                    return f"{name} is {self.condition(name)}"
         if isinstance(command, Ask) and command.service and verb_of(command.request) == "transfer":
-            for name in (who.name for who in nodes_of(command.request) if isinstance(who, Named)):
+            for name in names_in(nodes_of(command.request)):
                 if not world.node(name).up:
                     return f"{name} is down"
                 if name == self.session.leader(command.service):

@@ -47,6 +47,7 @@ from playground.session.language.values import (
     SetLoad,
     Some,
     Who,
+    names_in,
 )
 from playground.session.language.wire import is_wire_request
 from playground.session.language.write import write_who
@@ -202,7 +203,7 @@ class Resolution:
     def on_timer(self, command: OnNodes) -> OnNodes:
         """The command, with the service whose timer this is."""
         timer, service, *extra = command.arguments
-        sets = [self.world.node(who.name).timers for who in command.nodes if isinstance(who, Named)]
+        sets = [self.world.node(name).timers for name in names_in(command.nodes)]
         named = [key for key in dict.fromkeys(each for timers in sets for each in timers) if service in (None, key[0])]
         found = next((key for key in named if key[1] == timer), None)
         if found is None:

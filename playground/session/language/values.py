@@ -179,3 +179,8 @@ def name_of(who: Who) -> str:
     """The node that a resolved command names."""
     assert isinstance(who, Named), f"{who} has not been resolved."
     return who.name
+
+
+def names_in(group: Group) -> tuple[str, ...]:
+    """The nodes that a group has by name. Its selectors are left out."""
+    return tuple(who.name for who in group if isinstance(who, Named))

@@ -98,25 +98,21 @@ def _is_late(event: Event) -> bool:
 # ---------------------------------------------------------------- a lock
 
 
-def _client(operation: Operation) -> str:
-    return str(operation.process).partition("/")[0]
-
-
 def _lock(operations: Sequence[Operation]) -> CheckResult:
     """Holders follow each other in the order of their tokens, and a refusal needs a possible holder."""
     found: list[Finding] = []
     releases = [each for each in operations if each.f == "release"]
 
     def release_of(acquire: Operation, outcomes: tuple[str, ...]) -> Operation | None:
-        later = (each for each in releases if each.began > acquire.began and _client(each) == _client(acquire))
+        later = (each for each in releases if each.began > acquire.began and each.client == acquire.client)
         return next((each for each in later if each.outcome in outcomes), None)
 
     acquires = [each for each in operations if each.f == "acquire"]
     grants = sorted((each for each in acquires if each.outcome == "ok"), key=lambda each: each.ended or 0)
     for one, other in pairwise(grants):
-        release, got = release_of(one, ("ok", "info")), f"{_client(other)} got the lock"
-        if _client(one) != _client(other) and (release is None or release.began > (other.ended or 0)):
-            found.append(Finding(f"{got} while {_client(one)} held it", other.ended_at, evidence=(one, other)))
+        release, got = release_of(one, ("ok", "info")), f"{other.client} got the lock"
+        if one.client != other.client and (release is None or release.began > (other.ended or 0)):
+            found.append(Finding(f"{got} while {one.client} held it", other.ended_at, evidence=(one, other)))
         elif json_of(other.result) <= json_of(one.result):
             sentence = f"{got} with token {other.result}, after token {one.result}"
             found.append(Finding(sentence, other.ended_at, evidence=(one, other)))
@@ -126,7 +122,7 @@ def _lock(operations: Sequence[Operation]) -> CheckResult:
     for each in acquires:
         if each.outcome == "refused" and not any(since < (each.ended or 0) and each.began < end for since, end in held):
             freed = [one for one in releases if one.outcome == "ok" and (one.ended or 0) < each.began][-1:]
-            sentence = f"{_client(each)} was refused while the lock was free"
+            sentence = f"{each.client} was refused while the lock was free"
             found.append(Finding(sentence, each.ended_at, evidence=(*freed, each)))
     findings = Findings()
     for finding in found:

@@ -19,7 +19,7 @@ from nodes.world import World
 from playground.io.errors import BadInput
 from playground.io.ranges import SOME, TIME_OR_NONE, Ranges
 from playground.session.language.names import no_such
-from playground.session.language.values import Ask, Named, Reach
+from playground.session.language.values import Ask, Named, Reach, names_in
 from playground.session.plugin.machines import VOTERS, Variable
 from playground.session.plugin.system import (
     AtServer,
@@ -111,7 +111,7 @@ class LogRequests(Requests):
             case ShutDown():
                 return terminate(ask.request)
             case Members(voters, force):
-                names = tuple(sorted(who.name for who in voters if isinstance(who, Named)))
+                names = tuple(sorted(names_in(voters)))
                 change = ChangeConfiguration(0, names, force=force)
                 node = survivor(session.world, ask.service or "", names) if force else None
                 return change if node is None else AtServer(node, change)

@@ -230,7 +230,7 @@ class Story:
         for each in scene.sent:
             if each.target in self._cluster.clients.callers and each.target != SERVICES_NODE:
                 answered = (one for one in self._operations if one.ended_at == scene.step.at)
-                found += [f"ANSWERS {_client(one)}: {_result(one)}" for one in answered if _client(one) == each.target]
+                found += [f"ANSWERS {one.client}: {_result(one)}" for one in answered if one.client == each.target]
         return list(dict.fromkeys(found))
 
     def _never_delivered(self, number: int, scene: Scene) -> Iterator[tuple[str, str]]:
@@ -375,10 +375,6 @@ def _lost(entries: Sequence[Entry]) -> dict[str, list[str]]:
     for kind, targets in (pair for each in entries for pair in each.lost.items()):
         found[kind] = [*dict.fromkeys((*found.get(kind, ()), *targets))]
     return found
-
-
-def _client(operation: Operation) -> str:
-    return str(operation.process).partition("/")[0]
 
 
 def _result(operation: Operation) -> str:
