@@ -71,3 +71,9 @@ def test_a_sentence_is_shown_whole_or_not_at_all(rows, seen):
     canvas = Canvas.blank(16, rows, Look(), {})
     Flow(canvas).say("It is short.").line().say("This one").say("needs two rows.")
     assert canvas.page.plain().split() == seen.split()
+
+
+def test_a_single_row_ends_with_a_whole_piece():
+    canvas = Canvas.blank(20, 1, Look(), {})
+    Flow(canvas).say("It has ended").say("and its client does not know")
+    assert canvas.page.plain().strip() == "It has ended"

@@ -41,12 +41,13 @@ class Flow:
 
     def say(self, text: str, color: str = "", bold: bool = False) -> Flow:
         """Write words. The name of a machine among them gets its colour."""
+        # Of the first paragraph only these words are taken back, and never the very first, or nothing would be left.
+        left, top = (0, self._top) if self._top else (self.x, self.y)
         for word in text.split():
             self._make_room(cell_len(word))
             self._word(word, color, bold)
-        if self.y >= self.canvas.height and self._top:  # The first paragraph stays, or nothing would be left.
-            for y in range(self._top, self.canvas.height):
-                self.canvas.text(0, y, " " * self.canvas.width)
+        for y in range(top, self.canvas.height) if self.y >= self.canvas.height and (left or top) else ():
+            self.canvas.text(left if y == top else 0, y, " " * self.canvas.width)
         return self
 
     def facts(self, facts: Iterable[tuple[str, str]]) -> Flow:

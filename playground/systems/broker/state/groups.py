@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from functools import cached_property
 
 from algorithms.broker.groups.group import ASSIGNING, COMPLETING, REBALANCING, Group
+from algorithms.broker.messages.consumer_group import ConsumerMember
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
@@ -92,8 +93,15 @@ class GroupState:
             sentence = f"{servers.absence(absent)}; the group notices that {when}."
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, "rebalance", due=due)
         if self.group.state in REBALANCING:
-            return Status(Health.DEGRADED, "group rebalances", _phase(self.group), "rebalance", due=self._next_step())
+            sentence = _phase(self.group, self._called)
+            return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance", due=self._next_step())
         return None
+
+    def _called(self, member: ConsumerMember) -> str:
+        """A consumer that has restarted is a member twice, until the session of its earlier life ends."""
+        client = client_of(self._servers.world, member.client, self._servers.service)
+        is_old = client is not None and client.consumer.member_id not in ("", member.member_id)
+        return f"the old {member.client}" if is_old else member.client
 
     def _next_step(self) -> int:
         """With the consumer protocol, a rebalance goes on when a member sends its next heartbeat (true us)."""
@@ -129,14 +137,14 @@ class GroupState:
         return None
 
 
-def _phase(group: Group) -> str:
+def _phase(group: Group, called: Callable[[ConsumerMember], str]) -> str:
     if group.state == ASSIGNING:
         return f"The coordinator of {group.name} computes a new target at the next heartbeat."
     if group.consumer is not None:
         members, epoch = group.consumer.members, group.consumer.assignment_epoch
-        if revoking := sorted({each.client: None for each in members if each.revoking}):
+        if revoking := sorted({called(each): None for each in members if each.revoking}):
             return f"The group waits for {listed(revoking, 3)} to give up partitions."
-        behind = sorted({each.client: None for each in members if not each.has_reached(epoch)})
+        behind = sorted({called(each): None for each in members if not each.has_reached(epoch)})
         return f"The group waits for the next heartbeat of {listed(behind, 3)}."
     if group.state == COMPLETING:
         leader = group.members.get(group.leader)
