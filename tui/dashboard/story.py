@@ -40,7 +40,7 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
         lines = _window(picture, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
     y, gaps = 0, _after_gaps(picture, lines)
     if gaps and is_boxed:
-        how = [f"{view.keys['next_pane']}: scroll through all"] if view.keys and view.focus == "tiles" else []
+        how = [f"{view.keys['next_pane']}: move here to scroll"] if view.keys else []
         draw_hint(canvas, 0, f"{GAP} lines left out", *how, after=17)
     for line in lines:
         texts = wrapped(line.text, room, min(MOST_ROWS, inner.height - y))
