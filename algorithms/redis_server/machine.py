@@ -48,7 +48,7 @@ class Replication:
         self.acknowledged: dict[str, int] = {}
         """On the primary, by replica: how many entries it has confirmed."""
         self._is_member = name in nodes
-        self._quorum = (len(nodes) - 1) // 2 + 1
+        self.quorum = (len(nodes) - 1) // 2 + 1
         self._heard_at: dict[str, int] = {}
         self._primary_heard_at = now
         self._voted_in = 0
@@ -226,6 +226,6 @@ class Replication:
         if not is_candidate or vote.epoch != self._voted_in or voter in self._votes:
             return
         self._votes.append(voter)
-        if len(self._votes) >= self._quorum:
+        if len(self._votes) >= self.quorum:
             self._explain(rules.PROMOTE, primary=self.configuration.primary, epoch=vote.epoch, count=len(self.log))
             self._reconfigure(Configuration(vote.epoch, self.name))

@@ -22,43 +22,57 @@ OVERLOAD = 5
 
 
 class BalancerState(ServiceState):
-    """It follows the first balancer that runs, as the clients do."""
+    """Each balancer has its own opinion of the workers. The status is that of the first one in trouble."""
 
     title = "the balancer"
 
     @cached_property
-    def balancer(self) -> tuple[str, Balancer] | None:
+    def balancers(self) -> dict[str, Balancer]:
+        """Those that run."""
         machines = ((name, self.world.machine(name, self.service)) for name in self.servers.names)
-        return next(
-            ((name, each) for name, each in machines if isinstance(each, Balancer) and self.servers.runs(name)), None
-        )
+        return {name: each for name, each in machines if isinstance(each, Balancer) and self.servers.runs(name)}
 
     def out_of_rotation(self, balancer: Balancer) -> list[str]:
         return [name for name, missed in balancer.pool.items() if missed > self.settings.unhealthy_after]
 
+    def is_overloaded(self, name: str) -> bool:
+        """Jobs that went to a worker that is gone wait for another reason than the load."""
+        balancer = self.balancers[name]
+        owed = [balancer.outstanding[each] for each in self.servers.reached(name, balancer.pool)]
+        return sum(owed) >= OVERLOAD * max(1, len(owed))
+
     @property
     def status(self) -> Status:
-        if (found := self.balancer) is None:
+        if not self.balancers:
             return Status(Health.DOWN, "no balancer", "No balancer is running, so no request reaches a worker.")
-        name, balancer = found
+        if trouble := next(filter(None, map(self._trouble, self.balancers)), None):
+            return trouble
+        running = list(self.balancers)
+        named = (self.timeline.spec.members or self.servers.names)[: self.settings.balancers]
+        workers = counted(len({each for it in self.balancers.values() for each in it.pool}), "worker")
+        sentence = f"{they(running, 'spreads', 'spread')} the requests over {workers}."
+        if spares := [each for each in named if each not in running]:
+            return Status(Health.DEGRADED, "a balancer is missing", f"{self.servers.absence(spares)}; {sentence}")
+        return Status(Health.OK, "healthy", sentence)
+
+    def _trouble(self, name: str) -> Status | None:
+        balancer = self.balancers[name]
         out, working = self.out_of_rotation(balancer), self.servers.reached(name, balancer.pool)
         missing = [each for each in balancer.pool if each not in working]
         if not working:
-            return Status(Health.DOWN, "no worker", f"{name} reaches none of its workers.")
+            is_alone = not any(self.servers.reached(other, each.pool) for other, each in self.balancers.items())
+            health = Health.DOWN if is_alone else Health.DEGRADED
+            return Status(health, f"no worker for {name}", f"{name} reaches none of its workers.")
         if unnoticed := [each for each in missing if each not in out]:
             sentence = f"{name} cannot reach {listed(unnoticed)}, but still sends jobs there."
             episode = "health check" if self.settings.health_checks else ""
             return Status(Health.DEGRADED, self.servers.short_absence(missing), sentence, episode)
-        if len(balancer.pending) >= OVERLOAD * len(working):
-            sentence = f"{len(balancer.pending)} requests wait for {counted(len(working), 'worker')}."
-            return Status(Health.DEGRADED, "overloaded", sentence)
+        if self.is_overloaded(name):
+            return Status(Health.DEGRADED, "overloaded", f"Requests pile up at {counted(len(working), 'worker')}.")
         if out:
             headline = f"{len(balancer.pool) - len(out)} of {len(balancer.pool)} workers"
             return Status(Health.DEGRADED, headline, f"{they(out, 'is', 'are', 3)} out of rotation.")
-        balancers = (self.timeline.spec.members or self.servers.names)[: self.settings.balancers]
-        if spares := [each for each in balancers if not self.servers.runs(each)]:
-            return Status(Health.DEGRADED, "a balancer is missing", f"{self.servers.absence(spares)}; {name} routes.")
-        return Status(Health.OK, "healthy", f"{name} spreads the requests over {counted(len(working), 'worker')}.")
+        return None
 
 
 class Settling:

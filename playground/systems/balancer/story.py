@@ -14,7 +14,7 @@ from playground.session.events.service_log import ServiceNotes
 from playground.status.story import Narrator, cites
 from playground.status.values import Health
 from playground.status.words import listed, they
-from playground.systems.balancer.state import OVERLOAD, BalancerState
+from playground.systems.balancer.state import BalancerState
 
 BALANCER = Chapter(
     "balancer",
@@ -49,9 +49,9 @@ class BalancerNarrator(Narrator):
     def narrate(self, state: BalancerState, turn: Turn | None) -> None:
         if turn is not None and cites(turn, rules.FAIL_OVER):
             self.say(f"{turn.node} gets no answer and turns to the next balancer.", (turn.node,), Health.DEGRADED)
-        if (found := state.balancer) is None:
+        if not state.balancers:
             return
-        name, balancer = found
+        name, balancer = next(iter(state.balancers.items()))
         if turn is not None and turn.node == name and cites(turn, rules.POOL):
             self.say(f"{name} now sends jobs to {listed(list(balancer.pool), 7)}.", (name,), is_outcome=True)
         out, router = state.out_of_rotation(balancer), (name, self.world.node(name).booted_at)
@@ -68,15 +68,9 @@ class BalancerNarrator(Narrator):
         if back := [each for each in self._out if each in balancer.pool and each not in out]:
             self.say(f"{name} takes {listed(back)} back into rotation.", (name, *back), is_outcome=True)
         self._out = out
-        in_rotation = [each for each in balancer.pool if each not in out]
-        # Jobs that went to a worker that is gone wait for another reason than the load.
-        if self._is_overloaded or len(self.servers.reached(name, in_rotation)) == len(in_rotation):
-            self._tell_load(name, len(balancer.pending), max(1, len(in_rotation)))
-
-    def _tell_load(self, name: str, pending: int, workers: int) -> None:
-        if not self._is_overloaded and pending >= OVERLOAD * workers:
-            self.say(f"Requests arrive faster than the workers finish them: {pending} wait.", (name,), Health.DEGRADED)
+        if not self._is_overloaded and state.is_overloaded(name):
+            self.say("Requests arrive faster than the workers finish them.", (name,), Health.DEGRADED)
             self._is_overloaded = True
-        elif self._is_overloaded and pending <= workers:
+        elif self._is_overloaded and len(balancer.pending) <= len(balancer.pool) - len(out):
             self.say("The backlog is gone.", (name,), is_outcome=True)
             self._is_overloaded = False

@@ -116,6 +116,8 @@ class WriteTracer(Tracer):
         self._write = QuorumWrite(self._logs, self.label, "applies it")
         self._watchers: dict[str, bool] = {}
         """By client whose watch has fired: whether the event has arrived."""
+        self._is_invalid = False
+        """Its transaction is then no write, and the quorum's part is not told."""
 
     def take(self, turn: Turn) -> None:
         machine = self.trail.machine(turn.node)
@@ -123,7 +125,7 @@ class WriteTracer(Tracer):
             self._logs.look_at_client("write")
         if isinstance(machine, KeeperClient) and type(turn.event) is Received:
             self._notified(turn.node, turn.event)
-        elif isinstance(machine, KeeperMachine):
+        elif isinstance(machine, KeeperMachine) and not self._is_invalid:
             self._write.take(turn)
             self.index = self._write.place
             for target, payload in _sent(turn):
@@ -137,9 +139,8 @@ class WriteTracer(Tracer):
         elif isinstance(payload, Propose) and logs.is_ours(payload.transaction):
             txn = payload.transaction.txn
             if isinstance(txn, Txn) and isinstance(txn.body, ErrorTxn):
-                text = (
-                    f"{node} has found the request invalid, so that transaction changes nothing and carries the error."
-                )
+                self._is_invalid, self._write = True, QuorumWrite(logs, self.label, "")
+                text = f"{node} has found the request invalid: that transaction only carries the error to the client."
                 trail.tell_once("invalid", text, node, tone="waiting")
         elif self._is_event(payload):
             self._watchers.setdefault(target, False)
@@ -194,7 +195,7 @@ class WriteTracer(Tracer):
         return [*self._write.remarks(), *notified]
 
     def ahead(self) -> Sequence[str]:
-        return self._write.ahead()
+        return () if self._is_invalid else self._write.ahead()
 
     def unfinished(self) -> str:
         waiting = next((name for name, has_arrived in self._watchers.items() if not has_arrived), "")
@@ -224,7 +225,7 @@ class ReadTracer(Tracer):
             logs.look_at_client("read")
         elif any(logs.is_of_connection(node, target, payload) for target, payload in _sent(turn)):
             watch = ", and sets a watch for the next change" if self._watches else ""
-            text = f"{node} answers from its own tree, without asking the leader{watch}."
+            text = f"{node} answers from its own tree, without asking another server{watch}."
             self.trail.tell_once(("answers", node), text, node)
             newest, zxid, found = self._newest
             if logs.committed(node) < zxid and self._found(node) != found:

@@ -85,7 +85,8 @@ class KeeperNarrator(ElectionNarrator):
         if cites(turn, rules.TRUNCATE):
             text = f"{turn.node} drops the transactions that the new leader has never seen."
             self.say(text, (turn.node,), Health.DEGRADED)
-        if cites(turn, rules.SESSION_EXPIRED):
+        # A leader without a quorum only proposes the end of a session.
+        if cites(turn, rules.SESSION_EXPIRED) and turn.node == self.timeline.state().leader:
             self._tell_expiry(turn.node)
 
     def _tell_expiry(self, leader: str) -> None:

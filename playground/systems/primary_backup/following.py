@@ -6,13 +6,15 @@ from collections.abc import Sequence
 
 from algorithms import kv
 from algorithms.machine import Ok, Received, Record, Started
+from algorithms.primary_backup import rules
 from algorithms.primary_backup.machine import PrimaryBackupMachine
 from algorithms.primary_backup.messages import StateUpdate
 from algorithms.replicated.messages import ClientRequest, ClientResponse
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
-from playground.status.words import they
+from playground.status.story import cites
+from playground.status.words import listed, they
 from playground.systems.replicated.following import Tries, effect_of, holds, label_of
 
 
@@ -29,7 +31,6 @@ class PrimaryTracer(Tracer):
         """The holders that have got the write from a primary. A former primary is no reason to answer."""
         self._order = (0, "", 0)
         """That of the newest state with the write. A primary with a smaller one will give way to it."""
-        self._primaries = set(self._leading())
         self._servers: list[str] = []
 
     def _leading(self) -> list[str]:
@@ -52,19 +53,13 @@ class PrimaryTracer(Tracer):
             self._identity = event.message.request.client_id, event.message.request.sequence
         if machine.patience:  # A machine that was added later takes no part.
             self._servers = sorted((node, *machine.others))
-        self._look_at_role(node, machine)
+        if cites(turn, rules.TAKE_OVER):
+            lacks = " It does not have the write." if self._holders and node not in self._holders else ""
+            self.trail.tell(f"{node} hears no primary, and takes over.{lacks}", node, tone="bad" if lacks else "plain")
         self._look_at_state(turn, machine)
         for _, response in sends(turn, ClientResponse):
             if self._tries.is_ours(response) and response.status == "ok":
                 self._answers(node, response)
-
-    def _look_at_role(self, node: str, machine: PrimaryBackupMachine) -> None:
-        if not machine.is_primary:
-            self._primaries.discard(node)
-        elif node not in self._primaries:
-            self._primaries.add(node)
-            lacks = " It does not have the write." if self._holders and node not in self._holders else ""
-            self.trail.tell(f"{node} hears no primary, and takes over.{lacks}", node, tone="bad" if lacks else "plain")
 
     def _look_at_state(self, turn: Turn, machine: PrimaryBackupMachine) -> None:
         node, has_it = turn.node, self._has_it(machine.state)
@@ -81,7 +76,7 @@ class PrimaryTracer(Tracer):
         elif node in self._holders and not has_it:
             del self._holders[node]
             lost = "" if self._holders else " No server has it now."
-            text = f"{node} takes over the new primary's state, and drops the write."
+            text = f"{node} adopts the new primary's state, and drops the write."
             if type(turn.event) is Started:
                 text = f"{node} is back without the write: its disk has not kept it."
             self.trail.tell(text + lost, node, tone="bad")
@@ -90,8 +85,10 @@ class PrimaryTracer(Tracer):
         backups = [each for each in self._holders if each != node and each in self._backups]
         if not self.is_write:
             text = f"{node} answers from its own state: {holds(self.key, response.value)}."
+        elif backups and (lacking := self._lacking()):
+            text = f"{node} answers without waiting for {listed(lacking)}."
         elif backups:
-            text = f"{they(backups, 'has', 'have')} saved the write too, so {node} answers."
+            text = f"{they(sorted(backups), 'has', 'have')} saved the write too, so {node} answers."
         else:
             text = f"{node} answers although no backup has the write. If {node} fails now, the write is lost."
         self.trail.tell_once(

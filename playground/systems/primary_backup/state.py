@@ -69,7 +69,7 @@ class PrimaryBackupState(ServiceState):
     def status(self) -> Status:
         members, primaries = self.machines, self.primaries
         if len(primaries) > 1:
-            sentence = f"{listed(primaries, 3)} each take writes; only one's will survive."
+            sentence = f"{listed(primaries, 3)} each act as primary; only one's data will survive."
             return Status(Health.DEGRADED, "split brain", sentence)
         primary = primaries[0] if primaries else ""
         orphans = [name for name in members if self.servers.runs(name) and not self.servers.hears(name, primary)]

@@ -43,7 +43,7 @@ class PrimaryBackupNarrator(Narrator):
         if self._primary and not self.servers.runs(self._primary) and not state.primaries:
             rest = " The backups wait for its heartbeats." if any(map(self.servers.runs, state.machines)) else ""
             self.say(f"The primary {self.servers.absence([self._primary])}.{rest}", (self._primary,), Health.DOWN)
-            self._primary = ""
+        self._primary = state.leader
         if turn is not None:
             self._tell_turn(state, turn)
 
@@ -57,11 +57,11 @@ class PrimaryBackupNarrator(Narrator):
             if machine.state.epoch == 1 and not self._has_begun:
                 text = f"{name} becomes the first primary."
             self.say(text, (name, *rivals), Health.DOWN if rivals else Health.OK, is_outcome=True)
-            self._primary, self._has_begun = name, True
+            self._has_begun = True
         elif cites(turn, rules.GIVE_WAY):
-            self._primary = machine.state.primary
-            text = f"{name} gives way to {self._primary} and drops any writes that only it had."
-            self.say(text, (name, self._primary), Health.DEGRADED, is_outcome=True)
+            winner = machine.state.primary
+            text = f"{name} gives way to {winner} and drops any writes that {winner} lacks."
+            self.say(text, (name, winner), Health.DEGRADED, is_outcome=True)
         elif self.settings.replication != "asynchronous":  # Otherwise it has never waited.
             notes = (each.words for each in turn.effects if type(each) is Note and each.words is not None)
             new = [each.values["backup"] for each in notes if each.rule is rules.GIVE_UP]

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from algorithms import kv
-from algorithms.machine import Ok, Received, Record, Started
+from algorithms.machine import Ok, Record, Started
+from algorithms.redis_server import rules
 from algorithms.redis_server.machine import Replication
 from algorithms.redis_server.messages import Replicate
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends
+from playground.status.story import cites
 from playground.status.words import they
 from playground.systems.redis_server.client import words_of
 from playground.systems.redis_server.messages import NotPrimary, Position, Reply, Request
@@ -29,7 +31,6 @@ class WriteTracer(Tracer):
         self._epoch = 0
         """That of the newest primary that has had the write."""
         self._holders: dict[str, None] = {}
-        self._primaries = set(self._leading())
 
     def _state(self, node: str) -> Replication:
         state: Replication = self.trail.machine(node).replication
@@ -60,10 +61,7 @@ class WriteTracer(Tracer):
         has_it = position is not None and state.log.history_at(position.offset) == position.history
         if has_it and state.is_primary:
             self._epoch = max(self._epoch, state.configuration.epoch)
-        if not state.is_primary:
-            self._primaries.discard(node)
-        elif node not in self._primaries and type(turn.event) is Received:
-            self._primaries.add(node)
+        if cites(turn, rules.PROMOTE):
             fate = "" if position is None else " It has the write." if has_it else " It does not have the write."
             self.trail.tell(f"The replicas promote {node} to primary.{fate}", node)
         if has_it and node not in self._holders:

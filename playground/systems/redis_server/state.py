@@ -59,11 +59,13 @@ class RedisState(ServiceState):
         if len(primaries := [each.node for each in self.leaders if each.works]) > 1:
             sentence = f"{listed(sorted(primaries), 3)} each act as primary; only {primary}'s data will survive."
             return Status(Health.DEGRADED, "two primaries", sentence)
-        orphans = [name for name in self.members if servers.runs(name) and not servers.hears(name, primary)]
-        due, heir = servers.first_timer(DOWN, orphans)
+        orphans = [name for name in self.replications if servers.runs(name) and not servers.hears(name, primary)]
+        hopeful = (name for name in orphans if len(servers.reached(name, orphans)) >= self.replications[name].quorum)
+        due, heir = servers.first_timer(DOWN, hopeful)
         wait = f"{heir} hears no primary and tries to take over in {lasting(max(0, due - self.world.now))}."
         if not primary:
-            idle = "No server acts as the primary, and no replica takes over." if orphans else "No server is running."
+            why = "too few replicas are in touch to promote one" if self.settings.failover else "fail-over is off"
+            idle = f"No primary runs, and {why}." if orphans else "No server is running."
             return Status(Health.DOWN, "no primary", wait if heir else idle, "fail-over" if heir else "", due=due)
         if missing := [name for name in servers.names if name != primary and not servers.talk(primary, name)]:
             sentence = wait if heir else f"{primary} is the primary; {servers.absence(missing)}."

@@ -49,7 +49,7 @@ class RedisNarrator(Narrator):
         name = turn.node
         if cites(turn, rules.PROMOTE):
             rivals = [each.node for each in state.leaders if each.works and each.node != name]
-            rest = f" {they(rivals, 'does', 'do')} not know, and can still take writes." if rivals else ""
+            rest = f" {they(rivals, 'does', 'do')} not know that yet." if rivals else ""
             health = Health.DEGRADED if rivals else Health.OK
             self.say(f"The replicas promote {name} to primary.{rest}", (name, *rivals), health, is_outcome=True)
         if cites(turn, rules.DEMOTE):

@@ -110,7 +110,8 @@ class SynodState(ServiceState):
     def _progress(self) -> str:
         if self.chosen:
             return f"The value {brief(self.chosen[0], LONGEST_VALUE)} is chosen"
-        if proposers := [name for name, view in self.views.items() if view.phase != "idle"]:
+        runs = self.servers.runs
+        if proposers := [name for name, view in self.views.items() if view.phase != "idle" and runs(name)]:
             return f"{they(proposers, 'tries', 'try', 3)} to get a value chosen"
         return "No value has a quorum" if self.votes else "No value is chosen yet"
 

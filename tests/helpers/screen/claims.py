@@ -188,7 +188,7 @@ ELECTIONS = {
         f.turn.node == name
     ),
     "<n> drops the transactions that the new leader has never seen": lambda f, name: f.turn.node == name,
-    "The session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: f.leads(f.turn.node),
+    "The session of <n> expires, and with it its locks and ephemeral znodes": lambda f, _: f.works(f.turn.node),
     "<ns> {has} no vote(: a new machine stays out until a change of members adds it| without a change of members)?": (
         lambda f, names: not set(names) & set(f.voters)
     ),
@@ -396,9 +396,13 @@ BROKER = {
 
 PRIMARIES = {
     "split brain|two primaries": lambda f: len(f.primaries) > 1,
-    "no primary|No server acts as the primary, and no replica takes over": lambda f: not f.primaries,
-    "<ns> each (take writes|act as primary)": lambda f, names: set(names) <= set(f.primaries) and len(f.primaries) > 1,
-    "only one's will survive": anything,
+    "no primary": lambda f: not f.primaries,
+    "No primary runs, and fail-over is off": lambda f: not f.primaries and not f.settings.failover,
+    "No primary runs, and too few replicas are in touch to promote one": lambda f: (
+        not f.primaries and not any(map(f.has_majority, f.running))
+    ),
+    "<ns> each act as primary": lambda f, names: set(names) <= set(f.primaries) and len(f.primaries) > 1,
+    "only one's data will survive": anything,
     "only <n>'s data will survive": lambda f, name: all(
         f.state(each).configuration.epoch <= f.state(name).configuration.epoch for each in f.primaries
     ),
@@ -408,17 +412,18 @@ PRIMARIES = {
     "<n> hears no primary and (takes over|tries to take over) in <t>": lambda f, name, time: (
         not any(f.hears(name, each) for each in f.primaries)
         and any(f.timer_in(name, it, time) for it in ("takeover", "down"))
+        and (f.service == "primary_backup" or f.has_majority(name))
     ),
     "Nothing replaces it": lambda f: not f.settings.failover,
     "The (backups|replicas) wait for its heartbeats": lambda f: f.running and not f.primaries,
     "<n> (has heard no primary for <t> and takes over|becomes the first primary)": lambda f, name, _: (
         f.leads(name) and f.has_timed_out(name)
     ),
-    "<ns> do(es)? not know, and can still take writes": lambda f, names: all(map(f.leads, names)),
+    "<ns> do(es)? not know that yet": lambda f, names: all(map(f.leads, names)),
     "<n> takes over, but <ns> {is} primary too: a split brain": lambda f, name, names: all(
         map(f.leads, (name, *names))
     ),
-    "<n> gives way to <n> and drops any writes that only it had": lambda f, name, other: (
+    "<n> gives way to <n> and drops any writes that <n> lacks": lambda f, name, other, _: (
         not f.leads(name) and f.state(name).primary == other
     ),
     "<n> has not heard <ns> for too long, and stops waiting": lambda f, name, names: all(
@@ -442,13 +447,13 @@ def router(f):
 
 BALANCER = {
     "no balancer|No balancer is running, so no request reaches a worker": lambda f: not router(f),
-    "no worker|<n> reaches none of its workers": lambda f, _: not f.reach(router(f), f.machine(router(f)).pool),
+    "(no worker for )?<n>( reaches none of its workers)?": lambda f, name: not f.reach(name, f.machine(name).pool),
     "<n> cannot reach <ns>, but still sends jobs there": lambda f, name, names: (
         not f.reach(name, names) and not any(out(f, name, [each]) for each in names)
     ),
     "overloaded|The backlog is gone": anything,
-    "(<#> requests wait for <#> workers?|Requests arrive faster than the workers finish them: <#> wait)": (
-        lambda f, one, _, other: (one or other) == len(f.machine(router(f)).pending)
+    "Requests (pile up at <#> workers?|arrive faster than the workers finish them)": lambda f, _: (
+        sum(bool(f.reach(router(f), it.tried[-1:])) for it in f.machine(router(f)).pending.values()) >= 5
     ),
     "<#> of <#> workers": lambda f, count, _: (
         count == sum(not out(f, router(f), [it]) for it in f.machine(router(f)).pool)
@@ -458,11 +463,10 @@ BALANCER = {
     "<n> takes <ns> back into rotation": lambda f, name, names: all(
         not out(f, name, [each]) and f.heard[name].get(each, -1) > f.world.node(name).booted_at for each in names
     ),
-    "<n> spreads the requests over <#> workers": lambda f, name, count: (
-        count == len(f.reach(name, f.machine(name).pool))
+    "<ns> spreads? the requests over <#> workers": lambda f, names, count: all(
+        count == len(f.reach(name, f.machine(name).pool)) for name in names
     ),
     "a balancer is missing": lambda f: len(f.running) < len(f.servers),
-    "<n> routes": lambda f, name: name == router(f),
     "<n> gets no answer and turns to the next balancer": lambda f, name: f.has_timed_out(name),
 }
 
@@ -479,7 +483,9 @@ SYNOD = {
         len(accepted(f, value)) >= 3 and set(names or ()) <= set(accepted(f, value))
     ),
     "No value (is chosen yet|has a quorum)": lambda f: all(f.machine(name).view().chosen is None for name in f.up),
-    "<ns> tr(y|ies) to get a value chosen": lambda f, names: all(f.machine(it).view().phase != "idle" for it in names),
+    "<ns> tr(y|ies) to get a value chosen": lambda f, names: all(
+        f.runs(it) and f.machine(it).view().phase != "idle" for it in names
+    ),
     "<n> begins ballot <*> and asks for promises": lambda f, name, it: str(f.machine(name).view().ballot) == it,
     "<n> has <#> promises and (proposes <*>|must propose <*>, which an acceptor has accepted before)": (
         lambda f, name, count, own, other: (

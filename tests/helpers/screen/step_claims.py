@@ -219,13 +219,14 @@ STEPS = {
         names[0] or names[1]
     ),
     "<ns> {has} saved the write too, so <n> answers": lambda w, names, _: w.has(*names),
+    "<n> answers without waiting for <ns>": lambda w, name, names: w.has(name) and w.lacks(*names),
     "<n> answers although no backup has the write": has,
     "If <n> fails now, the write is lost": has,
     "The write is lost if (<n>|a backup that lacks it) takes over now": lambda w, name: (
         w.lacks(name) if name else w.copies < len(w.f.voters)
     ),
     "Every server has the write": lambda w: w.has(*w.f.voters),
-    "<n> takes over the new primary's state, and drops the write": lambda w, name: w.lacks(name),
+    "<n> adopts the new primary's state, and drops the write": lambda w, name: w.lacks(name),
     # Requests that are told by their messages.
     "<n> ((gets <*> from <n>|has waited)(,| and) )?(writes to its disk|sends <*> to <ns>)(( and|,) sends .*)?": acts,
 }

@@ -151,7 +151,7 @@ def test_a_synod_calls_its_choice_final_only_if_its_quorums_overlap(cluster, pro
     board = cluster('services = ["synod"]', "nodes = 5", quorums)
     board.do("propose red at n1", then=50 * MS)
     text = text_of(board, "synod")
-    assert ("Every later ballot" in text, "need not overlap" in text) == (is_final, not is_final)
+    assert ("can only choose" in text, "need not overlap" in text) == (is_final, not is_final)
 
 
 # ---------------------------------------------------------------- the other systems

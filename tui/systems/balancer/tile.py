@@ -97,7 +97,7 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
     pool, colors = scene.recent(pool_frame), canvas.colors
     is_detailed = canvas.width >= DETAILED and canvas.height > len(pool.scores) + 7
     scores = len(pool.scores) + 2 if is_detailed else 1
-    _balancers(canvas, pool)
+    _balancers(canvas, scene, pool)
     room = max(1, canvas.height - 1 - scores)
     longest = sorted(pool.queues, key=lambda each: -each.jobs)[: room if len(pool.queues) <= room else room - 1]
     queues = [each for each in pool.queues if each in longest]
@@ -121,11 +121,11 @@ def draw_tile(canvas: Canvas, scene: Scene) -> None:
         canvas.fitted(0, canvas.height - 1, "" if p50 == "-" else f"median {p50} ms, p99 {p99} ms", colors.text)
 
 
-def _balancers(canvas: Canvas, pool: PoolFrame) -> None:
+def _balancers(canvas: Canvas, scene: Scene, pool: PoolFrame) -> None:
     x = 0
     for name in pool.balancers:
         x = canvas.chip(x, 0, name) + 1
-    if any(map(canvas.is_up, pool.balancers)):
+    if any(map(scene.timeline.servers.runs, pool.balancers)):
         words = f"routes by {pool.policy}"
         canvas.fitted(x, 0, words if x + len(words) <= canvas.width else pool.policy, canvas.colors.text)
     else:
@@ -146,7 +146,7 @@ def _queue(row: Canvas, queue: Queue, most: int, is_cut_off: bool) -> None:
         return
     trouble = "cut off" if is_cut_off else "slow" if queue.slow else ""
     word = queue.role.value if queue.role is not Role.WORKER else trouble
-    width = max(2, min(60, row.width - (34 if has_served else 19)))
+    width = max(2, min(60, row.width - (36 if has_served else 21)))
     full, color = -(-width * queue.jobs // most), colors.vermilion if queue.jobs >= SCALE else row.color_of(queue.node)
     x = row.text(row.text(0, 0, "▮" * full, color), 0, "·" * (width - full), colors.faint)
     row.explain("▮", color, "jobs in a worker's queue")

@@ -63,7 +63,8 @@ def take_ensemble(scene: Scene) -> Ensemble:
     clients = [view for name in moment.aim.clients if isinstance(view := moment.view(name, service), KeeperClientView)]
     newest = max(trees, key=lambda name: (trees[name].last_zxid, name == leader), default="")
     watchers: dict[str, dict[str, None]] = {}
-    for watch in (each for view in views.values() for each in view.watches):
+    moved = {(each.name, name) for each in clients for name in views if each.server != name}
+    for watch in (each for name, view in views.items() for each in view.watches if (each.client, name) not in moved):
         watchers.setdefault(watch.path, {})[watch.client] = None
     return Ensemble(
         views,

@@ -75,12 +75,12 @@ def _title(branch: Branch) -> str:
 
 def _heading(canvas: Canvas, ensemble: Ensemble, tree: DataTree) -> None:
     flow = Flow(canvas.part(0, 0, canvas.width, 1)).say("/", canvas.colors.text, bold=True)
-    _watchers(flow, ensemble.watchers.get(ROOT, ()))
     flow.say(f"the tree on {ensemble.shown}")
     if tree.last_zxid < max(each.last_zxid for each in ensemble.trees.values()):
         flow.say("is behind", canvas.colors.gold)
     elif len(tree) == 1:
         flow.say("is empty")
+    _watchers(flow, ensemble.watchers.get(ROOT, ()))
 
 
 def _row(row: Canvas, ensemble: Ensemble, branch: Branch, column: int, is_chosen: bool) -> None:

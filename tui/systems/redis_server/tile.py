@@ -65,8 +65,10 @@ def _servers(moment: Moment, spec: ServiceSpec) -> Mapping[str, Server]:
     machines = {name: moment.world.machine(name, spec.name) for name in moment.servers}
     running = {name: each for name, each in machines.items() if isinstance(each, RedisServer)}
     states = {name: each.replication for name, each in running.items() if each.replication is not None}
-    primaries = (each for each in states.values() if each.is_primary)
-    newest = max(primaries, key=lambda each: each.configuration.epoch, default=None)
+    # While the newest primary is down, nobody can say what it lacks.
+    known = ((each.configuration.epoch, each.configuration.primary, each.is_primary) for each in states.values())
+    _, primary, is_up = max(known, default=(0, "", False))
+    newest = states[primary] if is_up else None
     found = {}
     for name, state in states.items():
         log, writes = state.log, []

@@ -120,7 +120,7 @@ def synod_sentences(state: SynodState) -> Iterator[str]:
         if why_broken(len(state.voters or state.servers.names), state.quorums):
             yield "These quorums need not overlap, so a later ballot can choose another value."
         else:
-            yield f"Every later ballot can only choose {chosen[0]} again."
+            yield f"Unless an acceptor forgets, later ballots can only choose {chosen[0]}."
         if late := [view.name for view in views if view.chosen is None]:
             yield f"{listed(late)} {'has' if len(late) == 1 else 'have'} not learned it yet."
     yield from _proposals(views)

@@ -115,7 +115,7 @@ def test_a_stale_read_is_never_green():
     session.do("hold leader -> server-of(c2)")
     follow(session, "set /x 2 on c1", "its answer")
     follower = follow(session, "get /x on c2")
-    assert_told(follower, "without asking the leader", "stale", ": 1.")
+    assert_told(follower, "without asking another server", "stale", ": 1.")
     assert follower.steps[-1].tone == "bad"
 
 

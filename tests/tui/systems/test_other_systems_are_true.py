@@ -1,0 +1,136 @@
+"""Moments at which the keeper, primary-backup, Redis, the balancer or the synod could be told wrongly."""
+
+from contextlib import closing
+
+from helpers.screen.boards import Watched
+from helpers.screen.hunting import MS, Hunt, spec_of
+
+
+def story_of(hunt):
+    assert not hunt.wrong
+    return " ".join(line.text for line in hunt.monitor.story)
+
+
+def steps_of(hunt):
+    return " ".join(step.text for step in hunt.follower.steps)
+
+
+def sentence_of(hunt):
+    assert not hunt.wrong
+    return hunt.session.state(hunt.kind).status.sentence
+
+
+def watched(kind, **settings):
+    return closing(Watched(spec_of(kind, tuple(settings.items()))))
+
+
+def test_the_primary_that_is_lost_is_the_one_that_won_the_split_brain():
+    hunt = Hunt("primary_backup")
+    hunt.do("partition n1 n2 | n3 n4 | n5", then=1_000 * MS)
+    hunt.do("heal", then=200 * MS)
+    hunt.do("kill n5", then=MS)
+    assert "The primary n5 is down." in story_of(hunt)
+
+
+def test_a_primary_that_has_given_up_on_backups_says_so_when_it_answers():
+    hunt = Hunt("primary_backup")
+    hunt.do("partition n1 n2 | n3 n4 n5")
+    hunt.follow()
+    hunt.run(200 * MS)
+    assert "n1 answers without waiting for n3, n4 and n5." in steps_of(hunt)
+
+
+def test_no_replica_is_about_to_take_over_without_a_majority():
+    hunt = Hunt("redis_server", failover=True)
+    hunt.do("partition n1 n2 | n3 n4 | n5")
+    assert sentence_of(hunt).startswith("n1 is the primary; ")
+    hunt.do("kill n1")
+    assert sentence_of(hunt) == "No primary runs, and too few replicas are in touch to promote one."
+    hunt.do("heal")
+    assert "tries to take over" in sentence_of(hunt)
+
+
+def test_a_primary_that_restarts_is_not_promoted():
+    hunt = Hunt("redis_server")
+    hunt.do("kill n1")
+    hunt.follow()
+    hunt.do("restart n1", then=100 * MS)
+    assert "Restarted n1." in steps_of(hunt)
+    assert "promote" not in steps_of(hunt)
+
+
+def test_a_replaced_primary_dooms_no_write_of_its_successor():
+    with watched("redis_server", failover=True) as board:
+        board.do("isolate n1", then=2_000 * MS)
+        board.do("put x 1", then=2_000 * MS)
+        board.do("cut c1 c2 -- n1", "put y 2", then=2_000 * MS)
+        board.do("put y 2", then=1_000 * MS)
+        board.do(f"kill {board.run.session.state('redis_server').leader}", then=MS)
+        text = board.text("redis_server", (70, 24))
+        assert "SET y" in text
+        assert "✕SET" not in text
+
+
+def test_jobs_for_workers_that_are_gone_are_no_overload():
+    hunt = Hunt("balancer")
+    hunt.do("isolate n1", *["get a"] * 8, then=450 * MS)
+    assert "out of rotation" in story_of(hunt)
+    assert "faster" not in story_of(hunt)
+
+
+def test_a_burst_of_requests_is_an_overload():
+    hunt = Hunt("balancer")
+    hunt.do(*["get a"] * 60, then=10 * MS)
+    assert sentence_of(hunt) == "Requests pile up at 4 workers."
+
+
+def test_the_first_balancer_does_not_speak_for_the_second():
+    hunt = Hunt("balancer", balancers=2)
+    assert sentence_of(hunt) == "n1 and n2 spread the requests over 3 workers."
+    hunt.do("isolate n2")
+    assert sentence_of(hunt) == "n2 reaches none of its workers."
+
+
+def test_a_paused_balancer_routes_nothing():
+    with watched("balancer") as board:
+        board.do("pause n1")
+        assert "routes nothing" in board.text("balancer", (60, 20))
+
+
+def test_a_paused_proposer_tries_nothing():
+    hunt = Hunt("synod")
+    hunt.do("propose red", then=2 * MS)
+    hunt.do("pause n1")
+    assert sentence_of(hunt) == "No value is chosen yet; n1 is paused."
+
+
+def test_a_replaced_leader_ends_no_session():
+    hunt = Hunt("keeper")
+    hunt.do(f"pause {hunt.session.leader('keeper')}", then=3_000 * MS)
+    hunt.do("resume all", then=200 * MS)
+    assert "expires" not in story_of(hunt)
+    hunt.do("kill app1", then=3_000 * MS)
+    assert "The session of app1 expires" in story_of(hunt)
+
+
+def test_a_refused_change_is_never_called_a_safe_write():
+    hunt = Hunt("keeper")
+    hunt.do("create /a", then=100 * MS)
+    hunt.follow("create /a")
+    hunt.run(100 * MS)
+    steps = hunt.follower.steps
+    assert ("invalid" in steps[-2].text, "NODEEXISTS" in steps[-1].text) == (True, True)
+    assert "good" not in [each.tone for each in steps]
+
+
+def test_a_watch_that_a_client_has_left_behind_on_a_paused_server_is_not_drawn():
+    with watched("keeper") as board:
+        board.do("create /w 1 on app1", "get /w --watch on app1", then=100 * MS)
+
+        def row():
+            return next(line for line in board.text("keeper", (100, 30)).splitlines() if " w  " in line)
+
+        assert "app1 watches" in row()
+        board.do(f"pause {board.run.session.world.view('app1', 'keeper').server}", then=1_500 * MS)
+        board.do("set /w 2 on app1", then=200 * MS)
+        assert ('"2"' in row(), "watches" in row()) == (True, False)
