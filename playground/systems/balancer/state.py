@@ -28,7 +28,7 @@ class BalancerState(ServiceState):
 
     @cached_property
     def balancers(self) -> dict[str, Balancer]:
-        """Those that run."""
+        """The balancers that run, by name."""
         machines = ((name, self.world.machine(name, self.service)) for name in self.servers.names)
         return {name: each for name, each in machines if isinstance(each, Balancer) and self.servers.runs(name)}
 
