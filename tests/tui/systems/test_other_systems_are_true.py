@@ -5,6 +5,10 @@ from contextlib import closing
 from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
 
+from algorithms.keeper.rules import SESSION_EXPIRED
+from nodes.observation import Turn, Watch
+from playground.status.story import cites
+
 
 def story_of(hunt):
     assert not hunt.wrong
@@ -106,8 +110,14 @@ def test_a_paused_proposer_tries_nothing():
 
 def test_a_replaced_leader_ends_no_session():
     hunt = Hunt("keeper")
-    hunt.do(f"pause {hunt.session.leader('keeper')}", then=3_000 * MS)
+    old, notes = hunt.session.leader("keeper"), []
+    hunt.world.add_observer(
+        Watch(lambda turn: notes.append(type(turn) is Turn and cites(turn, SESSION_EXPIRED)), "keeper")
+    )
+    hunt.run(500 * MS)
+    hunt.do(f"pause {old}", then=3_000 * MS)
     hunt.do("resume all", then=200 * MS)
+    assert any(notes)
     assert "expires" not in story_of(hunt)
     hunt.do("kill app1", then=3_000 * MS)
     assert "The session of app1 expires" in story_of(hunt)
