@@ -36,8 +36,8 @@ class Requests:
         self.succeeded = 0
         self.last_served = 0
         """When the request began that succeeded last."""
-        self.last_asked = 0
-        """When the latest request began."""
+        self.last_failed = 0
+        """When the newest request began that has ended without a proper answer."""
         self._open: dict[tuple[str, int], tuple[int, Record]] = {}
         """By client and request, oldest first: when it began, and its command."""
         self._failed: dict[str, int] = {}
@@ -71,7 +71,6 @@ class Requests:
         call = self._reading.call(command)
         if call is not None and call[0] not in self._kind.blocking and (turn.node, request_id) not in self._open:
             self._open[turn.node, request_id] = turn.at, command
-            self.last_asked = turn.at
             self.outages.begin(turn.node, turn.at)
             if not self.harm.counts_reads:
                 self._stale.begin((turn.node, request_id), *call)
@@ -84,7 +83,7 @@ class Requests:
         if is_served:
             self.succeeded, self.last_served = self.succeeded + 1, began
         else:
-            self._failed[client] = at
+            self._failed[client], self.last_failed = at, max(self.last_failed, began)
         start, buckets = at - at % BUCKET, self._buckets
         counts = list(buckets.pop()) if buckets and buckets[-1][0] == start else [start, 0, 0, 0]
         counts[FAILED if not is_served else SLOW if is_slow else OK] += 1

@@ -271,7 +271,9 @@ class ServiceMonitor:
             is_long = status.health is Health.DOWN or stalled >= requests.outages.patience
             return replace(status, stalled=stalled if is_long else 0)
         # Requests that were given up before the latest change say nothing about the service as it is now.
-        is_tried = bool(requests.clients) or requests.last_asked >= max(self.narrator.last_outcome, self._last_fault)
+        # Nor does one that has only just begun.
+        changed_at = max(self.narrator.last_outcome, self._last_fault)
+        is_tried = bool(requests.waiting(now)) or requests.last_failed >= changed_at
         if is_tried and (stalled := len(requests.outages.present(now))):
             if client := self._stray(state, now):
                 sentence = f"{state.leader} leads, but {client} cannot reach it."

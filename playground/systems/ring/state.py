@@ -166,7 +166,7 @@ class RingState(ServiceState):
             running = [name for side in self.sides for name in side]
             due = max({name: due for due, _, name in reversed(self._verdicts(running))}.values(), default=0)
             if any(self.servers.hears(speaker, listener) for listener, speaker in self.servers.cuts(running)):
-                sentence = f"{self.servers.broken_link(running)}, so requests fail both ways."
+                sentence = f"{self.servers.broken_link(running)}."
                 episode = "failure detection" if due else ""  # Gossip crosses one way, so a verdict may never come.
                 return Status(Health.DEGRADED, self.servers.short_cuts(running), sentence, episode, due=due)
             sentence = "The sides have yet to declare each other dead."

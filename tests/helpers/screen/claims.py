@@ -88,7 +88,7 @@ COMMON = {
     "<#> nodes? <why>": count_absent,
     "network is split": lambda f: len(f.ring_sides if f.service == "ring" else f.sides()) > 1,
     "<#> links? {is} cut": lambda f, count: count == broken_links(f),
-    "<ns> cannot hear <ns>(, but other nodes can relay|, so requests fail both ways)?": lambda f, deaf, unheard: all(
+    "<ns> cannot hear <ns>(, but other nodes can relay)?": lambda f, deaf, unheard: all(
         f.runs(one) and f.runs(other) and not f.hears(one, other) for one in deaf for other in unheard
     ),
     "No (server|node|broker) is running|no (server|node|broker) runs": lambda f: not f.running,

@@ -176,3 +176,18 @@ def test_the_report_counts_the_time_in_which_a_keeper_leads_nobody(fault):
     watched.strike(FAULTS[fault])
     watched.session.run_until(watched.session.world.now + 250 * MS)
     assert watched.session.ledgers["keeper"].without_leader - before == 250 * MS
+
+
+def test_a_request_that_has_only_just_begun_continues_no_outage_of_before_the_repair():
+    session = Session(read_scenario('title = "t"\n[cluster]\nservices = ["ring"]', "t", "t.toml").spec, 1)
+    monitor = Monitor(session.world, session.spec)
+    session.run_until(500 * MS)
+    session.do("kill all")
+    request_id = session.do("get y").request_id
+    while session.outcome(request_id) is None:
+        session.run_until(session.world.now + 10 * MS)
+    session.do("restart all")
+    session.run_until(session.world.now + 900 * MS)
+    session.do("get y")
+    session.run_until(session.world.now + 1)
+    assert monitor.status("ring").health is not Health.DOWN
