@@ -201,7 +201,7 @@ class BrokerState(ServiceState):
 
     @property
     def has_stuck_shards(self) -> bool:
-        return bool(self.blocked() or self.too_few())
+        return bool(self._stuck)
 
     def moving(self) -> list[PartitionRecord]:
         """The partitions that are being reassigned."""
@@ -242,16 +242,26 @@ class BrokerState(ServiceState):
             or Status(Health.OK, "healthy", self._calm())
         )
 
+    @cached_property
+    def _stuck(self) -> set[TopicPartition]:
+        """The partitions in which no write with acks=all can commit."""
+        return {each.partition for each in (*self.blocked(), *self.too_few())}
+
+    @property
+    def _stuck_headline(self) -> str:
+        return f"{len(self._stuck)} of {len(self.partitions)} cannot commit"
+
+    @property
+    def _health(self) -> Health:
+        """Of a service in trouble. Unless producers wait for all replicas, any leader goes on acknowledging."""
+        refusing = self._stuck if self.timeline.spec.client.acks == "all" else self.leaderless()
+        return Health.DOWN if 0 < len(refusing) == len(self.partitions) else Health.DEGRADED
+
     def _fail_over(self) -> Status | None:
         if self.leader and not self.unfenced:
             return None
-        blocked, total = self.blocked(), len(self.partitions)
-        # Unless producers wait for all replicas, a leader that is cut off goes on acknowledging.
-        refusing = blocked if self.timeline.spec.client.acks == "all" else self.leaderless()
-        health = Health.DOWN if refusing and len(refusing) == total else Health.DEGRADED
-        headline = f"{len(blocked)} of {total} cannot commit" if blocked else "no controller"
-        if blocked and (others := [each for each in self.too_few() if each not in blocked]):
-            headline = f"{len(blocked + others)} of {total} in trouble"
+        blocked, health = self.blocked(), self._health
+        headline = self._stuck_headline if blocked else "no controller"
         if self.leader:
             headline = headline if blocked else self.servers.short_absence(self.gone)
             silent = [name for name in self.unfenced if not self.servers.hears(self.leader, name)]
@@ -290,19 +300,17 @@ class BrokerState(ServiceState):
             if self.restarting:
                 who = they(self.restarting, "has", "have", 2)
                 sentence, episode = f"{who} restarted, and must register before leading.", "fail-over"
-            health = Health.DOWN if len(lost) == total else Health.DEGRADED
-            return Status(health, f"{len(lost)} of {total} leaderless", sentence, episode)
+            return Status(self._health, f"{len(lost)} of {total} leaderless", sentence, episode)
         if blocked := self.blocked():
             first = blocked[0]
             sentence = (
                 f"{first.leader} cannot reach {listed(self.awaited(first))}, so commits in {self.listed([first])} wait."
             )
-            return Status(Health.DEGRADED, f"{len(blocked)} of {total} cannot commit", sentence, "repair")
+            return Status(self._health, self._stuck_headline, sentence, "repair")
         if short := self.too_few():
             sentence = f"A safe write to {self.listed(short)} needs more in-sync replicas."
             episode = "repair" if any(name not in self.gone for name in self.out_of_sync(short)) else ""
-            headline = f"{len(short)} of {total} {'lack' if short[1:] else 'lacks'} replicas"
-            return Status(Health.DEGRADED, headline, sentence, episode)
+            return Status(self._health, f"{len(short)} of {total} below minimum", sentence, episode)
         return None
 
     def _rebalance(self) -> Status | None:

@@ -87,3 +87,10 @@ async def test_the_answer_to_a_new_consumer_is_no_bare_number():
         answer(app, "add consumer")
         await let_pass(app, pilot, 500 * MS)
         assert '--group billing": ok' in app.main.console.plain
+
+
+def test_brokers_are_down_if_no_partition_can_commit_whatever_the_causes():
+    with closing(Watched()) as board:
+        board.do("kill n1 n2", then=2_000 * MS)
+        board.do("kill n4", then=500 * MS)
+        assert "✕ 6 of 6 cannot commit" in board.text("broker")
