@@ -21,6 +21,7 @@ LAG, CAUGHT_UP = 1_500_000, 500_000
 written that long ago (us). With one limit, the health would flicker."""
 FEW = 5
 """So many unread records are no backlog. An open transaction alone holds back a few."""
+JAMMED = "The group's own log lacks in-sync replicas, so no rebalance can end."
 
 
 class GroupState:
@@ -40,6 +41,13 @@ class GroupState:
         if not self._servers.runs(self.coordinator):
             return []
         return [name for name in self.members if not self._servers.talk(self.coordinator, name)]
+
+    @property
+    def is_jammed(self) -> bool:
+        """Whether a rebalance cannot end, because the internal partition that stores the group refuses writes."""
+        state = self._coordinator
+        own = (key for key, groups in state.groups.coordinated.items() if self.name in groups)
+        return self.group.state in REBALANCING and not all(state.enough_in_sync(state.replicas[key]) for key in own)
 
     @property
     def is_telling(self) -> bool:
@@ -92,6 +100,8 @@ class GroupState:
             when = f"in {lasting(due - world.now)}" if due > world.now else "soon"
             sentence = f"{servers.absence(absent)}; the group notices that {when}."
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, "rebalance", due=due)
+        if self.is_jammed:
+            return Status(Health.DEGRADED, "rebalance is stuck", JAMMED)
         if self.group.state in REBALANCING:
             sentence = _phase(self.group, self._called)
             return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance", due=self._next_step())

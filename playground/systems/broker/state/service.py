@@ -307,7 +307,8 @@ class BrokerState(ServiceState):
                 f"{first.leader} cannot reach {listed(self.awaited(first))}, so commits in {self.listed([first])} wait."
             )
             return Status(self._health, self._stuck_headline, sentence, "repair")
-        if short := self.too_few():
+        is_jammed = self._health is not Health.DOWN and any(each.is_jammed for each in self.groups.values())
+        if (short := self.too_few()) and not is_jammed:
             sentence = f"A safe write to {self.listed(short)} needs more in-sync replicas."
             episode = "repair" if any(name not in self.gone for name in self.out_of_sync(short)) else ""
             return Status(self._health, f"{len(short)} of {total} below minimum", sentence, episode)

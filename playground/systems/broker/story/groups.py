@@ -11,7 +11,7 @@ from nodes.observation import Turn
 from playground.status.story import Narrator
 from playground.status.values import Health
 from playground.status.words import listed, they
-from playground.systems.broker.state.groups import GroupState
+from playground.systems.broker.state.groups import JAMMED, GroupState
 from playground.systems.broker.state.service import BrokerState
 
 CUES = (
@@ -34,7 +34,7 @@ class GroupAccount:
         self.target = 0
         """With the consumer protocol: the last assignment epoch, and what each client had yet to give up."""
         self.revoking: dict[str, tuple[TopicPartition, ...]] = {}
-        self.is_assigning = self.is_behind = False
+        self.is_assigning = self.is_behind = self.is_jammed = False
 
 
 class GroupNarrator:
@@ -62,7 +62,11 @@ class GroupNarrator:
             self._tell_members(group, known, turn)
             if group.consumer is not None:
                 self._tell_moves(state, group.consumer, known)
-            self._tell_assignment(state, group, known)
+            if each.is_jammed and not known.is_jammed:
+                self._say(JAMMED, (coordinator,), Health.DEGRADED, is_outcome=True)
+            known.is_jammed = each.is_jammed
+            if not each.is_jammed:
+                self._tell_assignment(state, group, known)
 
     def _tell_lag(self, state: BrokerState, group: GroupState, known: GroupAccount) -> None:
         if group.group.state != STABLE or group.absent or group.is_behind == known.is_behind:
@@ -95,7 +99,7 @@ class GroupNarrator:
             text = f"{they(left, 'has', 'have')} missed the rebalance timeout, so the group {group.name} {then}."
             self._say(text, (*by, *left), Health.DEGRADED)
         elif left and turn is not None and type(turn.event) is TimerFired:
-            text = f"{they(left, 'has', 'have')} been silent for too long, so the group {group.name} {then}."
+            text = f"The coordinator has not heard {listed(left)} for too long, so the group {group.name} {then}."
             self._say(text, (*by, *left), Health.DEGRADED)
         elif left:
             text = f"{they(left, 'leaves', 'leave')} the group {group.name}, which {then}."
@@ -124,7 +128,7 @@ class GroupNarrator:
         owners = sorted(each.client for each in group.members.values() if each.assignment)
         is_eager = group.protocol != COOPERATIVE
         if group.state == COMPLETING and not known.is_assigning and owners and is_eager:
-            text = f"{they(owners, 'has', 'have')} given up all partitions, so nobody reads for a moment."
+            text = f"{they(owners, 'has', 'have')} given up all partitions, so nobody reads until the rebalance ends."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
         known.is_assigning = group.state == COMPLETING
         is_new = group.state == STABLE and group.generation > known.generation
