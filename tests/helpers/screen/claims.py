@@ -309,16 +309,11 @@ def in_sync(f):
 
 
 BROKER = {
-    "<#> of <#> cannot commit": lambda f, count, total: (
-        (count, total) == (sum(not f.can_commit(each) for each in f.partitions()), len(f.partitions()))
-    ),
-    "<#> of <#> in trouble": lambda f, count, _: (
+    "<#> of <#> cannot commit": lambda f, count, _: (
         count == sum(not f.can_commit(each) or len(each.in_sync_replicas) < 2 for each in f.partitions())
     ),
     "<#> of <#> leaderless": lambda f, count, _: count == sum(not f.is_led(each) for each in f.partitions()),
-    "<#> of <#> lacks? replicas": lambda f, count, _: (
-        count == sum(len(it.in_sync_replicas) < 2 for it in f.partitions())
-    ),
+    "<#> of <#> below minimum": lambda f, count, _: count == sum(len(it.in_sync_replicas) < 2 for it in f.partitions()),
     "<#> under-replicated": lambda f, count: count == sum(len(it.in_sync_replicas) < 3 for it in f.partitions()),
     "no controller": lambda f: not any(map(f.works, f.running)),
     "The brokers must first elect a new controller": lambda f: (
@@ -366,12 +361,16 @@ BROKER = {
         f.is_absent(names, why) and not any(map(f.reach, names))
     ),
     "The group billing does not know yet|the group notices that (in <t>|soon)": lambda f, _: any(f.members()),
-    "<ns> ({has} (been silent for too long|missed the rebalance timeout), so the group billing|leaves? the group "
+    "The coordinator has not heard <ns> for too long, so the group billing (rebalances|is empty)": has_left,
+    "rebalance is stuck|The group's own log lacks in-sync replicas, so no rebalance can end": lambda f: any(
+        key.topic == "__consumer_offsets" and len(each.in_sync_replicas) < 2 for key, each in f.image.partitions.items()
+    ),
+    "<ns> ({has} missed the rebalance timeout, so the group billing|leaves? the group "
     "billing, which) (rebalances|is empty)": has_left,
     "<ns> joins? the group billing, which rebalances": lambda f, names: any(
         set(names) <= set(it) for it in f.members()
     ),
-    "<ns> {has} given up all partitions, so nobody reads for a moment": anything,
+    "<ns> {has} given up all partitions, so nobody reads until the rebalance ends": anything,
     "(The group billing is stable: )?<n> reads (<ps>|nothing)": reads,
     "(The group billing is stable: )?<n> reads <#> partitions": lambda f, name, count: any(
         name in each and len(each[name].assignment) == count for each in f.members()

@@ -101,12 +101,12 @@ def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
     session, monitor = watched(showcase())
     assert after(session, monitor, "consume orders --group billing on c3", 500 * MS)["broker"] == [
         "c3 joins the group billing, which rebalances.",
-        "c1 and c2 have given up all partitions, so nobody reads for a moment.",
+        "c1 and c2 have given up all partitions, so nobody reads until the rebalance ends.",
         "The group billing is stable: c1 reads p0 and p1; c2 reads p2 and p3; c3 reads p4 and p5.",
     ]
     assert after(session, monitor, "kill c2")["broker"][:2] == [
         "c2 is down, so nobody reads p2 and p3. The group billing does not know yet.",
-        "c2 has been silent for too long, so the group billing rebalances.",
+        "The coordinator has not heard c2 for too long, so the group billing rebalances.",
     ]
     told = after(session, monitor, "consume stop on c3", 500 * MS)["broker"]
     assert told[0] == "c3 leaves the group billing, which rebalances."
@@ -158,6 +158,16 @@ def test_a_group_that_falls_behind_is_told_with_the_cause(fault, cause):
     session, monitor = watched(showcase())
     told = after(session, monitor, fault, 4 * SECOND)["broker"]
     assert (monitor.status("broker").sentence, told[-1].endswith(cause)) == (cause, True)
+
+
+@pytest.mark.slow
+def test_a_rebalance_that_cannot_end_is_told_with_its_cause():
+    session, monitor = watched(showcase(), 2 * SECOND)
+    after(session, monitor, "kill n1 n2", 3 * SECOND)
+    after(session, monitor, "kill n4")
+    told = after(session, monitor, "restart n1", 7 * SECOND)["broker"]
+    cause = "The group's own log lacks in-sync replicas, so no rebalance can end."
+    assert (told.count(cause), monitor.status("broker").sentence) == (1, cause)
 
 
 def test_why_explains_the_very_turn_that_a_line_tells_of():
