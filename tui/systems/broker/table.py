@@ -202,7 +202,8 @@ def draw_wires(table: Canvas, left: int, group: Group, rows: Mapping[TopicPartit
         canvas.chip(chips, y, reader.name)
         if canvas.is_up(reader.name) and not reader.partitions and y not in wired:
             word = "joins " if group.is_rebalancing else "idle "
-            table.text(left + chips - len(word), y, word, canvas.colors.gold)
+            word = word if len(word) <= chips else word[:4]  # It must not cover the lag.
+            canvas.text(chips - len(word), y, word, canvas.colors.gold)
 
 
 JUNCTIONS = {

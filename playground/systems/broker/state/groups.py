@@ -130,7 +130,7 @@ class GroupState:
                 continue
             for key in member.assignment:
                 leader, asked = leaders.get(key), client.session.leader(key)
-                if leader and asked not in ("", leader):
+                if leader and asked not in ("", leader) and not servers.talk(asked, leader):  # Or it would redirect.
                     return f"{name} still takes {asked} for the leader of {names([key])}, and gets nothing new."
                 if leader and not servers.talk(name, leader):
                     return f"{name} cannot reach {leader}, the leader of {names([key])}."
