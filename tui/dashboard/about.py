@@ -197,7 +197,9 @@ def _background(scenario: Scenario) -> list[str]:
 
 
 def _next_step(picture: Picture) -> str:
-    step = picture.run.next_step()
+    step, finale = picture.run.next_step(), picture.run.finale
+    if finale is not None and finale.branch is picture.run.branches.current and picture.run.now > finale.at:
+        return f'The scenario has ended. In the console, "go {finale.at / 1e6:.6f}s" shows its result.'
     if step is None:
         return "The scenario has no more steps. The cluster is yours."
     if step.due is None:

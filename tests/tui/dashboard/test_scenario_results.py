@@ -241,3 +241,11 @@ def test_a_write_that_a_later_leader_brings_back_is_not_counted_as_lost():
         told = [line.text for line in board.run.monitor.story]
         assert "1 lost write came back with a leader that had kept it." in told
         assert conclude(board.run.finale.ending).harm == {"broker": "1 acknowledged write lost"}
+
+
+def test_past_its_end_a_scenario_says_where_its_result_is():
+    with closing(Watched(run=presented(load("raft-leader-crash"), 1, Pace(UNLIMITED)))) as board:
+        play(board.run)
+        end = board.run.now
+        board.do(then=1_000)
+        assert f'"go {end / 1e6:.6f}s" shows its result' in board.text(layout.ABOUT, (120, 1))
