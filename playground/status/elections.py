@@ -199,7 +199,9 @@ class ElectionState(ServiceState):
         wait = f"; {first} times out in {lasting(max(0, due - self.world.now))}" if first else ""
         if first and due - self.world.now > FAR_OFF:
             wait = ", and no timer runs out soon"
-        return Status(Health.DOWN, "no leader", f"{cause}{wait}.", "election", due=due)
+        still_leads = is_lost and old in self.members and self.members[old].leads  # The picture shows its crown.
+        headline = f"leader is {self.servers.trouble(old)}" if still_leads else "no leader"
+        return Status(Health.DOWN, headline, f"{cause}{wait}.", "election", due=due)
 
     def _favourite(self) -> str:
         """The candidate that is furthest in its campaign; empty if there is none."""

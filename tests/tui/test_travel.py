@@ -166,3 +166,17 @@ def test_a_long_jump_from_the_past_first_leaves_the_past_and_then_goes_on() -> N
     assert run.now < SECOND
     first.close()
     run.close()
+
+
+@pytest.mark.slow
+def test_a_loss_has_the_same_line_in_the_story_after_going_back() -> None:
+    scenario = load("broker-acks-1-loss")
+    run = staged(scenario, scenario.seed, Pace(1.0), paused=True)
+    run.run_to(3 * SECOND)
+    story = list(run.monitor.story)
+    lost_at = next(line.at for line in story if " lost: " in line.text)
+    for at in (lost_at - 20_000, lost_at + 10_000):
+        run = moment(run, at)
+        run.run_to(3 * SECOND)
+        assert list(run.monitor.story) == story
+    run.close()

@@ -102,7 +102,7 @@ def _cell(canvas: Canvas, served: RequestCounts) -> tuple[str, str, str]:
 
 def _state(canvas: Canvas, latest: tuple[RequestCounts, ...], status: Status, roomy: bool) -> tuple[str, str]:
     colors = canvas.colors
-    if status.stalled:
+    if status.stalled >= SLICE:  # A shorter time would be taken for how long the clients have waited.
         return f"stuck {lasting(status.stalled)}" if roomy else "stuck", colors.vermilion
     if status.health is Health.DOWN and not status.is_starting:
         return "unserved" if roomy else "none", colors.vermilion

@@ -44,7 +44,6 @@ class Replay(LiveRun):
             return
         session, (log, checkers, monitor) = start.restore()
         session.world.add_observer(log)
-        monitor.attach()
         super().__init__(session, log, AUTOMATIC, watchers=checkers, monitor=monitor)
 
     def _new_pump(self) -> Pump:

@@ -187,9 +187,9 @@ def moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:
 def _restored(keyframe: Keyframe, branch: Branch, at: int, pace: Pace) -> LiveRun:
     session, (log, watchers, monitor) = keyframe.restore()
     session.world.add_observer(log)
-    monitor.attach()
     for service, watcher in zip(session.spec.services, watchers, strict=True):
         session.world.add_observer(Watch(watcher.observe, service.name))
+    monitor.attach()
     play_again(session, branch.recording(session.seed), at)
     for watcher in watchers:
         session.world.remove_observer(watcher.observe)

@@ -26,8 +26,9 @@ class Losses:
         self._lost_at = self._stale_at = -GAP
 
     @property
-    def has_new_stale_read(self) -> bool:
-        return self._harm.stale > self._stale
+    def has_news(self) -> bool:
+        harm = self._harm
+        return harm.lost + harm.regained + harm.stale > self._marked
 
     def tell(self, now: int) -> None:
         """Say what is new. The first line of each kind is an outcome, so that time stands on it."""

@@ -66,7 +66,9 @@ class Monitor:
         self.attach()
 
     def attach(self) -> None:
-        """Become an observer of the world. A copy of a world has none."""
+        """Become the world's last observer, so as to tell of losses in the turn in which a watcher finds them."""
+        for observer in (self._notice, *(each.observe for each in self.services.values())):
+            self._world.remove_observer(observer)
         self._world.add_observer(Watch(self._notice, nodes=(), after_faults=self._tell_load))
         for name, service in self.services.items():
             self._world.add_observer(Watch(service.observe, name, after_faults=service.look))
@@ -179,8 +181,8 @@ class ServiceMonitor:
             return
         if seen.node in self._clients:
             self.requests.observe(seen)
-            if self.losses.has_new_stale_read:  # At the next look, a later command would get the blame.
-                self.losses.tell(seen.at)
+        if self.losses.has_news:  # The header shows it at once. At the next look, a later command might get the blame.
+            self.losses.tell(seen.at)
         for effect in seen.effects:
             if type(effect) is Note and effect.rule in self._cues:
                 self.look(seen)

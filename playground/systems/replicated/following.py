@@ -166,7 +166,7 @@ class WriteTracer(Tracer):
         if isinstance(self._command, kv.Get):
             return shown(value), ""
         if value is False:
-            return "no match", f"{shown(self.key)} had another value, and keeps it."
+            return "no match", f"{shown(self.key)} did not have the expected value, so nothing has changed."
         return "ok", self._write.guarantee()
 
     def assurance(self) -> Tone:

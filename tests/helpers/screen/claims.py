@@ -131,7 +131,7 @@ def needs(f, name, count, rivals):
 
 ELECTIONS = {
     "no {majority}": lambda f: not any(map(f.has_majority, f.running)),
-    "no leader|Nobody leads|leader is cut off|election, {term} <#>": lambda f, _: f.is_leaderless,
+    "no leader|Nobody leads|leader is (cut off|paused)|election, {term} <#>": lambda f, _: f.is_leaderless,
     "no spare {votes}": lambda f: any(f.leads(name) and len(f.reach(name, f.voters)) == 3 for name in f.running),
     "<n> leads {term} <#>( and reaches all <#> {voters})?": lambda f, name, term, count: (
         f.works(name) and f.term(name) == term and (not count or count == len(f.reach(name, f.voters)) == len(f.voters))

@@ -265,6 +265,13 @@ def test_a_service_with_two_leaders_is_not_healthy_although_every_link_works():
     assert hunt.session.state("raft").status.sentence.endswith(f"{old} still thinks that it leads.")
 
 
+@pytest.mark.parametrize(("fault", "headline"), [("isolate", "leader is cut off"), ("pause", "leader is paused")])
+def test_a_leader_that_still_wears_its_crown_is_not_called_no_leader(fault, headline):
+    hunt = Hunt("raft")
+    hunt.do(f"{fault} {hunt.session.leader('raft')}", then=20 * MS)
+    assert (hunt.wrong, hunt.monitor.status("raft").headline) == ([], headline)
+
+
 def test_each_of_three_sides_is_named():
     assert "3 sides: n1; n2; n3, n4, n5 and their clients." in story_of(clients_on_three_sides())
 
