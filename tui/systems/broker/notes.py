@@ -18,7 +18,8 @@ from tui.systems.broker.readers import Group, Reader, clients_of
 from tui.systems.broker.replica_logs import DOOMED
 
 KEY = {
-    "■": "readable", "□": "not readable", "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
+    "■": "readable", "□": "not readable", "=": "on all in sync",
+    "x": "aborted", "?": "undecided", "C": "commit", "A": "abort",
     "♛": "leader", "~": "out of sync", "+": "copying", "-": "leaving", "╌?": "no reader",
     "▮": "unread", "→": "changes hands",
 }  # fmt: skip

@@ -78,9 +78,7 @@ def draw_logs(canvas: Canvas, scene: Scene, state: BrokerState, partition: Parti
     axis = _axis(canvas.width - note, max(map(len, names)) + 3, max(each.end for each in copies.values()), followed)
     canvas.text(0, 0, f"p{partition.key.partition}", canvas.colors.bright, bold=True)
     _ruler(canvas, axis, followed)
-    # Followers learn of the watermark late. Without a leader, it is where the shortest in-sync log ends.
-    safe = min((each.end for name, each in copies.items() if name in partition.record.in_sync_replicas), default=0)
-    safe = partition.log.high_watermark if partition.is_led and partition.log is not None else safe
+    safe = partition.log.high_watermark if partition.log is not None else 0
     remarks = {each.name: each for each in with_remarks(scene, [Member(name) for name in names]) if each.remark}
     for y, name in enumerate(names, 1):
         draw_replica(canvas, 0, y, partition, name)
@@ -151,6 +149,8 @@ def _record(
         cell.sign(0, 0, glyphs.missing, colors.faint, "a record that was deleted or compacted away")
     elif _is_doomed(partition, copies, batch, offset):
         cell.sign(0, 0, "✕", colors.vermilion, DOOMED)
+    elif not is_safe and _awaits_a_leader(partition, copies, offset):
+        cell.sign(0, 0, "=", color, "a record that all in-sync replicas have: the next leader makes it readable")
     elif is_followed:
         style = ink(colors.bright, mix(cell.ground, colors.bright, 0.25), bold=True)
         cell.put(0, 0, glyphs.block if is_safe else glyphs.open_block, style)
@@ -163,6 +163,12 @@ def _record(
         cell.sign(0, 0, glyphs.block, color, "a record below the high watermark: consumers may read it")
     else:
         cell.sign(0, 0, glyphs.open_block, colors.gold, "a record above the high watermark: nobody may read it yet")
+
+
+def _awaits_a_leader(partition: Partition, copies: dict[str, Copy], offset: int) -> bool:
+    """Followers learn of the watermark late, so without a leader nobody knows whether it has passed such a record."""
+    ends = [each.end for name, each in copies.items() if name in partition.record.in_sync_replicas]
+    return not partition.is_led and offset < min(ends, default=0)
 
 
 def _is_doomed(partition: Partition, copies: dict[str, Copy], batch: RecordBatch, offset: int) -> bool:

@@ -60,13 +60,13 @@ def test_a_consumer_of_hidden_partitions_stands_beside_none_of_the_others():
         assert [" more partitions, with c3" in each for each in rows] == [True]
 
 
-def test_a_record_that_a_consumer_has_read_stays_readable_when_its_leader_dies():
+def test_a_record_that_a_consumer_has_read_is_not_drawn_as_unreadable_when_its_leader_dies():
     with closing(Watched()) as board:
         board.do(then=1_000 * MS)
         board.do("kill n1", then=400 * MS)
         text = board.text("broker", (120, 24))
         row = next(line for line in text.splitlines() if "in sync" in line and "■" in line)
-        assert f"c1 next: {row.count('■')}" in text
+        assert f"c1 next: {row.count('■') + row.count('=')}" in text
 
 
 def test_a_leader_that_is_cut_off_is_down_only_for_producers_that_wait_for_all():
@@ -78,7 +78,7 @@ def test_a_leader_that_is_cut_off_is_down_only_for_producers_that_wait_for_all()
         ]
         assert healths == [{"down"}, {"degraded"}]
         board.do(then=200 * MS)
-        assert not re.search("□.*in sync", board.text("acks_all", (60, 16)))
+        assert not re.search("n[23] .*□", board.text("acks_all", (60, 16)))
 
 
 async def test_the_answer_to_a_new_consumer_is_no_bare_number():
