@@ -324,7 +324,7 @@ BROKER = {
         f.works(each) and not any(f.hears(each, name) for name in names) for each in f.running
     ),
     "The controller <n> cannot reach <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
-    "The controller <n> declares <ns> dead .fenced. after <t> without a heartbeat": lambda f, name, *_: f.leads(name),
+    "The controller <n> declares <ns> dead .fenced.: no heartbeat for over <t>": lambda f, name, *_: f.leads(name),
     "The controller hears <n> again, and takes it back": lambda f, name: not f.image.brokers[name].is_fenced,
     "The brokers elect <n> as their controller": lambda f, name: f.works(name),
     "<ns> {is} <why>( from <ns>)?, so nothing commits in (<ps>|<#> partitions) until <*> acts": (

@@ -114,7 +114,7 @@ class BrokerNarrator(Narrator):
                 and controller.now - controller.active.contact.get(name, controller.now) > patience
             ]
             if silent:
-                verdict = f"declares {listed(silent)} dead (fenced) after {lasting(patience)} without a heartbeat"
+                verdict = f"declares {listed(silent)} dead (fenced): no heartbeat for over {lasting(patience)}"
                 self.say(f"The controller {turn.node} {verdict}.", (turn.node, *silent), Health.DEGRADED)
             self._fencing = True
         if cites(turn, rules.ELECT_UNCLEAN):
