@@ -104,7 +104,7 @@ def _group(scene: Scene, state: BrokerState, name: str, consumers: Mapping[str, 
         lives = [Reader(_name_of(each, members), each.assignment, plan=each.consumer) for each in members]
         counted = {each.name: each for each in lives}
         former = tuple(it._replace(name=f"old {it.name}") for it in lives if it.plan and it is not counted[it.name])
-        outsiders = [client for client in readers if client not in counted]
+        outsiders = [it if state.servers.runs(it) else f"{it} (paused)" for it in readers if it not in counted]
         readers = {client: readers.get(client, each)._replace(plan=each.plan) for client, each in counted.items()}
         positions, committed = known.positions, {key: each.offset for key, each in known.group.offsets.items()}
     lags = {key: max(0, state.ends[key][1] - position) for key, position in positions.items() if key in state.ends}
