@@ -189,6 +189,11 @@ def test_neither_the_present_nor_a_heal_hides_a_cut_on_the_timeline(board):
     assert "╳↺" in board.text("lanes", (120, 1))
 
 
+def test_a_paused_client_has_its_sign_among_the_machines(board):
+    board.do("pause c1")
+    assert "‖c1" in board.text("machines", (120, 4))
+
+
 def test_a_paused_candidate_shows_no_tally(board):
     board.do("kill n1 n2 n3", then=400 * MS)
     assert "pre-vote" in board.text("raft", (120, 24))
