@@ -39,10 +39,11 @@ def _commands(run: LiveRun) -> Iterator[tuple[Line, int]]:
     """Each with -1 if it precedes the faults of its instant, and else with 1. A new machine has its own line."""
     done = run.session.interventions
     told = {line.at for line in run.monitor.story if not line.service} if done else set()
-    added = {line.at for line in run.monitor.story if line.text.startswith("Added the machine")} if told else set()
+    added = [line for line in run.monitor.story if line.text.startswith("Added the machine")] if told else []
     typed = list(islice((each for each in reversed(done[-SEARCHED:]) if not is_socket_line(each.text)), RECENT))
     for place, command in enumerate(typed):
-        if command.at not in told or (command.is_request and command.at not in added):
+        is_welcome = any(each.at == command.at and each.nodes[0] in command.text.split() for each in added)
+        if command.at not in told or (command.is_request and not is_welcome):
             client = command.text.rpartition(" on ")[2]
             nodes = (client,) if client in run.session.spec.clients else ()
             faults = [at for at, each in enumerate(typed) if each.at == command.at and not each.is_request]

@@ -182,7 +182,9 @@ class DashboardView:
         if status.times_said != self._said[0]:
             self._said = status.times_said, now, moment
         said = "" if status.is_warning else status.plain.removesuffix(": ok")
-        is_echo = any(_repeats(said, each) for each in run.session.interventions[-ECHOES:])
+        # The steps of a followed request take the story's place, and leave out most commands.
+        told = run.session.interventions[-ECHOES:] if self._following is None else ()
+        is_echo = any(_repeats(said, each) for each in told)
         is_old = now - self._said[1] > MESSAGE_SECONDS and not (run.standing and moment == self._said[2])
         view.message, view.is_refusal = "" if is_echo or is_old else status.plain, status.is_warning
 
