@@ -37,8 +37,9 @@ quick: test
 # All that CI checks: also the types on Windows and macOS, and the slow tests.
 # Its last lines name each test that was skipped, and the program that it lacks.
 test-ci: test
-	$(BIN)/python -P tests/platforms.py
-	$(BIN)/python $(PYTEST) --quiet --durations 10 -m 'slow and not long'
+	@$(BIN)/python -P tests/platforms.py > build/platforms.txt 2>&1 & mypy=$$!; \
+	  $(BIN)/python $(PYTEST) --quiet --durations 10 -m 'slow and not long'; tests=$$?; \
+	  wait $$mypy; types=$$?; cat build/platforms.txt; exit $$((tests || types))
 
 # Monkeys with much time, the README's installs, and twenty times as many hostile inputs, other ones each time.
 test-long: $(VENV)/.installed-test $(VENV)/.installed-install $(CLIENTS)/.installed

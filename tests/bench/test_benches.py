@@ -46,7 +46,7 @@ SMALL = {
 }
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("name", SMALL)
 def test_a_benchmark_runs_and_prints_its_figures(name: str, tmp_path: Path) -> None:
     options, printed = SMALL[name]

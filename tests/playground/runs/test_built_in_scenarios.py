@@ -51,11 +51,10 @@ QUICK = (
 
 
 def stories() -> Iterator[object]:
-    """Other seeds are long tests, apart from one where the seed chooses the faults."""
+    """Other seeds than a scenario's own are long tests."""
     for name in built_in():
-        in_ci = () if name in HEAVY else (None, OTHER_SEEDS[0]) if name.endswith("-chaos") else (None,)
         for seed in (None, *OTHER_SEEDS):
-            marks = [pytest.mark.long] if seed not in in_ci else [] if name in QUICK else [pytest.mark.slow]
+            marks = [pytest.mark.long] if seed or name in HEAVY else [] if name in QUICK else [pytest.mark.slow]
             yield pytest.param((name, seed), marks=marks, id=f"{name}-{seed or 'its own seed'}")
 
 
