@@ -163,9 +163,9 @@ class ElectionState(ServiceState):
         leads = f"{self.leader} leads {self.term_noun} {own.aim}"
         missing = [name for name in own.voters if name not in present]
         if self.behind:
-            return Status(
-                Health.DEGRADED, "catching up", f"{leads}; {they(self.behind, 'is', 'are')} behind.", "repair"
-            )
+            who = they(self.behind, "is", "are")
+            headline = f"{who} behind" if len(self.behind) < 3 else f"{len(self.behind)} are behind"
+            return Status(Health.DEGRADED, headline, f"{leads}; {who} behind.", "repair")
         if len(own.to_win) > 1:
             health = Health.DEGRADED if missing else Health.OK
             return Status(health, "changing members", f"{leads} and changes the members.", "change of members")

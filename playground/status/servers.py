@@ -122,9 +122,11 @@ class Servers:
         return min(((each.due, name) for each, name in timers if each is not None), default=(0, ""))
 
     def trouble(self, name: str) -> str:
-        """Why a server is missing: `down`, `paused` or `cut off`."""
+        """Why a server is missing: `down`, `stopped` while its machine is up, `paused` or `cut off`."""
         node = self.world.nodes.get(name)
-        return "down" if node is None or self.service not in node.machines else "paused" if node.paused else CUT_OFF
+        if node is None or not node.up:
+            return "down"
+        return "stopped" if self.service not in node.machines else "paused" if node.paused else CUT_OFF
 
     def absence(self, names: Sequence[str]) -> str:
         """`n3 is down`, `n3 and n5 are cut off`, or `n3 and n5 are out of reach` if the causes differ.

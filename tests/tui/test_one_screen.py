@@ -249,7 +249,7 @@ async def test_the_header_speaks_of_the_services_that_are_shown():
         await let_pass(app, pilot, 100_000)
         assert "✓ 3 services on screen healthy" in shown(app).splitlines()[0]
         await press(pilot, "o")
-        assert "! keeper: n1 down" in shown(app).splitlines()[0]
+        assert "! keeper: n1 stopped" in shown(app).splitlines()[0]
 
 
 @pytest.mark.slow

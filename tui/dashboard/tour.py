@@ -107,7 +107,7 @@ def _after_kill(now: Situation) -> str:
 def _before_restart(now: Situation) -> str:
     node = now.nodes[0]
     if now.servers and now.is_calm:
-        return f"Like Raft, the ring and the broker have worked around {node}. Press {{key}} to restart it."
+        return f"Like Raft, the ring and the broker have noticed the loss of {node}. Press {{key}} to restart it."
     return f"{node} is still down. Press {{key}} to restart it."
 
 
@@ -141,7 +141,7 @@ def _after_cut(now: Situation) -> str:
     if now.is_stuck:
         return STUCK
     if old and now.state.leader == old:
-        return f"Raft's leader {old} still reaches a majority and goes on. Watch the ring and the broker."
+        return f"Raft's leader {old} still reaches a majority, so nobody is elected. Watch the ring and the broker."
     elects = f"has elected {now.state.leader}" if now.state.leader else "elects a new leader"
     if side is None or not topology.is_split or now.state.has_quorum(side.servers):
         return f"The majority {elects}."
@@ -303,7 +303,7 @@ class Tour:
         if self.action == "kill" and not subject:
             if self._situation(run).is_stuck:
                 return f"{STUCK} {self._keys['heal']} heals the network, and {key} restarts a machine."
-            return "Raft has no leader at the moment. Wait for the election."
+            return "Raft has no leader that works at the moment. Wait for the election."
         if subject and subject != selected:
             key = f"the arrows until {subject} is selected, then {key}"
         words = step.ask if self._since is None else step.look

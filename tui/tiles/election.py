@@ -53,6 +53,7 @@ def refusals_of(scene: Scene, campaigns: Sequence[Campaign], reasons: Reasons) -
         if line.at >= campaign.since if campaign else is_news:
             granted = campaign.tally.granted if campaign else ()
             voters = (name for name in line.node.split() if name not in granted and scene.world.node(name).up)
+            voters = (name for name in voters if refusal.brief != f"heard {name}")  # A leader hears itself.
             found = dict.fromkeys(voters, refusal) | found
     return found
 

@@ -154,7 +154,7 @@ def _row(row: Canvas, scene: Scene, logs: Logs, name: str, cells: Sequence[Cell]
         return
     if log.last < cells[0].index:
         tail, behind = _open_tail(log), logs.last - log.last
-        words = f"({tail} may be lost)" if tail > IN_TRANSIT else f"({behind} behind)"  # A bare number is an index.
+        words = f"({tail} may be lost)" if tail else f"({behind} behind)"  # A bare number is an index.
         words = words if row.width > len(words) + 8 else f"-{behind}"
         cells = _cells(logs._replace(copies={name: log}), min(30, row.width - len(words) - 1), log.last)
         row.fitted(cells[-1].x + cells[-1].width + 1, 0, words, row.colors.gold)

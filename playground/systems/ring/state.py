@@ -125,7 +125,7 @@ class RingState(ServiceState):
         if undecided := [name for name in self.missing if name not in self.dead]:
             return self._detection(undecided)
         if not self.missing and (cut := self.servers.broken_link(self.present)):
-            return Status(Health.DEGRADED, self.servers.short_cuts(self.present), f"{cut}, but other nodes can relay.")
+            return Status(Health.DEGRADED, self.servers.short_cuts(self.present), f"{cut}.")
         if self.owed:
             return self._hand_off()
         if self.missing:
@@ -217,7 +217,7 @@ class RingState(ServiceState):
         due = max((timer.due for timer in timers if timer is not None), default=0)
         hints, targets = counted(self.owed.total(), "hint"), listed(self.targets(self.owed))
         return Status(
-            Health.DEGRADED, "handing back hints", f"{hints} must still go to {targets}.", "hand-off", due=due
+            Health.DEGRADED, "hints to hand back", f"{hints} must still go to {targets}.", "hand-off", due=due
         )
 
     def _rebalance(self) -> Status:

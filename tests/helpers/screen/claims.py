@@ -88,7 +88,7 @@ COMMON = {
     "<#> nodes? <why>": count_absent,
     "network is split": lambda f: len(f.ring_sides if f.service == "ring" else f.sides()) > 1,
     "<#> links? {is} cut": lambda f, count: count == broken_links(f),
-    "<ns> cannot hear <ns>(, but other nodes can relay)?": lambda f, deaf, unheard: all(
+    "<ns> cannot hear <ns>": lambda f, deaf, unheard: all(
         f.runs(one) and f.runs(other) and not f.hears(one, other) for one in deaf for other in unheard
     ),
     "No (server|node|broker) is running|no (server|node|broker) runs": lambda f: not f.running,
@@ -136,6 +136,7 @@ ELECTIONS = {
     "<n> leads {term} <#>( and reaches all <#> {voters})?": lambda f, name, term, count: (
         f.works(name) and f.term(name) == term and (not count or count == len(f.reach(name, f.voters)) == len(f.voters))
     ),
+    "<#> are behind": lambda f, count: count < len(f.running),
     "<ns> {is} behind": lambda f, names: all(map(f.runs, names)),
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
     "<n> still leads, but hears no {majority} and commits nothing new": lambda f, name: (
@@ -252,7 +253,7 @@ RING = {
     "<ns> stands? in for <ns>: the missed writes are kept as hints": lambda f, holders, targets: (
         len(f.ring_sides) == 1 and all(f.hints([name], targets) for name in holders)
     ),
-    "handing back hints": deliverable,
+    "hints to hand back": deliverable,
     "<#> hints? must still go to <ns>": lambda f, count, _: count == deliverable(f),
     "<ns> {is} back, and the running nodes have handed over (its|their) hints": lambda f, names: (
         all(map(f.runs, names)) and not f.hints(targets=names)
