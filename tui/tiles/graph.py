@@ -196,7 +196,7 @@ def _client(name: str, view: Record | None) -> Member | None:
     if isinstance(waiting, tuple) and any(getattr(each, "tries", 1) > 1 for each in waiting):
         return Member(name, remark="retrying", tone="waiting")
     if failed or unknown:
-        return Member(name, f"{done:,} ok, {failed:,} failed" if failed else f"{done:,} ok, {unknown:,} unknown")
+        return Member(name, f"{done:,} of {done + failed + unknown:,} ok")  # A timeout is no failure.
     if done:
         return Member(name, f"{done:,} ok")
     return Member(name, "waiting") if waiting else None

@@ -190,10 +190,15 @@ class RingNarrator(Narrator):
         elif before.coming:
             moved = "1 copy has" if self._copies == 1 else f"{self._copies:,} copies have"
             text = f"The keys are on {counted(len(ring.members), 'node')} now; {moved} moved."
-            if self.settings.placement == "ring" and self._by_modulo > self._copies and before.names != ring.names:
+            if not self._has_modulo() and self._by_modulo > self._copies and before.names != ring.names:
                 text += f" Without a ring (node = hash mod {len(ring.names)}), {self._by_modulo:,} would have."
             self.say(text, by, is_outcome=True)
         self._ring = ring
+
+    def _has_modulo(self) -> bool:
+        """Whether this store or one beside it uses hash mod n. That one has its own figure."""
+        machines = (each for node in self.world.nodes.values() for each in node.machines.values())
+        return any(isinstance(each, RingMachine) and each.state.settings.placement == "modulo" for each in machines)
 
     def _tell_suspicion(self, state: RingState) -> None:
         """Nodes that go missing together share their lines."""

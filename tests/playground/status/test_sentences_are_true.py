@@ -3,7 +3,10 @@
 import pytest
 from helpers.screen.hunting import MS, Hunt
 
+from playground.runs.scenario import load
 from playground.runs.story import actions
+from playground.runs.story.monitor import Monitor
+from playground.session.session import Session
 from playground.status.servers import Servers
 from playground.status.words import listed
 from playground.systems.broker import following as broker
@@ -270,6 +273,15 @@ def test_a_leader_that_still_wears_its_crown_is_not_called_no_leader(fault, head
     hunt = Hunt("raft")
     hunt.do(f"{fault} {hunt.session.leader('raft')}", then=20 * MS)
     assert (hunt.wrong, hunt.monitor.status("raft").headline) == ([], headline)
+
+
+def test_a_ring_does_not_guess_the_figure_of_a_store_with_hash_mod_n_beside_it():
+    session = Session(load("two-designs-ring-and-buckets").spec, 1)
+    monitor = Monitor(session.world, session.spec)
+    session.run_until(1_000 * MS)
+    session.do("ring: add node n9")
+    session.run_until(3_000 * MS)
+    assert next(each.text for each in monitor.story if "nodes now" in each.text).endswith(" moved.")
 
 
 def test_each_of_three_sides_is_named():
