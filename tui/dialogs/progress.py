@@ -23,6 +23,6 @@ class Progress:
         """The instant that the replay has reached, and how long the user has waited."""
         reached, waited = self._job.reached, monotonic() - self._began
         of_end = f" of {self._end / 1e6:.1f} s" if self._end >= reached else ""
-        place = f": at {reached / 1e6:.1f} s{of_end}" if reached else ""
+        place = f", now at {reached / 1e6:.1f} s{of_end}" if reached else ""
         self.words = self._doing + place + (f" ({waited:.0f} s so far)" if waited >= 1 else "")
         return self.words

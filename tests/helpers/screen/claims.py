@@ -351,7 +351,7 @@ BROKER = {
     "<n> had fallen behind in (<ps>|<#> partitions), and no longer counts as in sync": lambda f, name, numbers, count: (
         set(numbers or ()) <= set(lags(f, name)) and (count or 0) <= len(lags(f, name))
     ),
-    "All replicas (of the 6 partitions are in sync|are in sync again)": lambda f: (
+    "All replicas (of the 6 partitions are in sync|(but the new ones )?are in sync again)": lambda f: (
         in_sync(f) and all(map(f.can_commit, f.partitions()))
     ),
     "<leaders>": new_leaders,

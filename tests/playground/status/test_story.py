@@ -21,6 +21,7 @@ from playground.status.state import ServiceState
 from playground.status.values import Health
 from playground.systems.broker.lookup import groups
 from playground.systems.synod.state import SynodState
+from tui.input.actions import add_machine
 
 MS, SECOND = 1_000, 1_000_000
 
@@ -250,7 +251,7 @@ def test_the_next_step_is_the_next_command_with_its_time():
 @pytest.mark.slow
 def test_a_group_that_falls_behind_is_degraded_until_it_has_caught_up():
     session, monitor = watched(showcase())
-    assert "has fallen behind" in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
+    assert "billing is behind: " in after(session, monitor, "load 3", 5 * SECOND)["broker"][0]
     assert monitor.status("broker").headline == "consumers lag"
     assert after(session, monitor, "load 1", 4 * SECOND)["broker"] == ["The group billing has caught up."]
     assert [health for _, health in monitor.lane("broker")][-3:] == [Health.OK, Health.DEGRADED, Health.OK]
@@ -275,3 +276,15 @@ def test_one_request_from_the_small_side_does_not_make_the_service_down():
     after(session, monitor, "put x 1 on c1", 500 * MS)
     status = monitor.status("raft")
     assert (status.health, status.sentence) == (Health.DEGRADED, f"{leader} leads, but c1 cannot reach it.")
+
+
+@pytest.mark.slow
+def test_a_dead_broker_that_is_to_get_replicas_does_not_count_as_in_sync():
+    session, monitor = watched(showcase(), 2 * SECOND)
+    for command in add_machine(session).commands:
+        session.do(command)
+    while not session.timelines["broker"].state().moving() and session.world.now < 5 * SECOND:
+        session.world.run_until(session.world.now + MS)
+    after(session, monitor, "kill n6")
+    after(session, monitor, "isolate n1", 3 * SECOND)
+    assert "All replicas but the new ones are in sync again." in after(session, monitor, "heal", 4 * SECOND)["broker"]

@@ -8,7 +8,7 @@ from itertools import pairwise
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
 from playground.io.escaping import visible
-from playground.status.words import listed
+from playground.status.words import they
 from tui.drawing.canvas import Canvas
 from tui.drawing.paper import clip
 from tui.drawing.theme import ink, mix
@@ -69,7 +69,8 @@ def draw_table(canvas: Canvas, partitions: Sequence[Partition], group: Group, ch
         draw_wires(canvas, end, group, read or ys, is_roomy)
     below = pitch * (len(shown) - 1) + 2
     if len(shown) < len(partitions):
-        rest = f", with {listed([each.name for each in unseen])}" if unseen else ""
+        theirs = sum(len(each.partitions) for each in unseen)
+        rest = f"; {they([each.name for each in unseen], 'has', 'have')} {theirs}" if unseen else ""
         canvas.fitted(0, below, f"and {counted(len(partitions) - len(shown), 'more partition')}{rest}")
     return below + (len(shown) < len(partitions))
 

@@ -73,7 +73,7 @@ class GroupNarrator:
             return
         known.is_behind = not known.is_behind
         if known.is_behind:
-            text = f"The group {group.name} has fallen behind: {group.lag:,} records are unread."
+            text = f"The group {group.name} is behind: {group.lag:,} records are unread."
             text += f" {group.hindrance(state.shard_leaders, state.names)}"
             self._say(text.rstrip(), group.members, Health.DEGRADED)
         else:

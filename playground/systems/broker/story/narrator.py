@@ -163,7 +163,8 @@ class BrokerNarrator(Narrator):
         if lagging:
             self._lagging = lagging
         elif self._lagging and state.partitions and not state.blocked():
-            self.say("All replicas are in sync again.", (*by, *dict(self._lagging)), is_outcome=True)
+            which = "All replicas but the new ones" if state.moving() else "All replicas"
+            self.say(f"{which} are in sync again.", (*by, *dict(self._lagging)), is_outcome=True)
             self._lagging = []
 
     def _tell_reassignment(self, state: BrokerState, by: tuple[str, ...]) -> None:

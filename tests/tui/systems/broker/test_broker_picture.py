@@ -57,7 +57,9 @@ def test_a_consumer_of_hidden_partitions_stands_beside_none_of_the_others():
     with played("broker-rebalance-eager") as board:
         board.do(then=2_000 * MS - board.run.now)
         rows = [line for line in board.text("broker", (40, 12)).splitlines() if "c3" in line]
-        assert [" more partitions, with c3" in each for each in rows] == [True]
+        (group,) = board.run.session.timelines["broker"].state().groups.values()
+        (theirs,) = [len(each.assignment) for each in group.group.members.values() if each.client == "c3"]
+        assert [f" more partitions; c3 has {theirs}" in each for each in rows] == [True]
 
 
 def test_a_record_that_a_consumer_has_read_is_not_drawn_as_unreadable_when_its_leader_dies():
