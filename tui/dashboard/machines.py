@@ -128,6 +128,8 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
         options, color = [f"{'→╳' if cut.one_way else '╳'} {' '.join(cut.targets)}", "╳"], colors.vermilion
     elif cut := next((each for each in picture.topology.cuts if name in each.targets and not each.one_way), None):
         options, color = [f"╳ {' '.join(cut.sources)}", "╳"], colors.vermilion
+    elif trouble := _trouble(picture, name):
+        options, color = trouble, colors.gold
     elif led:
         called = picture.called(led[0])
         options = [
@@ -140,6 +142,18 @@ def _caption(canvas: Canvas, picture: Picture, name: str, room: int) -> tuple[st
     elif name not in run.session.spec.nodes:
         options, color = ["new machine", "new"], canvas.color_of(name)
     return next((each for each in options if len(each) <= room), ""), color
+
+
+def _trouble(picture: Picture, name: str) -> list[str]:
+    """What hinders a machine that runs, in ever fewer words."""
+    node = picture.run.session.world.node(name)
+    if stopped := [picture.called(each) for each in node.factories if each not in node.machines]:
+        return [f"{listed(stopped)} stopped", "stopped"]
+    if node.disk.full:
+        return ["disk full", "full"]
+    if node.service_time > node.usual_service_time:
+        return ["slow"]
+    return ["slow disk", "slow"] if node.disk.latency > node.disk.usual_latency else []
 
 
 def _leads(picture: Picture, name: str, service: str) -> bool:

@@ -284,3 +284,10 @@ def test_a_new_machine_hides_only_the_requests_that_make_room_for_it(board):
     text = board.text("story", (120, 14))
     assert text.index("Added the machine n6.") < text.index("Added the consumer c3.")
     assert "Ran" not in text
+
+
+def test_the_strip_says_what_hinders_a_machine_that_runs_until_that_ends(board):
+    board.do("stop raft on n1", "disk n2 full", "slow-node n4 50ms", "disk n5 slow 50ms")
+    assert re.search("Raft stopped +disk full .* slow +slow disk", board.text("machines", (120, 4)))
+    board.do("calm")
+    assert not re.search("stopped|full|slow", board.text("machines", (120, 4)))
