@@ -162,6 +162,11 @@ class ElectionState(ServiceState):
         own, present = self.everyone[self.leader], self.reached(self.leader)
         leads = f"{self.leader} leads {self.term_noun} {own.aim}"
         missing = [name for name in own.voters if name not in present]
+        if full := [name for name in own.voters if name in present and self.world.node(name).disk.full]:
+            trouble = they(full, "has a full disk", "have full disks")
+            is_stuck = spare(own.to_commit, [name for name in present if name not in full]) < 0
+            sentence = f"{trouble}, so nothing new commits." if is_stuck else f"{leads}; {trouble}."
+            return Status(Health.DEGRADED, "disk full", sentence)
         if self.behind:
             who = they(self.behind, "is", "are")
             headline = f"{who} behind" if len(self.behind) < 3 else f"{len(self.behind)} are behind"

@@ -189,15 +189,15 @@ def _entry(row: Canvas, scene: Scene, logs: Logs, name: str, cell: Cell, entry: 
     if cell.has_value:
         text = clip(followed.label if followed and is_followed else logs.words(entry.payload, room), room)
         text += " " * (room - cell_len(text))
-    if entry.is_final and cell.index <= log.known:
+    if not log.is_on_disk(cell.index) and (cell.has_value or entry.is_final):
+        ends, style, meaning = "()", ink(colors.text if is_followed else colors.dim, row.ground), "not on disk yet"
+    elif entry.is_final and cell.index <= log.known:
         ends, style, meaning = "  ", _filled(row, color), terms.final
-    elif entry.is_final and log.is_on_disk(cell.index):
+    elif entry.is_final:
         ends, style, meaning = "  ", _tinted(row, color), f"{terms.final}, but its node has not heard that yet"
-    elif log.is_on_disk(cell.index) or not cell.has_value:
+    else:
         style = ink(color, row.ground, True) if cell.has_value else ink(colors.text, colors.line, underline=True)
         ends, meaning = "[]", f"{terms.open}: it may be lost"
-    else:
-        ends, style, meaning = "()", ink(colors.text if is_followed else colors.dim, row.ground), "not on disk yet"
     text = text.join(ends) if cell.has_value else text
     row.put(cell.x, 0, text, style)
     row.explain(text, style, f"a log entry, by its {'value' if cell.has_value else 'index'}, that is {meaning}")

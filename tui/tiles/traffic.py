@@ -127,8 +127,8 @@ class Traffic:
 
 
 def _label(words: str) -> str:
-    """Words that are too long lose whole words, and a count goes with its noun."""
-    kept = words.split(" ")
+    """Words that are too long lose a second clause and then whole words; a count goes with its noun."""
+    kept = (words if cell_len(words) <= LONGEST_LABEL else words.partition(";")[0]).split(" ")
     while len(kept) > 1 and cell_len(" ".join(kept)) > LONGEST_LABEL:
         del kept[-2 if len(kept) > 2 and kept[-2].isdigit() else -1 :]
     return clip(" ".join(kept).rstrip(",:"), LONGEST_LABEL)

@@ -136,6 +136,10 @@ ELECTIONS = {
     "<n> leads {term} <#>( and reaches all <#> {voters})?": lambda f, name, term, count: (
         f.works(name) and f.term(name) == term and (not count or count == len(f.reach(name, f.voters)) == len(f.voters))
     ),
+    "disk full": lambda f: any(f.world.node(name).disk.full for name in f.running),
+    "<ns> (has a full disk|have full disks)(, so nothing new commits)?": lambda f, names: all(
+        f.world.node(name).disk.full for name in names
+    ),
     "<#> are behind": lambda f, count: count < len(f.running),
     "<ns> {is} behind": lambda f, names: all(map(f.runs, names)),
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),

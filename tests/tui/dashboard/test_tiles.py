@@ -291,3 +291,12 @@ def test_the_strip_says_what_hinders_a_machine_that_runs_until_that_ends(board):
     assert re.search("Raft stopped +disk full .* slow +slow disk", board.text("machines", (120, 4)))
     board.do("calm")
     assert not re.search("stopped|full|slow", board.text("machines", (120, 4)))
+
+
+def test_a_server_with_a_full_disk_is_not_healthy_and_its_entries_are_not_drawn_as_stored(board):
+    board.do("disk n1 full", then=500_000)
+    text = board.text("raft", (120, 30))
+    assert "n1 has a full disk." in text
+    assert ["(" in row(text, name) for name in ("n1", "n2")] == [True, False]
+    board.do("disk n2 n4 full")
+    assert "n1, n2 and n4 have full disks, so nothing new commits." in board.text("raft", (120, 30))
