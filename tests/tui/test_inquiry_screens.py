@@ -179,7 +179,7 @@ async def test_a_long_replay_takes_keys_and_ends_with_escape_or_a_change(monkeyp
         main.inquiry.action_compare()
         job = main.inquiry.background.job
         pilot.app.simulate_key("j")
-        while main.selection.node == node or "Comparing the two runs: at" not in main.status.plain:
+        while main.selection.node == node or "Comparing the two runs, now at" not in main.status.plain:
             await asyncio.sleep(0.01)
         assert main.run.session.recording() == before
         pilot.app.simulate_key(key)

@@ -5,63 +5,10 @@ placeholder gives its check an argument, and parentheses only group.
 """
 
 import re
-from functools import cache
+
+from helpers.screen.patterns import NAME, anything, names_in
 
 PATIENCE, SECOND = 100_000, 1_000_000
-NAME = r"(?:n|c|app)\d+"
-SOME = rf"{NAME}(?:(?:, | and | or |\+){NAME})*"
-
-
-def _names(text):
-    return re.findall(NAME, text)
-
-
-def _time(text):
-    number, unit = text.split()
-    return round(float(number.replace(",", "")) * (1_000 if unit == "ms" else 1_000_000))
-
-
-PLACEHOLDERS = {
-    "n": (NAME, str),
-    "ns": (rf"{SOME}(?: and \d+ more)?", _names),
-    "#": (r"\d[\d,]*|one|a", lambda text: 1 if text in ("one", "a") else int(text.replace(",", ""))),
-    "t": (r"[\d.,]+ m?s", _time),
-    "ps": (r"p\d+(?:(?:, | and )p\d+)*", lambda text: [int(each) for each in re.findall(r"\d+", text)]),
-    "why": ("down|paused|partly cut off|cut off|out of reach|missing", str),
-    "leaders": (".*(?:now leads|have new leaders).*", str),
-    "*": (".+?", str),
-}
-WORDS = {
-    "is": "(?:is|are)", "has": "(?:has|have)", "term": "(?:term|ballot|epoch)", "majority": "(?:majority|quorum)",
-    "voters": "(?:voters|acceptors)", "votes": "(?:votes?|promises?)", "entry": r"(?:entry|slot|transaction) [\d_]+",
-}  # fmt: skip
-
-
-@cache
-def compiled(pattern):
-    kinds = re.findall(r"<(\S+?)>", pattern)
-    text = re.sub(r"\{(\w+)\}", lambda word: WORDS[word[1]], pattern.replace("(", "(?:"))
-    text = re.sub(r"<(\S+?)>", lambda kind: f"({PLACEHOLDERS[kind[1]][0]})", text)
-    return re.compile(text), [PLACEHOLDERS[each][1] for each in kinds]
-
-
-def verdicts(text, tables, facts):
-    """For each clause: its pattern and whether it is true; None for the pattern if there is none."""
-    for clause in re.split(r"(?<=\.) (?=[A-Znca])|; (?!the (?:change|records) may|nothing was|\w+ may still)", text):
-        clause = clause.removesuffix(".")
-        for pattern, check in (each for table in tables for each in table.items()):
-            regex, readers = compiled(pattern)
-            if match := regex.fullmatch(clause):
-                values = (each and read(each) for read, each in zip(readers, match.groups(), strict=True))
-                yield pattern, bool(check(facts, *values))
-                break
-        else:
-            yield None, False
-
-
-def anything(*_):
-    """For words that state no fact of the cluster."""
-    return True
 
 
 def broken_links(f):
@@ -201,7 +148,7 @@ ELECTIONS = {
 
 
 def side_hints(f, text):
-    said = {frozenset(_names(names)): int(count) for count, names in re.findall(r"(\d+) on ([\w+]+)", text)}
+    said = {frozenset(names_in(names)): int(count) for count, names in re.findall(r"(\d+) on ([\w+]+)", text)}
     return said == {frozenset(side): f.hints(side).total() for side in f.ring_sides} and f.is_estranged
 
 

@@ -8,8 +8,9 @@ from functools import cache
 
 from msgspec.structs import replace
 
-from helpers.screen.claims import TABLES, verdicts
+from helpers.screen.claims import TABLES
 from helpers.screen.facts import Facts
+from helpers.screen.patterns import verdicts
 from helpers.screen.step_claims import STEPS, Write
 from nodes.observation import Watch
 from playground.io.errors import BadInput

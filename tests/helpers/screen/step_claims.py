@@ -1,7 +1,7 @@
 """What the steps of a followed request claim, in the form of `claims`. `w` is a `Write`."""
 
 from algorithms.machine import Failed, Unknown
-from helpers.screen.claims import anything
+from helpers.screen.patterns import anything
 
 
 class Write:
