@@ -1,8 +1,8 @@
 """A node's disk: cells and journals, some of whose writes may not be synced yet.
 
-Synced writes survive everything except a wipe. When a process is killed, nothing that it wrote is lost. A power loss
-leaves a prefix of the unsynced writes, and the record after that may be torn. A lying disk reports a sync that has not
-happened.
+Synced writes survive crashes, but not a wipe or corruption. When a process is killed, nothing that it wrote is lost. A
+power loss leaves a prefix of the unsynced writes, and the record after that may be torn. A lying disk reports a sync
+that has not happened.
 
 Each service has its own file and syncs only that. So one service does not slow the others down, and its syncs do not
 make their writes durable.

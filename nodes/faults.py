@@ -302,9 +302,9 @@ class Heal(Record, frozen=True):
 
 
 class Calm(Record, frozen=True):
-    """End all faults: links, disks and speeds get their initial state, clocks do not drift, and all nodes are up.
+    """End the faults: links, disks and speeds get their initial state, clocks do not drift, and all nodes are up.
 
-    No `When` is waited for any more.
+    A clock that is wrong stays wrong by as much. No `When` is waited for any more.
     """
 
 

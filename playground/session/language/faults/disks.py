@@ -56,7 +56,7 @@ DISKS = (
     Description(
         "disk lie",
         "disk NODES lie",
-        "let syncs return at once without making data durable",
+        "let syncs succeed without making data durable",
         "disk n2 lie",
         grammar='"disk" nodes "lie"',
         caption="make the disk of {nodes} lie about syncs",
