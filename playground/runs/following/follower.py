@@ -11,9 +11,9 @@ from importlib import import_module
 
 from msgspec.structs import replace
 
-from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTimer, TimerFired, Unknown
+from algorithms.machine import Asked, Failed, Ok, Received, Record, Send, SetTimer, Started, TimerFired, Unknown
 from nodes.faults import Fault, When
-from nodes.observation import Crashed, Injected, Lost, Observation, Turn, Watch
+from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from playground.io.errors import BadInput
 from playground.runs.story.actions import action_lines, fired, is_void
 from playground.session.language import Ask, write
@@ -124,7 +124,8 @@ class Follower:
         self._answer = Remark(ask.client, "waiting", "waiting")
         self._answer_step: Step | None = None
         self._faults: list[Fault] = []
-        self._dropped: list[Lost] = []
+        self._effects: list[Observation] = []
+        """What has come between the `_faults`. It waits, since the faults of one command belong into one sentence."""
         self._trigger: When | None = None
         self._awaited = ""
         """What the story has last said that it waits for."""
@@ -164,11 +165,13 @@ class Follower:
         if type(observation) is Injected:
             self._faults += [] if is_void(observation.fault, self._session.world) else [observation.fault]
             self._trigger = self._session.world.firing
-            return
-        if type(observation) is Lost and self._faults:  # The faults of one command belong into one sentence.
-            self._dropped.append(observation)
-            return
-        self._tell_faults()
+        elif self._faults and _comes_with_faults(observation):
+            self._effects.append(observation)
+        else:
+            self._tell_faults()
+            self._tell(observation)
+
+    def _tell(self, observation: Observation) -> None:
         if type(observation) is Crashed:
             self._trail.tell(f"{observation.node} crashes: {observation.reason}.", observation.node, tone="waiting")
         elif type(observation) is Turn and observation.service == self._trail.service:
@@ -240,8 +243,8 @@ class Follower:
         servers = [name for name in world.names if name not in clients] if faults else []
         for line in action_lines(world.now, faults, servers):
             self._trail.tell(fired(line, self._trigger).text, *line.nodes, tone="waiting")
-        while self._dropped:
-            self._tell_loss(self._dropped.pop(0))
+        while self._effects:
+            self._tell(self._effects.pop(0))
 
     def _tell_loss(self, lost: Lost) -> None:
         """Copies of a message that are lost one after the other share a step, and a link's losses are told once."""
@@ -346,6 +349,10 @@ class Follower:
             position=tracer.position,
             replicas=tracer.replicas,
         )
+
+
+def _comes_with_faults(seen: Observation) -> bool:
+    return type(seen.event) is Started if type(seen) is Turn else type(seen) in (Lost, Booted)
 
 
 def _posthumous(sender: str) -> str:

@@ -92,10 +92,14 @@ class Facts:
         return machine.replication if self.service == "redis_server" else machine.state
 
     def runs(self, name):
-        return bool(name) and self.world.node(name).up and not self.world.node(name).paused
+        return bool(name) and self.machine(name) is not None and not self.world.node(name).paused
 
     def hears(self, one, other):
-        return self.runs(one) and self.runs(other) and not self.world.network.blocked(other, one)
+        if not (self.runs(one) and self.runs(other)):
+            return False
+        return one == other or not (
+            (link := self.world.network.link(other, one)).blocked or link.held or link.loss == 1
+        )
 
     def talk(self, one, other):
         return self.hears(one, other) and self.hears(other, one)
@@ -115,6 +119,8 @@ class Facts:
         nodes, rest = [self.world.node(name) for name in names], [each for each in self.running if each not in names]
         if trouble in ("down", "paused"):
             return all(node.paused if trouble == "paused" else not node.up for node in nodes)
+        if trouble == "stopped":
+            return all(node.up and self.machine(node.name) is None for node in nodes)
         others = whence or self.running
         is_hindered = all(not all(self.talk(name, each) for each in others if each != name) for name in names)
         if trouble in ("out of reach", "missing"):

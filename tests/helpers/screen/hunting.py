@@ -8,7 +8,8 @@ from functools import cache
 
 from msgspec.structs import replace
 
-from helpers.screen.claims import TABLES
+from helpers.screen import broker_claims, ring_claims, small_claims
+from helpers.screen.claims import COMMON, ELECTIONS
 from helpers.screen.facts import Facts
 from helpers.screen.patterns import verdicts
 from helpers.screen.step_claims import STEPS, Write
@@ -27,7 +28,29 @@ WRITES = {
     "synod": ("propose {}",),
     "balancer": ("get {}",),
 }
-FAULT_WORDS = ("Killed", "Restarted", "Paused", "Resumed", "Cut ", "Split", "Healed", "Ended", "Restored", "Set a")
+TABLES = {
+    **dict.fromkeys(("raft", "paxos", "keeper"), (ELECTIONS, COMMON)),
+    **dict.fromkeys(("primary_backup", "redis_server"), (small_claims.PRIMARIES, COMMON)),
+    "ring": (ring_claims.RING, COMMON),
+    "broker": (broker_claims.BROKER, COMMON),
+    "balancer": (small_claims.BALANCER, COMMON),
+    "synod": (small_claims.SYNOD, COMMON),
+}
+STEP_TABLES = ring_claims.STEPS, broker_claims.STEPS, small_claims.STEPS, STEPS
+SUBTLE = (
+    "power-loss {a}", "power-loss {a} {b} {c}", "stop {service} on {a}", "stop {service} on {a} {b} {c}",
+    "pause {client}", "isolate {client}", "resume all", "slow-node {a} 30ms", "drift {a} +30%", "skew {a} +2s",
+    "disk {a} full", "disk {a} {b} {c} full", "disk {a} slow 400ms", "disk {a} {b} {c} slow 400ms", "disk {a} fail",
+    "disk {a} wipe", "disk {a} corrupt", "slow {a} -- * 400ms", "delay * -- * 20ms..80ms", "lose {a} -- * 50%",
+    "lose * -- * 20%", "lose {a} -> * 100%", "hold {a} -> *", "duplicate * -- * 30%", "limit {a} -> * 2kB/s",
+    "reorder * -- * 30% within 30ms",
+)  # fmt: skip
+"""Faults beyond those of the twelve keys. Most leave a server running and in reach, and yet of little use."""
+CHANGES = {
+    **dict.fromkeys(("raft", "paxos"), ("members {a} {b} {c}", "members {a} {b} {c} {d}", "transfer {a}")),
+    "ring": ring_claims.CHANGES,
+    "broker": broker_claims.CHANGES,
+}
 
 
 @cache
@@ -86,9 +109,10 @@ class Hunt:
             self._check_step(latest)
 
     def _check_step(self, step):
-        if not step.text.startswith(FAULT_WORDS):
+        actions = (line.text for line in self.monitor.story if not line.service)
+        if step.text.replace(" crashes: ", " crashed: ") not in actions:
             self.write.subject = "".join(re.findall(r"\bn\d+", step.text)[:1])
-            self._check(step.text, (STEPS,), self.write)
+            self._check(step.text, STEP_TABLES, self.write)
 
     def _check_steps(self):
         follower, write = self.follower, self.write
@@ -138,7 +162,7 @@ class Hunt:
         request_id = self.session.do(command.format(token)).request_id
         self.follower, self.write = Follower(self.session, request_id), Write(self.facts, token, request_id)
 
-    def random_fault(self):
+    def random_fault(self, subtle):
         chance, servers = self.chance, self.facts.servers
         a, b, c, d, *rest = chance.sample(servers, len(servers))
         if self.follower is not None and chance.random() < 0.6:  # Aim at a server that has had a part in the request.
@@ -147,6 +171,9 @@ class Hunt:
             b, c, d, *rest = chance.sample([name for name in servers if name != a], len(servers) - 1)
         rest, clients = " ".join(rest), chance.sample(self.session.spec.clients, len(self.session.spec.clients))
         one, other = " ".join(clients[:1]), " ".join(clients[1:])
+        if subtle and chance.random() < 0.6:
+            fault = chance.choice((*SUBTLE, *CHANGES.get(self.kind, ()) * 2))
+            return fault.format(a=a, b=b, c=c, d=d, client=one, service=self.kind)
         faults = [
             *[f"kill {a}"] * 3, f"kill {a} {b}", f"kill {a} {b} {c}", f"restart {a}", f"pause {a}", f"isolate {a}",
             f"partition {a} {b} | {c} {d} | {rest}", f"partition {a} {one} | {b} {c} {other} | {d} {rest}",
@@ -158,7 +185,7 @@ class Hunt:
             faults += ["add node n6", "add node n6", f"remove node {a}"]
         return chance.choice(faults)
 
-    def at_random(self, rounds):
+    def at_random(self, rounds, subtle=False):
         """Each round has a fault or two, often in the middle of a followed write, and often a recovery."""
         chance = self.chance
         for _ in range(rounds):
@@ -168,7 +195,7 @@ class Hunt:
                     for _ in range(chance.randrange(8)):
                         self.run(30 * MS, until="")
                 with suppress(BadInput):  # The fault may not be possible now.
-                    self.do(self.random_fault())
+                    self.do(self.random_fault(subtle))
                 self.run(chance.choice((20, 300, 1_500, 3_000)) * MS)
             if chance.random() < 0.7:
                 self.do("calm", then=chance.choice((50, 600, 2_000)) * MS)

@@ -74,19 +74,9 @@ def has(w, name, *_):
     return w.has(name)
 
 
-def waits_for(w, names):
-    """A leader that runs has the record, and these replicas do not."""
-    return any(w.f.runs(name) and w.has(name) for name in w.leaders()) and w.lacks(*names)
-
-
 def commits(w, name, index, _):
     """Raft counts the copies of no entry of an older term."""
     return w.copies >= 3 and (w.f.service != "raft" or w.f.state(name).log.term_at(index) == w.f.term(name))
-
-
-def ring_waits(w, name, names):
-    operations = [each for each in w.f.state(name).operations.values() if each.key == w.token]
-    return any(not set(names) & set(each.responses) for each in operations)
 
 
 STEPS = {
@@ -146,87 +136,6 @@ STEPS = {
     ),
     "It must read to see the data": anything,
     "Only the leader orders writes, so <n> forwards it to <n>": acts,
-    # The ring.
-    "<n> has (nothing|1)|<n> takes the newest of these versions, and answers <*>": anything,
-    "There is no leader: any machine can coordinate": anything,
-    "<n> hashes <*>": acts,
-    "(Walking clockwise from there, it meets|Bucket .* leads to) <ns>: <*>": lambda w, names, _: any(
-        tuple(names) == w.f.state(each).hash_ring.homes(w.token, w.f.settings.n) for each in w.f.up
-    ),
-    "<n> (sends the write to|asks) <ns>, and waits for [WR]=2 of <*> to answer": acts,
-    "That is <#> of [WR]=2": lambda w, count: count <= 2,
-    "<ns> {has} confirmed it: W=2 is reached, so <n> answers( without waiting for <ns>)?": lambda w, names, _, rest: (
-        len(names) >= 2 and all(w.has(name) or w.hint(name) for name in names) and not set(names) & set(rest or ())
-    ),
-    "The write is on 2 disks or more, so it survives the loss of 1": lambda w: w.copies >= 2,
-    "<n> lacks the write, so <n> keeps it for <n> as a hint": lambda w, name, holder, _: (
-        w.lacks(name) and w.hint(holder)
-    ),
-    "<n> keeps a hint for <n>, and does not know that <n> has the write": lambda w, holder, name, _: (
-        w.hint(holder) and w.has(name)
-    ),
-    "<n> delivers its hint, so <n> has the write": lambda w, _, name: w.has(name),
-    "<n> (gets the write (a little later|from <n>, as a repair)|(compares its|takes over) keys <*>)": has,
-    "<n> sees too few replicas alive for a quorum, and refuses the (write|read)": acts,
-    "<n> stops waiting: too few of the replicas that it needs have answered": acts,
-    "<ns> lacks? the write": lambda w, names: w.lacks(*names),
-    "<ns> keeps? a hint": lambda w, names: w.hint(*names),
-    "Only a repair can bring it": lambda w: (
-        not any(w.hint(each) and w.f.hints([each], [w.subject]) for each in w.f.running)
-    ),
-    "<n> still waits for <ns>, to repair what is behind": ring_waits,
-    # The broker.
-    "<n> holds the record until <*>": anything,
-    "<n> (sends it|has no acknowledgement, so it sends the record) to <n>(, <*>| again)": lambda w, _, name, role: (
-        not (role or "").startswith("the leader") or any(each.leading for each in w.f.state(name).replicas.values())
-    ),
-    "<n> appends the (record at offset <#>|retry as well, <*>)": has,
-    "With acks=all, it answers only when in-sync <ns> {has} it too": lambda w, names: w.outcome is None,
-    "Nobody else has it": lambda w: w.copies == 1,
-    "With acks=1, it answers at once, without waiting for a follower": anything,
-    "No other replica is in sync|With acks=0 it waits for nothing, and will never hear of a loss": anything,
-    "Follower <n> gets the record that it has fetched from <n>, and appends it": has,
-    "The (leader|high watermark) still waits for <ns>": waits_for,
-    "Its next fetch tells the leader so": lambda w: any(w.f.talk(name, w.subject) for name in w.leaders()),
-    "(Every in-sync replica has it|Only <n> is in sync), so the high watermark moves past the record: <*>": (
-        lambda w, alone, _: w.copies >= (1 if alone else 2)
-    ),
-    "<ns> {is} no longer in sync, so <n> stops waiting for <ns>": lambda w, names, leader, _: (
-        not (set(names) & set(w.replica(leader).leading.in_sync_replicas))
-    ),
-    "It is in <#> copies, <*>": lambda w, count, _: count <= w.copies,
-    "(If <n> fails now, the|The) record may be lost": lambda w, name: not name or name in w.f.up,
-    "The controller makes <n> the leader of <*>": acts,
-    "<n> answers: <*>": anything,
-    "<n> drops the (record|write): <*>": lambda w, name, _: w.lacks(name),
-    "Consumer <n>( of the group billing)? fetches the record, and processes it": acts,
-    "<n> (commits offset <*>|gets the record a second time <*>)": acts,
-    "The record is above the high watermark": lambda w: all(
-        it.high_watermark <= it.log.end_offset for name in w.f.up if (it := w.replica(name))
-    ),
-    "Only <ns> {has} (it|the record, and must drop it to follow the new leader)": lambda w, names: (
-        w.has(*names) and len(names) == w.copies
-    ),
-    "No broker has got the record": lambda w: not w.copies,
-    "The record is readable, but no consumer has fetched it yet": lambda w: w.copies,
-    "billing has not committed the offset, and may read the record again": anything,
-    # Primaries.
-    "<n> (sets <*> at once, and saves its state|gets the primary's state with the write, and saves it)": has,
-    "<n> carries out the write, and answers without waiting for a replica": has,
-    "Replica <n> gets the write": has,
-    "Redis does not promise that the write outlives its primary": anything,
-    "<n> hears no primary, and takes over|The replicas promote <n> to primary": lambda w, *names: w.f.leads(
-        names[0] or names[1]
-    ),
-    "<ns> {has} saved the write too, so <n> answers": lambda w, names, _: w.has(*names),
-    "<n> answers without waiting for <ns>": lambda w, name, names: w.has(name) and w.lacks(*names),
-    "<n> answers although no backup has the write": has,
-    "If <n> fails now, the write is lost": has,
-    "The write is lost if (<n>|a backup that lacks it) takes over now": lambda w, name: (
-        w.lacks(name) if name else w.copies < len(w.f.voters)
-    ),
-    "Every server has the write": lambda w: w.has(*w.f.voters),
-    "<n> adopts the new primary's state, and drops the write": lambda w, name: w.lacks(name),
     # Requests that are told by their messages.
     "<n> ((gets <*> from <n>|has waited)(,| and) )?(writes to its disk|sends <*> to <ns>)(( and|,) sends .*)?": acts,
 }

@@ -1,0 +1,124 @@
+"""What the sentences about primaries, the balancer and the synod claim, in the form of `claims` and `step_claims`."""
+
+from helpers.screen.patterns import anything
+from helpers.screen.step_claims import has
+
+PRIMARIES = {
+    "split brain|two primaries": lambda f: len(f.primaries) > 1,
+    "no primary": lambda f: not f.primaries,
+    "No primary runs, and fail-over is off": lambda f: not f.primaries and not f.settings.failover,
+    "No primary runs, and too few replicas are in touch to promote one": lambda f: (
+        not f.primaries and not any(map(f.has_majority, f.running))
+    ),
+    "<ns> each act as primary": lambda f, names: set(names) <= set(f.primaries) and len(f.primaries) > 1,
+    "only one's data will survive": anything,
+    "only <n>'s data will survive": lambda f, name: all(
+        f.state(each).configuration.epoch <= f.state(name).configuration.epoch for each in f.primaries
+    ),
+    "<n> is the primary( and copies its (state|writes) to the (backups|replicas))?": lambda f, name: (
+        f.primaries == [name]
+    ),
+    "<n> hears no primary and (takes over|tries to take over) in <t>": lambda f, name, time: (
+        not any(f.hears(name, each) for each in f.primaries)
+        and any(f.timer_in(name, it, time) for it in ("takeover", "down"))
+        and (f.service == "primary_backup" or f.has_majority(name))
+    ),
+    "Nothing replaces it": lambda f: not f.settings.failover,
+    "The (backups|replicas) wait for its heartbeats": lambda f: f.running and not f.primaries,
+    "<n> (has heard no primary for <t> and takes over|becomes the first primary)": lambda f, name, _: (
+        f.leads(name) and f.has_timed_out(name)
+    ),
+    "<ns> do(es)? not know that yet": lambda f, names: all(map(f.leads, names)),
+    "<n> takes over, but <ns> {is} primary too: a split brain": lambda f, name, names: all(
+        map(f.leads, (name, *names))
+    ),
+    "<n> gives way to <n> and drops any writes that <n> lacks": lambda f, name, other, _: (
+        not f.leads(name) and f.state(name).primary == other
+    ),
+    "<n> has not heard <ns> for too long, and stops waiting": lambda f, name, names: all(
+        f.machine(name).backups[each].silent > 1 for each in names
+    ),
+    "The replicas promote <n> to primary": lambda f, name: f.leads(name),
+    "<n> learns that it was replaced, and refuses writes": lambda f, name: not f.leads(name),
+    "<n> takes all data from <n>, and discards <#> writes? that <n> does not have": lambda f, name, *_: (
+        f.turn.node == name
+    ),
+}
+
+
+def out(f, balancer, names):
+    return all(f.machine(balancer).pool[name] > f.settings.unhealthy_after for name in names)
+
+
+def router(f):
+    return next((name for name in f.running if hasattr(f.machine(name), "pool")), "")
+
+
+BALANCER = {
+    "no balancer|No balancer is running, so no request reaches a worker": lambda f: not router(f),
+    "(no worker for )?<n>( reaches none of its workers)?": lambda f, name: not f.reach(name, f.machine(name).pool),
+    "<n> cannot reach <ns>, but still sends jobs there": lambda f, name, names: (
+        not f.reach(name, names) and not any(out(f, name, [each]) for each in names)
+    ),
+    "overloaded|The backlog is gone": anything,
+    "Requests (pile up at <#> workers?|arrive faster than the workers finish them)": lambda f, _: (
+        sum(bool(f.reach(router(f), it.tried[-1:])) for it in f.machine(router(f)).pending.values()) >= 5
+    ),
+    "<#> of <#> workers": lambda f, count, _: (
+        count == sum(not out(f, router(f), [it]) for it in f.machine(router(f)).pool)
+    ),
+    "<ns> {is} out of rotation": lambda f, names: out(f, router(f), names),
+    "<ns> {has} missed <#> probes, and <n> takes (it|them) out of rotation": lambda f, names, _, it: out(f, it, names),
+    "<n> takes <ns> back into rotation": lambda f, name, names: all(
+        not out(f, name, [each]) and f.heard[name].get(each, -1) > f.world.node(name).booted_at for each in names
+    ),
+    "<ns> spreads? the requests over <#> workers": lambda f, names, count: all(
+        count == len(f.reach(name, f.machine(name).pool)) for name in names
+    ),
+    "a balancer is missing": lambda f: len(f.running) < len(f.servers),
+    "<n> gets no answer and turns to the next balancer": lambda f, name: f.has_timed_out(name),
+}
+
+
+def accepted(f, value):
+    return [name for name in f.servers if f.stores(name, repr(value))]
+
+
+SYNOD = {
+    "no quorum|Only <#> of 5 acceptors can work together, and 3 are needed": lambda f, count: (
+        count in (None, most := max(len(f.reach(name)) for name in f.servers)) and most < 3
+    ),
+    "The value <*> is chosen(: <ns> {has} accepted it in ballot <*>)?": lambda f, value, names, _: (
+        len(accepted(f, value)) >= 3 and set(names or ()) <= set(accepted(f, value))
+    ),
+    "No value (is chosen yet|has a quorum)": lambda f: all(f.machine(name).view().chosen is None for name in f.up),
+    "<ns> tr(y|ies) to get a value chosen": lambda f, names: all(
+        f.runs(it) and f.machine(it).view().phase != "idle" for it in names
+    ),
+    "<n> begins ballot <*> and asks for promises": lambda f, name, it: str(f.machine(name).view().ballot) == it,
+    "<n> has <#> promises and (proposes <*>|must propose <*>, which an acceptor has accepted before)": (
+        lambda f, name, count, own, other: (
+            f.machine(name).view().proposing == (own or other) and 3 <= count <= len(f.heard[name]) + 1
+        )
+    ),
+}
+
+
+STEPS = {
+    "<n> (sets <*> at once, and saves its state|gets the primary's state with the write, and saves it)": has,
+    "<n> carries out the write, and answers without waiting for a replica": has,
+    "Replica <n> gets the write": has,
+    "Redis does not promise that the write outlives its primary": anything,
+    "<n> hears no primary, and takes over|The replicas promote <n> to primary": lambda w, *names: w.f.leads(
+        names[0] or names[1]
+    ),
+    "<ns> {has} saved the write too, so <n> answers": lambda w, names, _: w.has(*names),
+    "<n> answers without waiting for <ns>": lambda w, name, names: w.has(name) and w.lacks(*names),
+    "<n> answers although no backup has the write": has,
+    "If <n> fails now, the write is lost": has,
+    "The write is lost if (<n>|a backup that lacks it) takes over now": lambda w, name: (
+        w.lacks(name) if name else w.copies < len(w.f.voters)
+    ),
+    "Every server has the write": lambda w: w.has(*w.f.voters),
+    "<n> adopts the new primary's state, and drops the write": lambda w, name: w.lacks(name),
+}
