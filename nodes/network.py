@@ -167,6 +167,11 @@ class Link:
         return any((self.extra, self.loss, self.duplicate, self.reorder, self.limit, self.held, self.kinds))
 
     @property
+    def is_disturbed(self) -> bool:
+        """Whether a fault is active, other than a cut or a partition."""
+        return self.disordered or self.latency != self.usual
+
+    @property
     def blocked(self) -> bool:
         """Whether no packet passes."""
         return self.cut or self.parted

@@ -182,7 +182,7 @@ class _Camera:
 def _trouble(link: Link) -> str:
     if link.blocked:
         return "cut"
-    return "disturbed" if link.disordered or link.latency != link.usual else ""
+    return "disturbed" if link.is_disturbed else ""
 
 
 def film(
