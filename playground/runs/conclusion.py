@@ -417,4 +417,5 @@ def _check_notes(checks: Sequence[CheckResult], because: str) -> Iterator[Cell]:
     elif not failed and (idle := _names([each for each in checks if each.saw_nothing])):
         yield Cell(f"No check fails, but these saw nothing: {listed(idle, 6)}.")
     elif not failed:
-        yield Cell("The only check passes." if len(checks) == 1 else f"All {len(checks)} checks pass.")
+        passed = f"With those that need the whole run, all {len(checks)} checks pass."  # The header has counted fewer.
+        yield Cell("The only check passes." if len(checks) == 1 else passed)

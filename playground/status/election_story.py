@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec.structs import replace
+
 from algorithms.machine import TimerFired
 from nodes.observation import Turn
 from playground.status.elections import ASKING, CANDIDATE, LEADER, ElectionState, spare
 from playground.status.story import Narrator
-from playground.status.values import Health
+from playground.status.values import Health, Status
 from playground.status.words import are_needed, lasting, listed, they
 
 MOST_ROUNDS = 3
@@ -34,11 +36,11 @@ class ElectionNarrator(Narrator):
         """The terms that were campaigned for since the last leader was lost."""
         self._rivals: list[str] = []
         """The candidates of the last of them."""
-        self._deposed: dict[str, tuple[int, int]] = {}
-        """The leaders that can commit nothing, and have not stepped down: each one's term and time of boot."""
+        self._crowned: dict[str, tuple[int, int]] = {}
+        """The leaders that have not stepped down: each one's term and time of boot."""
         self._away: dict[str, int | None] = {}
         """The voters that are missing (None), or back and to catch up to this much of `Voter.committed`."""
-        self._is_hopeless_told = False
+        self._is_hopeless_told = self._lacks_room = False
         self._members: tuple[tuple[str, ...], tuple[str, ...]] = ((), ())
         self._machines = self.servers.names
 
@@ -53,10 +55,26 @@ class ElectionNarrator(Narrator):
             self._tell_members(state)
         else:
             self._tell_vacancy(state)
+        if state.lack_of_room and not self._lacks_room:
+            self.say(state.status.sentence, (), Health.DOWN)
+        self._lacks_room = bool(state.lack_of_room)
         if turn is not None and turn.node in everyone and everyone[turn.node].role in (ASKING, CANDIDATE):
             self._tell_campaign(state, turn)
             aim = self._rounds[-1] if self._rounds else 0
             self._rivals = [name for name, own in everyone.items() if (own.role, own.aim) == (CANDIDATE, aim)]
+
+    def status(self, state: ElectionState) -> Status:
+        if state.leader or state.eligible:
+            return state.status
+        return replace(state.status, sentence=f"{self._shortage(state)}.")
+
+    def _shortage(self, state: ElectionState) -> str:
+        """A count among other voters than the story has named last would seem wrong."""
+        told, running = self._members[0], filter(self.servers.runs, state.members)
+        others = [sorted(state.everyone[name].voters) != sorted(told) for name in running]
+        if told and others and all(others) and len(state.quorums) == 1:
+            return f"The servers count on {listed(state.voters, 5)}, and reach too few"
+        return state.shortage
 
     def tell_turn(self, turn: Turn) -> None:
         """Say what else a turn with a cue did. It comes before the result, such as that the server has caught up."""
@@ -64,20 +82,22 @@ class ElectionNarrator(Narrator):
     def _tell_step_downs(self, state: ElectionState, turn: Turn | None) -> None:
         """The reason is what the server itself knows. One that has restarted has decided nothing."""
         everyone, noun, node = state.everyone, state.term_noun, self.world.node
-        for name, (term, booted_at) in self._deposed.items():
+        for name, (term, booted_at) in self._crowned.items():
             own = everyone.get(name)
             if own is None or own.role == LEADER or node(name).booted_at != booted_at:
                 continue
             why = ""
             if own.term > term and own.leader and own.leader != name:
                 why = f"learns that {own.leader} leads {noun} {own.term} and "
+            elif name not in own.voters:
+                why = "no longer has a vote and "
             elif turn is not None and turn.node == name and type(turn.event) is TimerFired:
                 why = f"has heard no {state.quorum_noun} for too long and "
             elif own.term > term:
                 why = f"learns of the newer {noun} {own.term} and "
             self.say(f"{name} {why}steps down.", (name,), Health.DEGRADED)
-        leading = (name for name, own in everyone.items() if own.role == LEADER and name != state.leader)
-        self._deposed = {name: (everyone[name].aim, node(name).booted_at) for name in leading}
+        leading = (name for name, own in everyone.items() if own.role == LEADER)
+        self._crowned = {name: (everyone[name].aim, node(name).booted_at) for name in leading}
 
     def _tell_winner(self, state: ElectionState) -> None:
         everyone, leader = state.everyone, state.leader
@@ -95,7 +115,8 @@ class ElectionNarrator(Narrator):
         everyone, leader = state.everyone, state.leader
         own, present = everyone[leader], state.reached(leader)
         missing = [name for name in own.voters if name not in present]
-        if new := [name for name in missing if self._away.get(name, 0) is not None]:
+        new = [name for name in missing if self._away.get(name, 0) is not None]
+        if new and not state.lack_of_room:
             is_tight = spare(own.to_commit, present) <= 0
             enough = "just enough" if is_tight else "enough"
             count = f"{len(present)} of {len(own.voters)} {state.voters_noun} are {enough}"
@@ -112,7 +133,7 @@ class ElectionNarrator(Narrator):
     def _tell_vacancy(self, state: ElectionState) -> None:
         old, eligible = self._leader_told[0], state.eligible
         if self._has_quorum and not eligible:
-            self.say(f"{state.shortage}, so nothing new commits.", (), Health.DOWN)
+            self.say(f"{self._shortage(state)}, so nothing new commits.", (), Health.DOWN)
         elif self._is_led and old in state.voters and old not in eligible:
             trouble = self.servers.trouble(old)
             cause = f"is cut off from the {state.quorum_noun}" if trouble == "cut off" else f"is {trouble}"
@@ -142,7 +163,8 @@ class ElectionNarrator(Narrator):
             self._rounds.append(own.aim)
         elif not leader and own.aim > self._rounds[-1] and len(self._rounds) < MOST_ROUNDS:
             again = f"{name} tries {state.term_noun} {own.aim}"
-            what = f"{listed(self._rivals)} split the {state.vote_noun}s of" if self._rivals[1:] else "Nobody has won"
+            is_split = self._rivals[1:] and not self.servers.are_hindered(reached)
+            what = f"{listed(self._rivals)} split the {state.vote_noun}s of" if is_split else "Nobody has won"
             is_won = any(each.term == self._rounds[-1] for each in self.timeline.elected[-MOST_ROUNDS:])
             text = f"{again}." if is_won else f"{what} {state.term_noun} {self._rounds[-1]}, so {again}."
             self.say(text, (name,), Health.DOWN)

@@ -152,21 +152,35 @@ class ElectionState(ServiceState):
 
     @property
     def status(self) -> Status:
+        if self.lack_of_room:
+            return Status(Health.DOWN, "disk full", f"{self.lack_of_room}, so nothing new commits.")
         if self.leader:
             return self._led()
         if self.eligible:
             return self._election()
         return Status(Health.DOWN, f"no {self.quorum_noun}", f"{self.shortage}.")
 
+    def _full(self, names: Sequence[str]) -> list[str]:
+        return [name for name in names if self.servers.runs(name) and self.world.node(name).disk.full]
+
+    @cached_property
+    def lack_of_room(self) -> str:
+        """`n1 has a full disk`, if every quorum in reach needs a server that can save neither an entry nor a vote."""
+        full, hopes = self._full(self.voters), [self.leader] if self.leader else self.eligible
+        if not full or not hopes:
+            return ""
+        for name in hopes:
+            own, able = self.everyone[name], [each for each in self.reached(name) if each not in full]
+            if spare(own.to_commit if self.leader else own.to_win, able) >= 0:
+                return ""
+        return they(full, "has a full disk", "have full disks")
+
     def _led(self) -> Status:
         own, present = self.everyone[self.leader], self.reached(self.leader)
         leads = f"{self.leader} leads {self.term_noun} {own.aim}"
         missing = [name for name in own.voters if name not in present]
-        if full := [name for name in own.voters if name in present and self.world.node(name).disk.full]:
-            trouble = they(full, "has a full disk", "have full disks")
-            is_stuck = spare(own.to_commit, [name for name in present if name not in full]) < 0
-            sentence = f"{trouble}, so nothing new commits." if is_stuck else f"{leads}; {trouble}."
-            return Status(Health.DEGRADED, "disk full", sentence)
+        if full := self._full(present):
+            return Status(Health.DEGRADED, "disk full", f"{leads}; {they(full, 'has a full disk', 'have full disks')}.")
         if self.behind:
             who = they(self.behind, "is", "are")
             headline = f"{who} behind" if len(self.behind) < 3 else f"{len(self.behind)} are behind"
@@ -182,6 +196,7 @@ class ElectionState(ServiceState):
                 rest = they(out, "has no vote without a change of members", "have no vote")
                 return Status(Health.OK, "healthy", f"{leads}; {rest}.")
             rest = f" and reaches all {len(present)} {self.voters_noun}" if len(present) > 1 else " alone"
+            rest = "" if self.servers.are_hindered(present) else rest
             return Status(Health.OK, "healthy", f"{leads}{rest}.")
         is_tight = min(spare(own.to_commit, present), spare(own.to_win, present)) <= 0
         headline = f"no spare {self.vote_noun}" if is_tight else self.servers.short_absence(missing)
@@ -245,4 +260,5 @@ class ElectionState(ServiceState):
         missing = self.servers.missing(self.voters)
         counts = [(sum(name not in missing for name in group), len(group), needed) for group, needed in self.quorums]
         count, total, needed = min(counts, key=lambda each: each[0] - each[2], default=(0, 0, 1))
-        return f"Only {count} of {total} {self.voters_noun} can work together, and {are_needed(needed)}"
+        which = "" if len(counts) < 2 else "new " if counts[0] == (count, total, needed) else "old "
+        return f"Only {count} of {total} {which}{self.voters_noun} can work together, and {are_needed(needed)}"

@@ -61,7 +61,7 @@ class Requests:
                 self._end(turn.node, began, turn.at, is_served)
 
     def abandon(self, client: str, at: int) -> None:
-        """The client is gone. The service is not to blame for its open requests."""
+        """The client is gone or paused. The service is not to blame for its open requests."""
         for key in [key for key in self._open if key[0] == client]:
             self.outages.end(client, self._open.pop(key)[0], at, False)
             self._stale.end(key, "info")

@@ -116,6 +116,20 @@ class Servers:
         count = len(self.cuts(among))
         return "a link is cut" if count == 1 else f"{count} links are cut"
 
+    def hindrance(self, name: str) -> str:
+        """What holds back a node that runs: `disk full`, `slow` or `slow disk`; empty if nothing does."""
+        node = self.world.node(name)
+        if node.disk.full:
+            return "disk full"
+        if node.service_time > node.usual_service_time:
+            return "slow"
+        return "slow disk" if node.disk.latency > node.disk.usual_latency else ""
+
+    def are_hindered(self, among: Sequence[str]) -> bool:
+        """Whether a fault can make answers between these nodes late or lose them, even if all can `talk`."""
+        links = (link for name in among for link in self.world.network.links_from[name].values())
+        return any(each.is_disturbed and each.target in among for each in links) or any(map(self.hindrance, among))
+
     def first_timer(self, timer: str, among: Iterable[str]) -> tuple[int, str]:
         """When this timer runs out first on one of these servers, and on which; (0, "") if it is set on none."""
         timers = ((self.world.timer(name, self.service, timer), name) for name in among)

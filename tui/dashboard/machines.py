@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from algorithms.machine import counted
 from playground.session.load import load_of
 from playground.status.words import listed
 from tui.dashboard.picture import Picture, draw_box
@@ -149,11 +150,9 @@ def _trouble(picture: Picture, name: str) -> list[str]:
     node = picture.run.session.world.node(name)
     if stopped := [picture.called(each) for each in node.factories if each not in node.machines]:
         return [f"{listed(stopped)} stopped", "stopped"]
-    if node.disk.full:
-        return ["disk full", "full"]
-    if node.service_time > node.usual_service_time:
-        return ["slow"]
-    return ["slow disk", "slow"] if node.disk.latency > node.disk.usual_latency else []
+    words = picture.run.session.timelines[picture.view.service].servers.hindrance(name)
+    words = words or ("disk lies" if node.disk.lying else "")
+    return [words, words.replace("disk", "").strip()] if words else []
 
 
 def _leads(picture: Picture, name: str, service: str) -> bool:
@@ -167,9 +166,11 @@ def _remarks(canvas: Canvas, picture: Picture) -> None:
     """Cuts that separate no sides, and other trouble of links, are spelt out in the lower border."""
     network = picture.run.session.world.network
     remarks = [_cut(each) for each in picture.topology.cuts]
-    links = (link for each in network.links_from.values() for link in each.values() if not link.plain)
-    if disturbed := sum(link.disordered and not link.blocked and link.latency is link.usual for link in links):
-        remarks.append(f"{disturbed} one-way link{' is' if disturbed == 1 else 's are'} disturbed")
+    links = (link for name in picture.machines for link in network.links_from[name].values())
+    shown = (link for link in links if link.target in picture.machines and link.source != link.target)
+    disturbed = {frozenset((it.source, it.target)) for it in shown if it.is_disturbed and not it.blocked}
+    if disturbed:
+        remarks.append(f"{counted(len(disturbed), 'link')} disturbed")
     if len(remarks) == 1 and len(picture.topology.sides) == 1 and not (disturbed or picture.topology.stranded):
         remarks[0] += ", other links work"
     if remarks:

@@ -184,7 +184,7 @@ class Follower:
         if type(event) is Asked and event.request_id == self.request_id:
             trail.client, trail.command, self._has_begun = turn.node, event.command, True
             self._tracer = following_of(self._system).tracer(trail) or self._tracer
-        if not self._has_begun:
+        if not self._has_begun or trail.machine(turn.node) is None:
             return
         told = len(trail.steps)
         self._tracer.take(turn)
@@ -281,6 +281,9 @@ class Follower:
             answer = answer or self._plain_answer(outcome)
             if self._tracer.is_write:
                 tone = self._tracer.assurance()
+                if tone == "good" and (liars := trail.liars(self._tracer.holders())):
+                    disks = "disks lie" if liars[1:] else "disk lies"
+                    tone, meaning = "waiting", f"A power loss can still take it from {listed(liars, 5)}, whose {disks}."
             elif not any(each.tone == "bad" for each in trail.steps):
                 tone = "good"
             text = f"{client} gets its answer{after}: {answer}. {meaning}".rstrip() + _posthumous(self._sender)

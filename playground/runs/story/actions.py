@@ -63,7 +63,7 @@ def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
     tone = Health.OK if fault_line(first)[0] in (Sort.UP, Sort.HEALED) else Health.DEGRADED
     if isinstance(first, LinkFault):
         ways = [(each.source, each.target) for each in done if isinstance(each, LinkFault)]
-        text = _cut(ways, servers) if isinstance(first, faults.Cut) else _link_sentence(first, _links(ways))
+        text = _cut(ways, servers) if isinstance(first, faults.Cut) else _link_sentence(first, _links(ways, servers))
         return Line(at, "", text, (), tone)
     if isinstance(first, faults.Partition):
         return Line(at, "", _partition(first.groups, servers), (), tone)
@@ -112,7 +112,7 @@ def _cut(ways: Sequence[tuple[str, str]], servers: Sequence[str]) -> str:
     if (sides := _sides(ways)) and len(ways) > 2:
         return f"Cut {_side(sides[0], servers)} off from {_side(sides[1], servers)}."
     known = dict.fromkeys(ways)
-    return f"Cut {_links(ways)}{'' if any(way[::-1] in known for way in known) else ', one way only'}."
+    return f"Cut {_links(ways, servers)}{'' if any(way[::-1] in known for way in known) else ', one way only'}."
 
 
 def _sides(ways: Sequence[tuple[str, str]]) -> tuple[list[str], list[str]] | None:
@@ -124,13 +124,15 @@ def _sides(ways: Sequence[tuple[str, str]]) -> tuple[list[str], list[str]] | Non
     return (ours, theirs) if is_whole and len(known) == 2 * len(ours) * len(theirs) else None
 
 
-def _links(ways: Sequence[tuple[str, str]]) -> str:
+def _links(ways: Sequence[tuple[str, str]], servers: Sequence[str]) -> str:
     """`the link between n1 and n4`, `the links from n1 to n2 and n3`, `12 links`."""
     known = dict.fromkeys(ways)
     if sides := _sides(ways):
-        one, other = map(listed, sides)
+        one, other = (_side(each, servers) for each in sides)
         return f"the link between {one} and {other}" if len(known) == 2 else f"the links that join {one} to {other}"
     sources, targets = (list(dict.fromkeys(way[end] for way in known)) for end in (0, 1))
     if len(known) == len(sources) * len(targets):
-        return f"the link{'s' if len(known) > 1 else ''} from {listed(sources)} to {listed(targets)}"
+        return f"the link{'s' if len(known) > 1 else ''} from {_side(sources, servers)} to {_side(targets, servers)}"
+    if sorted(sources) == sorted(targets) and len(known) == len(sources) * (len(sources) - 1):
+        return f"all links among {_side(sources, servers)}"
     return f"{len({tuple(sorted(way)) for way in known})} links"

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Note, SetTimer, TimerFired
 from nodes.agenda import Arrival
-from nodes.faults import Fault, Kill, PowerLoss, Restart, StopService, When
+from nodes.faults import Fault, Kill, Pause, PowerLoss, Restart, StopService, When
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
@@ -199,7 +199,7 @@ class ServiceMonitor:
         if self._disturbed_at is None:
             self._disturbed_at = seen.at
         match seen:
-            case Injected(at, Kill(node) | PowerLoss(node) | Restart(node)) | Crashed(at, node):
+            case Injected(at, Kill(node) | PowerLoss(node) | Restart(node) | Pause(node)) | Crashed(at, node):
                 self.requests.abandon(node, at)
             case Injected(at, StopService(node, self._name)):
                 self.requests.abandon(node, at)

@@ -68,10 +68,21 @@ class Trail:
         """The nodes that run a machine of this class."""
         return [name for name in self.world.names if isinstance(self.machine(name), kind)]
 
+    def can_write(self, node: str) -> bool:
+        """Whether the node's disk takes the next write."""
+        disk = self.world.node(node).disk
+        return not (disk.full or disk.fails_next)
+
+    def liars(self, nodes: Sequence[str]) -> list[str]:
+        """Those of the nodes whose disks report a sync that they have not done."""
+        return [name for name in nodes if self.world.node(name).disk.lying]
+
     def note_write(self, turn: Turn) -> None:
         """Remember that this turn writes the request to its node's disk, for `is_syncing`."""
         file = self.world.node(turn.node).disk.file(self.service)
-        self._writes[turn.node] = file.written + sum(isinstance(each, WRITES) for each in turn.effects)
+        self._writes[turn.node] = (
+            file.written + len(file.blocked) + sum(isinstance(each, WRITES) for each in turn.effects)
+        )
 
     def is_syncing(self, node: str) -> bool:
         """Whether the node still waits for its disk to make that write durable."""

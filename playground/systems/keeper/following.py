@@ -32,7 +32,7 @@ class ZabLogs(Logs):
     """A place is a zxid as one number. The client's session and its `xid` name the request."""
 
     machine = KeeperMachine
-    appends = "logs the write as {place}"
+    appends = "logs the {noun} as {place}"
 
     def __init__(self, trail: Trail) -> None:
         super().__init__(trail)

@@ -15,7 +15,7 @@ class PaxosLogs(StoreLogs):
     """A place is a slot."""
 
     machine = PaxosMachine
-    appends = "proposes the write for {place}"
+    appends = "proposes the {noun} for {place}"
 
     def _state(self, node: str) -> State:
         state: State = self.trail.machine(node).state

@@ -25,9 +25,16 @@ def label_of(command: kv.Command) -> str:
             return f"{shown(key)}?"
         case kv.Append(key, value):
             return f"{shown(key)}+={shown(value)}"
-        case kv.Put(key, value) | kv.CompareAndSet(key, _, value):
+        case kv.CompareAndSet(key, _, value):
+            return f"{shown(key)}?={shown(value)}"
+        case kv.Put(key, value):
             return f"{shown(key)}={shown(value)}"
     raise AssertionError(f"{command} is no command of a store")
+
+
+def noun_of(command: Record) -> str:
+    """A compare-and-set may turn out to be no write."""
+    return "read" if isinstance(command, kv.Get) else "request" if isinstance(command, kv.CompareAndSet) else "write"
 
 
 def effect_of(command: kv.Command) -> str:
@@ -47,7 +54,7 @@ class Tries:
 
     def __init__(self, trail: Trail, role: str) -> None:
         self._trail, self._role = trail, role
-        self._noun = "read" if isinstance(trail.command, kv.Get) else "write"
+        self._noun = noun_of(trail.command)
         self._identities: set[Identity] = set()
         self._server = ""
         self._sent_at = 0
@@ -105,7 +112,7 @@ class Tries:
             return label
         if message.status != "ok":
             return "not me" if message.status == "not_leader" else "refused"
-        return "ok" if self._noun == "write" else shown(message.value)
+        return shown(message.value) if self._noun == "read" else "no match" if message.value is False else "ok"
 
 
 class StoreLogs(Logs):
@@ -143,7 +150,7 @@ class WriteTracer(Tracer):
         super().__init__(logs.trail)
         self._logs, self._command = logs, command
         self.key, self.label, self.is_write = command.key, label_of(command), not isinstance(command, kv.Get)
-        self._write = QuorumWrite(logs, self.label, effect_of(command))
+        self._write = QuorumWrite(logs, self.label, effect_of(command), noun_of(command))
 
     def take(self, turn: Turn) -> None:
         if turn.node == self.trail.client:
@@ -170,7 +177,7 @@ class WriteTracer(Tracer):
         return "ok", self._write.guarantee()
 
     def assurance(self) -> Tone:
-        return "good" if self._write.guarantee() else "plain"
+        return "good" if self._write.guarantee() and self.trail.outcome != Ok(False) else "plain"
 
     def loss(self) -> str:
         return self._write.loss()

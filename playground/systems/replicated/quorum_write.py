@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 from algorithms.machine import Append, Started, Trim
 from nodes.observation import Turn
-from playground.session.plugin.followed import Remark
+from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Trail
 from playground.status.words import listed, they
 
@@ -21,8 +21,7 @@ class Logs(ABC):
 
     machine: type
     """The class of a server's machine."""
-    appends = "appends the write to its log as {place}"
-    commits = "commits"
+    appends = "appends the {noun} to its log as {place}"
 
     def __init__(self, trail: Trail) -> None:
         self.trail = trail
@@ -61,11 +60,14 @@ class Logs(ABC):
 
 
 class QuorumWrite:
-    """Tells the servers' part. `effect` is what applying the write does, as in "sets x to 5"."""
+    """Tells the servers' part. `effect` is what applying the write does, as in "sets x to 5".
 
-    def __init__(self, logs: Logs, label: str, effect: str) -> None:
+    What may change nothing, such as a compare-and-set, has another `noun` than "write", and is never called safe.
+    """
+
+    def __init__(self, logs: Logs, label: str, effect: str, noun: str = "write") -> None:
         self._logs, self._trail = logs, logs.trail
-        self._label, self._effect = label, effect
+        self._label, self._effect, self._noun = label, effect, noun
         self._places: dict[str, tuple[int, ...]] = {}
         """By server that has the write. One that is down keeps its entry, as its disk does."""
         self._leaders = {name: logs.leadership(name) for name in self._trail.running(logs.machine)}
@@ -99,12 +101,12 @@ class QuorumWrite:
         text = f"{node} wins the election, and leads in {now}."
         if node in self._places:
             self.leader, self.place, self._confirmed = node, self._places[node][0], ()
-            fate = "so the write survives" if self.is_committed else "and can still commit it"
+            fate = f"so the {self._noun} survives" if self.is_committed else "and can still commit it"
             if not self.is_committed and self._logs.deciding(node, self.place) != self.place:
                 fate = "but may commit it only along with an entry of its own term"
             text += f" It has {self._logs.name(self.place)}, {fate}."
         elif self._places and not self._logs.places(node):  # Paxos may learn of it from the deciding promise.
-            text += " Its log does not have the write."
+            text += f" Its log does not have the {self._noun}."
         self._trail.tell(text, node)
 
     # ------------------------------------------------------------ who has it
@@ -134,7 +136,10 @@ class QuorumWrite:
             self._voters, self._needed = logs.voters(node), logs.needed(node)
             others = [each for each in self._voters if each != node]
             onward = f", and sends it to {listed(others, 5)}" if others else ""
-            self._trail.tell(f"{node} {logs.appends.format(place=name)}{onward}. It is not safe yet.", node)
+            risk = " It is not safe yet." if self._noun == "write" else ""
+            self._trail.tell(f"{node} {logs.appends.format(noun=self._noun, place=name)}{onward}.{risk}", node)
+        elif not self.is_committed and not self._trail.can_write(node):
+            self._trail.tell(f"{node} gets {name}, but its disk does not take it.", node, tone="waiting")
         elif not self.is_committed:
             text = f"{node} gets {name}, and writes it to its disk before it confirms."
             self._trail.tell_once(("copy", self.leader, place), text, node)
@@ -148,7 +153,7 @@ class QuorumWrite:
         else:
             text = f"{node} drops {name}, which was never committed: the new leader's log wins."
         if not self._places:
-            text += " No server has the write now."
+            text += f" No server has the {self._noun} now."
         self._trail.tell(text, node, tone="bad" if self.is_committed and not self._places else "waiting")
 
     # ------------------------------------------------------------ quorum and commit
@@ -174,8 +179,10 @@ class QuorumWrite:
         self.is_committed, self.leader, self.place, self._confirmed = True, node, place, confirmed
         self._applied[node] = None
         self._voters, self._needed = logs.voters(node), logs.needed(node)
+        is_safe = self._noun == "write" and not self._trail.liars(self.holders())
+        tone: Tone = "good" if is_safe else "plain"
         if len(confirmed) < self._needed:
-            self._trail.tell(f"{node} learns that {name} is committed, and {self._effect}.", node, tone="good")
+            self._trail.tell(f"{node} learns that {name} is committed, and {self._effect}.", node, tone=tone)
             return
         quorum = "a majority" if self._needed == len(self._voters) // 2 + 1 else "a quorum"
         count = f"{len(confirmed)} of {len(self._voters)}, {quorum}"
@@ -185,8 +192,8 @@ class QuorumWrite:
             count = f"{node}'s own disk has it: {count}" if last else f"It is on the disks of {count}"
         if deciding != place:
             name = f"{logs.name(deciding)}, and with it {name},"
-        text = f"{count}. So {node} {logs.commits} {name} and {self._effect}. Now the write is safe."
-        self._trail.tell(text, node, *confirmed, tone="good")
+        text = f"{count}. So {node} commits {name} and {self._effect}.{' Now the write is safe.' if is_safe else ''}"
+        self._trail.tell(text, node, *confirmed, tone=tone)
 
     def _look_at_applied(self, node: str) -> None:
         assert self.place is not None, "A committed write has a place."
@@ -200,10 +207,8 @@ class QuorumWrite:
                 text = f"{node} has caught up, and applies {self._logs.name(self.place)} too."
                 self._trail.tell_once(("applied", node), text, node)
             else:
-                text = (
-                    f"{they(others, 'has', 'have', 5)} heard of the commit from the leader, and applied the write too."
-                )
-                self._trail.tell_once("applied", text, *others)
+                heard = f"{they(others, 'has', 'have', 5)} heard of the commit from the leader"
+                self._trail.tell_once("applied", f"{heard}, and applied the {self._noun} too.", *others)
 
     def _behind(self) -> list[str]:
         return [each for each in self._voters if each not in self._applied]
@@ -236,12 +241,14 @@ class QuorumWrite:
         if node not in self._places:
             return Remark(node, "not yet")
         if self._trail.is_syncing(node):
-            return Remark(node, "writing to disk", "waiting")
+            return Remark(node, "writing to disk" if self._trail.can_write(node) else "not on disk", "waiting")
+        if self._trail.liars([node]):
+            return Remark(node, "disk lies", "waiting")
         return Remark(node, f"{self._label} on disk", "good")
 
     def ahead(self) -> list[str]:
         stages = (
-            (self.place is None, "The leader logs the write, and sends it to the other servers."),
+            (self.place is None, f"The leader logs the {self._noun}, and sends it to the other servers."),
             (not self.is_committed, "Once enough servers have confirmed it, the leader commits it."),
             (self._trail.outcome is None, f"{self._trail.client} gets its answer."),
             (not self._trail.has_told("applied"), "The other servers hear of the commit."),
@@ -252,8 +259,10 @@ class QuorumWrite:
         if not self._places:
             return ""
         if not self.is_committed:
-            return f"{they(self.holders(), 'has', 'have')} the write, uncommitted. A leader may yet commit or drop it."
+            who = they(sorted(self._places), "has", "have")
+            return f"{who} the {self._noun}, uncommitted. A leader may yet commit or drop it."
         behind = self._behind()
         if not behind:
             return ""
-        return f"{they(behind, 'has', 'have')} not applied the write. A server catches up once a leader reaches it."
+        who = they(behind, "has", "have")
+        return f"{who} not applied the {self._noun}. A server catches up once a leader reaches it."

@@ -4,8 +4,6 @@ A sentence that no pattern knows is an error, so nobody can add one without sayi
 placeholder gives its check an argument, and parentheses only group.
 """
 
-from helpers.screen.patterns import anything
-
 PATIENCE, SECOND = 100_000, 1_000_000
 
 
@@ -55,36 +53,73 @@ COMMON = {
     "A request succeeds, after <t> in which none did": lambda f, time: (
         f.answered_at == f.world.now and f.world.now - f.answered_before >= 0.94 * time
     ),
-    "<#> (more )?acknowledged writes? {is} lost: <*>": anything,  # These come from the checkers.
-    "<#> lost writes? came back with a leader that had kept (it|them)": anything,
-    "<n> has read stale data: <*>|That makes <#> stale reads, the last by <n>": anything,
+    "<n> has read stale data: <*>": lambda f, name, _: (
+        f.service not in ("raft", "paxos") and (f.turn.node, f.answered_at) == (name, f.world.now)
+    ),
+    "That makes <#> stale reads, the last by <n>": lambda f, count, name: count > 1 and f.heard[name],
 }
 
 
 def wins(f, name, term, votes, voters):
     counted = f.votes[name, term] | {name}
     is_counted = f.service != "raft" or votes <= len(counted)
-    return f.works(name) and f.term(name) == term and is_counted and voters == len(f.voters) < 2 * votes
+    is_enough = voters == len(f.voters_of(name)) and (f.halves(name)[1:] or voters < 2 * votes)
+    return f.works(name) and f.term(name) == term and is_counted and is_enough
 
 
 def needs(f, name, count, rivals):
     if f.service == "raft":
-        count -= 3 - len(f.votes[name, f.term(name)] | {name})
+        count -= len(f.voters_of(name)) // 2 + 1 - len(f.votes[name, f.term(name)] | {name})
         return not f.leads(name) and count in (0, 1) and all(f.state(each).role == "candidate" for each in rivals or ())
     return not f.leads(name) and f.has_majority(name)
 
 
+def is_tight(f, name):
+    return any(not f.is_quorum(name, {*f.reach(name)} - {each}) for each in f.reach(name))
+
+
+def reached(f, name):
+    return len(f.reach(name, f.voters_of(name))), len(f.voters_of(name))
+
+
+def too_few(f, count, total, needed):
+    halves = [half for name in f.up for half in f.halves(name) if len(half) == total]
+    return count < needed == total // 2 + 1 and count in [max(len(f.reach(it, half)) for it in half) for half in halves]
+
+
+def are_full(f, names):
+    return all(f.world.node(name).disk.full for name in names)
+
+
+def lack_room(f, names):
+    hopes = list(filter(f.works, f.running)) or f.running
+    able = {name: [each for each in f.reach(name) if not are_full(f, [each])] for name in hopes}
+    return are_full(f, names) and not any(f.is_quorum(name, each) for name, each in able.items())
+
+
 ELECTIONS = {
+    "changing members|<n> leads {term} <#> and changes the members": lambda f, *_: any(
+        f.works(name) and f.halves(name)[1:] for name in f.running
+    ),
+    "The {voters} are now <ns>": lambda f, names: sorted(names) == f.voters,
+    "<#> {is} needed": lambda f, count: count == len(f.voters) // 2 + 1,
+    "<ns> cop(y|ies) the log from <n> and cannot vote yet": lambda f, names, leader: (
+        f.works(leader) and not {*names} & {*f.voters}
+    ),
+    "<n> needs a {majority} of the old {voters}, and one of the new": lambda f, name: f.halves(name)[1:],
+    "<n> no longer has a vote and steps down": lambda f, name: not f.leads(name) and name not in f.voters_of(name),
+    "The servers count on <ns>, and reach too few(, so nothing new commits)?": lambda f, names: (
+        sorted(names) == f.voters and not any(map(f.has_majority, f.running))
+    ),
     "no {majority}": lambda f: not any(map(f.has_majority, f.running)),
     "no leader|Nobody leads|leader is (cut off|paused)|election, {term} <#>": lambda f, _: f.is_leaderless,
-    "no spare {votes}": lambda f: any(f.leads(name) and len(f.reach(name, f.voters)) == 3 for name in f.running),
+    "no spare {votes}": lambda f: any(f.works(name) and is_tight(f, name) for name in f.running),
     "<n> leads {term} <#>( and reaches all <#> {voters})?": lambda f, name, term, count: (
         f.works(name) and f.term(name) == term and (not count or count == len(f.reach(name, f.voters)) == len(f.voters))
     ),
     "disk full": lambda f: any(f.world.node(name).disk.full for name in f.running),
-    "<ns> (has a full disk|have full disks)(, so nothing new commits)?": lambda f, names: all(
-        f.world.node(name).disk.full for name in names
-    ),
+    "<ns> (has a full disk|have full disks)": are_full,
+    "<ns> (has a full disk|have full disks), so nothing new commits": lack_room,
     "<#> are behind": lambda f, count: count < len(f.running),
     "<ns> {is} behind": lambda f, names: all(map(f.runs, names)),
     "<n> still thinks that it leads": lambda f, name: f.leads(name) and f.runs(name),
@@ -97,9 +132,7 @@ ELECTIONS = {
     "The leader <n> is <why>, so nothing new commits": lambda f, name, why: (
         f.is_absent([name], why) and f.is_leaderless
     ),
-    "Only <#> of <#> {voters} can work together, and <#> are needed(, so nothing new commits)?": lambda f, most, *it: (
-        most == max(len(f.reach(name, f.voters)) for name in f.voters) < 3 and it == (5, 3)
-    ),
+    "Only <#> of <#> (old |new )?{voters} can work together, and <#> {is} needed(, so nothing new commits)?": too_few,
     "No server is running, so nothing new commits": lambda f: not any(map(f.runs, f.voters)),
     "<n> times out in <t>": lambda f, name, time: any(f.timer_in(name, it, time) for it in ("election", "zab silence")),
     "<n> asks whether the others have lost the leader too": lambda f, name: (
@@ -110,8 +143,8 @@ ELECTIONS = {
     "<n> needs <#> more {votes}(, and <ns> competes? with it)?": needs,
     "<n> wins {term} <#> with <#> of <#> {votes}": wins,
     "<n> reaches a {majority} again and goes on leading": lambda f, name: f.works(name),
-    "<n> goes on leading without <ns>: <#> of 5 {voters} are (just )?enough": lambda f, name, gone, count: (
-        f.works(name) and not f.reach(name, gone) and count == len(f.reach(name, f.voters))
+    "<n> goes on leading without <ns>: <#> of <#> {voters} are (just )?enough": lambda f, name, gone, *counts: (
+        f.works(name) and not f.reach(name, gone) and counts == reached(f, name)
     ),
     "<ns> follows? <n> and {has} caught up": lambda f, names, leader: all(
         f.state(name).leader == leader and f.talk(name, leader) for name in names
@@ -126,8 +159,8 @@ ELECTIONS = {
         not f.leads(name) and f.has_timed_out(name)
     ),
     "<n> steps down": lambda f, name: not f.leads(name),
-    "<n> calls an election, but reaches only <#> of 5 {voters} and cannot win": lambda f, name, count: (
-        count == len(f.reach(name, f.voters)) < 3
+    "<n> calls an election, but reaches only <#> of <#> {voters} and cannot win": lambda f, name, *counts: (
+        counts == reached(f, name) and not f.has_majority(name)
     ),
     "<n> (has heard no leader( for <t>)?|times out) and calls an election": lambda f, name, _: f.has_timed_out(name),
     "<n> calls (an|the first) election|<n> tries {term} <#>": lambda f, one, other, _: f.has_sent(one or other),

@@ -49,7 +49,10 @@ class Facts:
 
     def _observe_client(self, turn):
         for each in (turn.event, *turn.effects):
-            if type(each) in (Asked, Invoke):
+            if type(each) in (Asked, Invoke) and type(each.command).__name__ not in (
+                "ChangeConfiguration",
+                "TransferLeadership",
+            ):
                 self._open[turn.node, each.request_id] = turn.at
             elif type(each) is Answer:
                 self._open.pop((turn.node, each.request_id), None)
@@ -62,7 +65,7 @@ class Facts:
     def waiting(self):
         """By client that is up: when its oldest open request began."""
         opened = ((name, self.world.node(name), at) for (name, _), at in reversed(self._open.items()))
-        return {name: at for name, node, at in opened if node.up and at >= node.booted_at}
+        return {name: at for name, node, at in opened if node.up and not node.paused and at >= node.booted_at}
 
     @property
     def stuck(self):
@@ -166,12 +169,30 @@ class Facts:
         state = self.state(name)
         return state.last_committed.number if self.service == "keeper" else state.commit_index
 
+    def halves(self, name):
+        """The groups of which this server thinks that it needs a majority each."""
+        if self.service not in ("raft", "paxos") or self.machine(name) is None:
+            return [self.session.spec.nodes]
+        state = self.state(name)
+        if self.service == "paxos":
+            return [state.configuration_for(state.commit_index + 1).acceptors]
+        return [each for each in (state.configuration.voters, state.configuration.old_voters) if each]
+
+    def voters_of(self, name):
+        return sorted({each for half in self.halves(name) for each in half})
+
     @property
     def voters(self):
-        return self.session.spec.nodes
+        """According to the newest leader that works, or else to the server that has committed most."""
+        if self.service not in ("raft", "paxos") or not self.up:
+            return self.session.spec.nodes
+        return self.voters_of(max(self.up, key=lambda it: (self.works(it) and self.term(it), self.committed(it))))
+
+    def is_quorum(self, name, names):
+        return all(2 * len({*half} & {*names}) > len(half) for half in self.halves(name))
 
     def has_majority(self, name):
-        return name in self.voters and 2 * len(self.reach(name, self.voters)) > len(self.voters)
+        return (name in self.voters_of(name) or self.leads(name)) and self.is_quorum(name, self.reach(name))
 
     def works(self, name):
         return self.leads(name) and self.has_majority(name)
@@ -180,7 +201,7 @@ class Facts:
     def is_leaderless(self):
         """No leader reaches a majority that has not seen a newer term."""
         return not any(
-            2 * sum(self.term(each) <= self.term(name) for each in self.reach(name, self.voters)) > len(self.voters)
+            self.is_quorum(name, [each for each in self.reach(name) if self.term(each) <= self.term(name)])
             for name in self.up
             if self.leads(name)
         )
@@ -262,8 +283,14 @@ class Facts:
 
     # ------------------------------------------------------------ one write
 
+    def remembers(self, name, token):
+        """Whether an acceptor of Paxos has the write in a slot or in its store."""
+        return token in repr((self.state(name).accepted, self.machine(name).view()))
+
     def stores(self, name, token, as_hint=False):
         """Whether the node's disk has the write with this token. It need not be synced."""
+        if self.service == "paxos" and name in self.up and not self.remembers(name, token):
+            return False  # Its journal also has the proposals that later ones have replaced.
         saved = self.world.node(name).disk.saved(self.service)
         cells = (each for each in saved.cells if each.name.startswith("hint") == as_hint)
         return token in repr((*cells, *(() if as_hint else saved.journals)))

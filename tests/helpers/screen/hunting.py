@@ -41,7 +41,7 @@ SUBTLE = (
     "power-loss {a}", "power-loss {a} {b} {c}", "stop {service} on {a}", "stop {service} on {a} {b} {c}",
     "pause {client}", "isolate {client}", "resume all", "slow-node {a} 30ms", "drift {a} +30%", "skew {a} +2s",
     "disk {a} full", "disk {a} {b} {c} full", "disk {a} slow 400ms", "disk {a} {b} {c} slow 400ms", "disk {a} fail",
-    "disk {a} wipe", "disk {a} corrupt", "slow {a} -- * 400ms", "delay * -- * 20ms..80ms", "lose {a} -- * 50%",
+    "disk {a} lie", "disk {a} corrupt", "slow {a} -- * 400ms", "delay * -- * 20ms..80ms", "lose {a} -- * 50%",
     "lose * -- * 20%", "lose {a} -> * 100%", "hold {a} -> *", "duplicate * -- * 30%", "limit {a} -> * 2kB/s",
     "reorder * -- * 30% within 30ms",
 )  # fmt: skip
@@ -76,7 +76,7 @@ class Hunt:
         self.world, self.facts = self.session.world, Facts(self.session, kind)
         self.monitor = Monitor(self.world, self.session.spec)
         self.claims, self.wrong = Counter(), []
-        self.follower = self.write = None
+        self.follower = self.write = self._standstill = None
         self._steps = self._writes = 0
         self.session.run_until(900 * MS)
         self._told = self.monitor.told
@@ -104,9 +104,17 @@ class Hunt:
         status = self.monitor.status(self.kind)
         for text in (status.headline, status.sentence):
             self._check(text, TABLES[self.kind], self.facts)
+        self._check_standstill(status.sentence)
         latest = self.follower.followed().latest if self.follower is not None and self.follower.is_resting else None
         if latest is not None and self.world.now - latest.at > 1_200 * MS:
             self._check_step(latest)
+
+    def _check_standstill(self, sentence):
+        """No write that was sent since a tile began to say so may succeed while it does."""
+        if "nothing new" not in sentence or self._standstill is None:
+            self._standstill = self._writes if "nothing new" in sentence else None
+        elif self._writes > self._standstill:
+            self._claim("no write succeeds", not self.write.has_succeeded, sentence)
 
     def _check_step(self, step):
         actions = (line.text for line in self.monitor.story if not line.service)

@@ -25,6 +25,11 @@ class Write:
     def has(self, *names):
         return all(self.f.stores(name, self.token) for name in names)
 
+    def holds(self, *names):
+        """As `has`, or in a write that a full disk has not taken."""
+        disks = {name: self.f.world.node(name).disk.files.get(self.f.service) for name in names}
+        return all(self.has(name) or (file and self.token in repr(file.blocked)) for name, file in disks.items())
+
     def lacks(self, *names):
         return not any(self.has(name) for name in names)
 
@@ -61,9 +66,15 @@ class Write:
     @property
     def deserves_a_tick(self):
         """Whether it would outlive any one server."""
-        return self.copies >= {"raft": 3, "paxos": 3, "keeper": 3, "primary_backup": len(self.f.voters)}.get(
-            self.f.service, 2
-        )
+        if self.f.service in ("raft", "paxos", "keeper"):
+            return self.has_majority
+        return self.copies >= (len(self.f.voters) if self.f.service == "primary_backup" else 2)
+
+    @property
+    def has_majority(self):
+        """Whether the disks of a majority have it, by the voters that one of them knows."""
+        holders = list(filter(self.has, self.f.servers))
+        return any(self.f.is_quorum(name, holders) for name in holders)
 
 
 def acts(w, name, *_):
@@ -74,9 +85,14 @@ def has(w, name, *_):
     return w.has(name)
 
 
+def may_lose(f, source, target, why):
+    link = f.world.network.link(source, target)
+    return link.loss if "loses packets" in why else link.limit if "queue" in why else not f.hears(target, source)
+
+
 def commits(w, name, index, _):
     """Raft counts the copies of no entry of an older term."""
-    return w.copies >= 3 and (w.f.service != "raft" or w.f.state(name).log.term_at(index) == w.f.term(name))
+    return w.has_majority and (w.f.service != "raft" or w.f.state(name).log.term_at(index) == w.f.term(name))
 
 
 STEPS = {
@@ -91,7 +107,7 @@ STEPS = {
     ),
     "That message had left <n> before it went down": lambda w, name: not w.f.world.node(name).up,
     'The message "<*>" from <ns> does not reach <ns>: <*>': lambda w, _, sources, targets, why: (
-        "went down" in why or all(any(not w.f.hears(it, source) for source in sources) for it in targets)
+        "went down" in why or all(any(may_lose(w.f, source, it, why) for source in sources) for it in targets)
     ),
     "<n> sends (the (write|read)|it) to (the (leader|primary), )?<n>(, the server of its session)?": acts,
     "<n> (has no answer from <n> after <t>|has had no success for <t>), so it sends the same <*>": lambda w, *_: (
@@ -103,18 +119,28 @@ STEPS = {
     "<n> waits a little, and keeps trying|<n> has no connection, so the <*>": lambda w, *_: w.outcome is None,
     # Replicated logs.
     "<n> (appends the write to its log as|logs the write as|proposes the write for) {entry}(, and sends it to <ns>)?": (
-        lambda w, name, _: w.has(name) and w.f.leads(name)
+        lambda w, name, _: (w.holds(name) and w.f.leads(name)) or not w.f.world.node(name).up
     ),
-    "It is not safe yet|It knows the client's number, so it applies only one": anything,
+    "It is not safe yet": lambda w: not w.has_succeeded,
+    "It knows the client's number, so it applies only one": lambda w: w.has(w.subject),
     "<n> (gets {entry}, and writes it to its disk before it confirms|logs the retry too, as {entry})": has,
+    "<n> gets {entry}, but its disk does not take it": lambda w, name: w.lacks(name),
     "<n> confirms that ({entry}|<*>) is on its disk": lambda w, name, _: w.has(name) or w.hint(name),
-    "(With <n> itself, that|That) makes <#> of 5, and 3 are needed": lambda w, _, count: count <= min(2, w.copies),
-    "(<ns> confirms? it:|<n>'s own disk has it:|It is on the disks of) <#> of 5, a majority": (
-        lambda w, names, _, count: w.has(*names or ()) and 3 <= count <= w.copies
+    "(With <n> itself, that|That) makes <#> of <#>, and <#> are needed": lambda w, _, count, total, needed: (
+        count <= w.copies and count < needed == total // 2 + 1 and total == len(w.f.voters_of(w.f.turn.node))
+    ),
+    "(<ns> confirms? it:|<n>'s own disk has it:|It is on the disks of) <#> of <#>, a majority": (
+        lambda w, names, _, count, total: w.has(*names or ()) and total / 2 < count <= w.copies
     ),
     "So <n> commits (entry <#>|{entry})(, and with it {entry},)? and <*>": commits,
-    "<n> learns that {entry} is committed, and <*>": lambda w, *_: w.copies >= 3,
-    "Now the write is safe|The write survives the loss of any 2 of the 5 servers": lambda w: w.copies >= 3,
+    "<n> learns that {entry} is committed, and <*>": lambda w, *_: w.has_majority,
+    "Now the write is safe": lambda w: w.has_majority,
+    "The write survives the loss of any <#> of the <#> servers": lambda w, spare, total: (
+        spare < w.copies and 2 * spare < total
+    ),
+    "A power loss can still take it from <ns>, whose disks? lies?": lambda w, names: all(
+        w.f.world.node(name).disk.lying for name in names
+    ),
     "<n> wins the election, and leads in <*>": lambda w, name, _: w.f.leads(name),
     "It has ({entry}, (and can still commit it|but may .*|so the write survives)|the (write|record))": lambda w: w.has(
         w.subject
@@ -124,9 +150,9 @@ STEPS = {
         lambda w, name, *_: w.lacks(name) or w.f.service != "ring"  # A retry may have brought another copy.
     ),
     "No (server|broker) has (the write|it) now": lambda w: not w.copies,
-    "<ns> {has} heard of the commit from the leader, and applied the write too": lambda w, names: w.has(*names),
+    "<ns> {has} heard of the commit from the leader, and applied the write too": lambda w, names: w.holds(*names),
     "<n> (has caught up, and applies {entry} too|hears of the commit, applies the write, and only then answers)": has,
-    "<ns> {has} the write, uncommitted": lambda w, names: w.has(*names),
+    "<ns> {has} the write, uncommitted": lambda w, names: w.holds(*names),
     "A leader may yet commit or drop it|A server catches up once a leader reaches it": anything,
     "<ns> {has} not applied the write": lambda w, names: all(
         name not in w.f.up or w.token not in repr(w.f.machine(name).view()) or w.f.service == "paxos" for name in names

@@ -1,0 +1,80 @@
+"""Elections and followed writes when servers run and reach each other, and yet something is in their way."""
+
+import pytest
+from helpers.screen.hunting import MS, Hunt
+
+from playground.runs.run import Run
+from playground.runs.scenario import load
+from playground.runs.story.monitor import Monitor
+
+
+def after(*commands, then=0, kind="raft", **settings):
+    """n3 leads Raft at the beginning."""
+    hunt = Hunt(kind, **settings)
+    hunt.do(*commands, then=then * MS)
+    assert not hunt.wrong
+    return hunt
+
+
+def story(hunt):
+    return " ".join(line.text for line in hunt.monitor.story)
+
+
+def followed(hunt, command=None):
+    hunt.follow(command)
+    hunt.run(100 * MS)
+    return " ".join(step.text for step in hunt.follower.steps), {step.tone for step in hunt.follower.steps}
+
+
+def test_full_disks_stay_the_cause_after_the_leader_has_stepped_down():
+    hunt = after("disk n1 full", "kill n2 n4", then=800)
+    assert hunt.monitor.status("raft").sentence == "n1 has a full disk, so nothing new commits."
+    assert "n3 has heard no majority for too long and steps down." in story(hunt)
+    assert "enough" not in story(hunt)
+
+
+def test_votes_that_no_disk_has_saved_are_not_split():
+    assert "split" not in story(after("disk all slow 2s", "kill n3", then=600))
+
+
+@pytest.mark.parametrize(
+    ("command", "why"), [("members n1 n2 n4", "no longer has a vote"), ("transfer n1", "learns of the newer term 2")]
+)
+def test_a_leader_that_worked_until_it_stepped_down_says_why(command, why):
+    assert f"n3 {why} and steps down." in story(after(command, then=100))
+
+
+def test_a_leader_whose_messages_are_lost_does_not_reach_all():
+    assert after("cut n3 -> * of AppendEntries").monitor.status("raft").sentence == "n3 leads term 1."
+
+
+def test_a_paused_client_does_not_wait_for_the_service():
+    hunt = after("put x 1 on app1", then=1)
+    hunt.do("pause app1", then=500 * MS)
+    assert hunt.monitor.status("raft").headline == "healthy"
+
+
+def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new_members():
+    run = Run(load("paxos-reconfiguration"), 1)
+    monitor = Monitor(run.session.world, run.session.spec)
+    run.play_to(400 * MS)
+    assert monitor.story[-1].text.startswith("The servers count on n1, n2 and n3, and reach too few")
+
+
+def test_a_write_on_lying_disks_gets_no_tick():
+    text, tones = followed(after("disk all lie"))
+    assert ("whose disks lie" in text, "is safe" in text, "good" in tones) == (True, False, False)
+
+
+def test_a_full_disk_takes_no_entry():
+    assert "n1 gets entry 11, but its disk does not take it." in followed(after("disk n1 n2 n4 full"))[0]
+
+
+@pytest.mark.parametrize("command", ["cas {} 1 2", "get {}"])
+def test_what_goes_through_the_log_and_changes_nothing_is_no_write(command):
+    text, _ = followed(after(reads="log"), command)
+    assert (" commits entry " in text, "the write" in text, "safe" in text) == (True, False, False)
+
+
+def test_a_fault_of_all_links_does_not_count_those_of_hidden_clients():
+    assert "Made all links among n1, n2, n3, n4, n5 and their clients lose" in story(after("lose * -- * 5%"))
