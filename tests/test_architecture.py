@@ -26,6 +26,7 @@ from playground.session.spec import Spec
 ROOT = Path(__file__).parent.parent
 PAGE = (ROOT / "docs" / "design" / "architecture.md").read_text(encoding="utf-8")
 OURS = tuple(str(ROOT / package) for package in ("algorithms", "nodes", "playground"))
+CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["importlinter"]["contracts"]
 A_WHILE = 3_000_000
 """Microseconds, enough for an election."""
 
@@ -100,8 +101,7 @@ def test_a_call_that_is_missing_or_out_of_order_is_found(called: list[str], miss
 
 def contract(module: str) -> tuple[set[str], set[str]]:
     """Which modules must not import which others, by the contract that binds `module` and names systems."""
-    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
-    for each in project["tool"]["importlinter"]["contracts"]:
+    for each in CONTRACTS:
         if module in each.get("source_modules", ()) and "algorithms.raft" in each["forbidden_modules"]:
             return {*each["source_modules"]}, {*each["forbidden_modules"]}
     raise AssertionError(f"no contract binds {module}")
@@ -116,11 +116,17 @@ def modules(folder: Path) -> set[str]:
 
 @pytest.mark.parametrize("package", ["playground", "tui"])
 def test_the_contracts_name_every_system_and_everything_that_must_not_know_one(package: str) -> None:
+    """A system needs no package in `tui`, and the linter refuses a name that does not exist."""
     bound, forbidden = contract(f"{package}.systems.replicated")
-    packages = {f"{package}.systems.{system}" for system in BUILT_IN}
+    packages = {f"{package}.systems.{system}" for system in BUILT_IN} & modules(ROOT / package / "systems")
     shared = modules(ROOT / package) | modules(ROOT / package / "systems") - packages
     assert shared - bound - {f"{package}.systems"} == set()
     assert packages | {f"algorithms.{system}" for system in BUILT_IN} == forbidden
+
+
+def test_the_contract_that_keeps_systems_apart_names_them_all() -> None:
+    (named,) = (each["modules"] for each in CONTRACTS if each["type"] == "independence")
+    assert {*named} == {f"playground.systems.{system}" for system in BUILT_IN}
 
 
 @pytest.mark.slow

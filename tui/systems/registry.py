@@ -9,28 +9,16 @@ from __future__ import annotations
 
 from functools import cache
 from importlib import import_module
+from importlib.util import find_spec
 from typing import TYPE_CHECKING, NamedTuple
 
 from playground.io.errors import BadInput
-from playground.session.plugin.catalogue import HOSTS
+from playground.session.plugin.catalogue import BUILT_IN, HOSTS
 from tui.systems.display import Display
 
 if TYPE_CHECKING:
     from importlib.metadata import EntryPoint
 
-BUILT_IN = (
-    "raft",
-    "ring",
-    "paxos",
-    "synod",
-    "broker",
-    "keeper",
-    "primary_backup",
-    "redis_server",
-    "balancer",
-    "maelstrom",
-)
-"""The systems of this package."""
 DISPLAYS = "cluster_playground.displays"
 GROUP = "cluster_playground.panes"
 """The entry points of plug-ins that were written for 0.2.0 or earlier."""
@@ -61,7 +49,7 @@ HEADINGS = {
 @cache
 def display_of(name: str) -> Display:
     """How the system `name` is shown. Raises BadInput if that cannot be loaded."""
-    if name in BUILT_IN or name in HOSTS:
+    if name in (*BUILT_IN, *HOSTS) and find_spec(f"tui.systems.{name}"):
         found: Display = import_module(f"tui.systems.{name}.display").DISPLAY
         return found
     from importlib.metadata import entry_points  # Slow to import, and no built-in system needs it.
@@ -69,10 +57,16 @@ def display_of(name: str) -> Display:
     if (entry := next(iter(entry_points(group=DISPLAYS, name=name)), None)) is not None:
         return _checked(entry, _loaded(entry, "display"))
     if (entry := next(iter(entry_points(group=GROUP, name=name)), None)) is not None:
-        from cluster_playground.panes.adapter import display_of_pane
-
         return display_of_pane(_loaded(entry, "pane"), f"the pane {entry.name} ({entry.value})")
     return Display(name)
+
+
+def display_of_pane(pane: object, where: str) -> Display:
+    """An earlier plug-in's `Pane` converts itself, so the screen need not know its class. Raises BadInput."""
+    if not hasattr(pane, "as_display"):
+        raise BadInput(f"{where} is a {type(pane).__name__}, and must be a Pane")
+    found: Display = pane.as_display(where)
+    return found
 
 
 def _loaded(entry: EntryPoint, noun: str) -> object:

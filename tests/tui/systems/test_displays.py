@@ -153,3 +153,15 @@ async def test_the_widget_of_an_earlier_release_is_drawn_inside_the_tile(size, t
         await press(pilot, "down", "down")
         assert "chosen: second, selected: n4" in tile.plain
         assert "a term" in tile.marks.legend
+
+
+def test_a_pane_that_is_none_is_refused_in_one_sentence(tmp_path, monkeypatch):
+    installed(tmp_path, "wrong", "PANE = 'text'")
+    monkeypatch.syspath_prepend(tmp_path)
+    with pytest.raises(BadInput, match=r"the pane wrong \(wrong_pane:PANE\) is a str, and must be a Pane"):
+        display_of("wrong")
+
+
+def test_a_built_in_system_needs_no_display(monkeypatch):
+    monkeypatch.setattr(registry, "BUILT_IN", ("plain",))
+    assert display_of("plain").name == "plain"
