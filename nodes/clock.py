@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from typing import assert_never
+
+from nodes.faults import Drift, Skew
+
 MILLION = 1_000_000
 
 
@@ -18,7 +22,7 @@ class Clock:
         self.wall_offset = 0
         """How far the wall clock is ahead of the monotonic one."""
         self.wrong = False
-        """Whether a fault has touched it. Otherwise it shows true time."""
+        """Whether a fault has touched it. Otherwise it shows true time, and the world does not ask it."""
 
     def read(self, now: int) -> int:
         """What the monotonic clock shows at true time `now`."""
@@ -32,6 +36,20 @@ class Clock:
     def offset(self, now: int) -> int:
         """How far the wall clock is ahead of true time."""
         return self.read(now) + self.wall_offset - now
+
+    def disturb(self, now: int, fault: Skew | Drift) -> None:
+        """Carry out a fault."""
+        match fault:
+            case Skew(_, offset, monotonic):
+                self.skew(now, offset, monotonic)
+            case Drift(_, ppm):
+                self.drift(now, ppm)
+            case _:
+                assert_never(fault)
+
+    def mend(self, now: int) -> None:
+        """Let the clock run at the true rate again. It keeps its offset, because a jump would be another fault."""
+        self.drift(now, 0)
 
     def skew(self, now: int, offset: int, monotonic: bool = False) -> None:
         """Set the wall clock to `offset` ahead of true time; with `monotonic`, both clocks."""

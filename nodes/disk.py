@@ -172,7 +172,7 @@ class Disk:
                 self.write(service, write)
 
     def disturb(self, fault: DiskFault, rng: RandomStream) -> None:
-        """Carry out a fault. `rng` chooses the record whose bit flips."""
+        """Carry out a fault. `rng` is for its random choices, such as the record whose bit flips."""
         match fault:
             case SlowDisk(_, latency):
                 self.latency = self.usual_latency if latency is None else latency
@@ -210,9 +210,21 @@ class Disk:
         """How many writes the disk has not reported as durable."""
         return sum(file.written + len(file.blocked) - file.synced for file in self.files.values())
 
+    def attempt(self, service: str, write: Save | Append | Trim | Erase) -> int | str:
+        """Decide what becomes of a machine's write.
+
+        Returns how many of the service's writes must be synced before the effects after it may happen, 0 if they need
+        not wait, or the reason why the write crashes the node.
+        """
+        if self.fails_next:
+            self.fails_next = False
+            return f"writing to the disk failed ({type(write).__name__} of {service})"
+        written = self.write(service, write)
+        return written if write.sync or self.full else 0
+
     def write(self, service: str, write: Save | Append | Trim | Erase) -> int:
         """Pass a write to the operating system. Returns the number of writes that the service has made."""
-        file = self.file(service)
+        file = self.files.get(service) or self.file(service)
         if self.full:
             file.blocked.append(write)
             return file.written + len(file.blocked)

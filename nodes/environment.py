@@ -33,7 +33,7 @@ from algorithms.machine import (
 from nodes.agenda import Agenda, Arrival, Exit, Item, Question, Synced, TimerDue, is_between
 from nodes.disk import File
 from nodes.draws import Draws
-from nodes.faults import Fault, Latency
+from nodes.faults import DiskFault, Fault, Latency, PostponeTimer, TimerFault, WipeDisk
 from nodes.network import Link, Network
 from nodes.node import Fence, Node, Timer
 from nodes.observation import Audience, Crashed, Lost, Observation, Observer, Watch
@@ -156,7 +156,7 @@ class Environment:
         if self._audience.tap is not None:
             self._audience.tap(packet, effect)
         leaves = self.now + node.service_time
-        link = node.links.get(target)
+        link = self.network.links_from[name].get(target)  # `Network.link`, without a call for each packet.
         if link is None and target != name and target in self.network.links_from:
             link = self.network.link(name, target)
         if link is not None and link.plain and self.draws is None:
@@ -209,7 +209,7 @@ class Environment:
             duration += rng.below(effect.longest - duration + 1)
             if self.draws is not None:
                 duration = self.draws.duration(node.name, service, effect, duration)
-        if node.clock.ppm:
+        if node.clock.wrong:
             duration = node.clock.duration(duration)
         due = self.now + duration
         timer = node.timers.get(key)
@@ -222,6 +222,15 @@ class Environment:
                 self.agenda.push(due, timer.item)
             node.timers[key] = timer
         timer.set_at, timer.due = self.now, due
+
+    def _move_timer(self, node: Node, fault: TimerFault) -> None:
+        timer = node.timers.get((fault.service, fault.timer))
+        if timer is None:
+            return
+        if isinstance(fault, PostponeTimer):
+            timer.due += fault.extra
+        else:
+            self._set_timer(node, fault.service, SetTimer(fault.timer, 0, 0))
 
     def _timer_rng(self, node: Node, service: str, name: str) -> RandomStream:
         """Timers share the random stream of their first word. There is no end of numbered ones (`try 17`)."""
@@ -237,14 +246,12 @@ class Environment:
 
     def _write(self, node: Node, service: str, effect: Save | Append | Trim | Erase) -> bool:
         """Pass a write to the disk; a synced one puts a fence into the queue. Returns False if the disk has failed."""
-        disk = node.disk
-        if disk.fails_next:
-            disk.fails_next = False
-            self._crash(node, f"writing to the disk failed ({type(effect).__name__} of {service})")
+        fate = node.disk.attempt(service, effect)
+        if isinstance(fate, str):
+            self._crash(node, fate)
             return False
-        written = disk.write(service, effect)
-        if effect.sync or disk.full:
-            node.waiting[service].append(Fence(written))
+        if fate:
+            node.waiting[service].append(Fence(fate))
         return True
 
     def _sync(self, node: Node, service: str) -> None:
@@ -280,6 +287,14 @@ class Environment:
                 self._reply(node, effect)
         if waiting and not file.syncing and file.written > file.synced:
             self._start_sync(node, service, file)
+
+    def _damage(self, node: Node, fault: DiskFault) -> None:
+        disk, was_full = node.disk, node.disk.full
+        assert not (node.up and type(fault) is WipeDisk), f"{node.name} is up; its disk cannot be wiped."
+        disk.disturb(fault, RandomStream(self.seed, "corrupt", node.name, node.life))
+        if was_full and not disk.full:
+            for service in [service for service, effects in node.waiting.items() if effects]:
+                self._sync(node, service)
 
     # ------------------------------------------------------------ the end of a life
 

@@ -284,7 +284,7 @@ class Network:
         self.usual = usual
         self._seed = seed
         self.links_from: dict[str, dict[str, Link]] = {}
-        """By source, in the order in which the nodes were added, and by target: the links made so far."""
+        """The store behind `link` and `links`, by source and target. It has every node in order, but not every link."""
         self.tcp_nodes: tuple[str, ...] = ()
         """The nodes whose links behave like TCP. Set it before they are added."""
 
@@ -322,6 +322,11 @@ class Network:
         """Whether a cut or a partition is between two nodes."""
         link = self.links_from[source].get(target)
         return link is not None and link.blocked
+
+    def carries(self, source: str, target: str) -> bool:
+        """Whether packets can arrive: the link is neither blocked nor held, and does not lose them all."""
+        link = self.links_from[source].get(target)
+        return link is None or link.plain or not (link.blocked or link.held or link.loss >= 1)
 
     def partition(self, groups: tuple[tuple[str, ...], ...]) -> list[Link]:
         """Separate the nodes named in `groups`. Returns the links that this blocks."""

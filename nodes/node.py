@@ -15,7 +15,7 @@ from algorithms.machine import Answer, Machine, Record, Send
 from nodes.agenda import Item, TimerDue
 from nodes.clock import Clock
 from nodes.disk import Disk
-from nodes.network import Link
+from nodes.network import Link, Network
 from nodes.random_streams import RandomStream
 
 Factory = Callable[[], Machine]
@@ -53,21 +53,27 @@ Waiting = deque[Fence | Send | Answer]
 class Node:
     """The state of one node. `machines` is empty while it is down."""
 
-    def __init__(self, name: str, factories: Mapping[str, Factory], disk: Disk, service_time: int) -> None:
+    def __init__(
+        self, name: str, factories: Mapping[str, Factory], disk: Disk, service_time: int, network: Network
+    ) -> None:
         self.name = name
         self.factories = dict(factories)
         self.disk = disk
         self.clock = Clock()
         self.usual_service_time = service_time
         self.service_time = service_time
-        self.links: dict[str, Link] = {}
-        """By target: the links made so far, in no fixed order. `Network.link` gives any."""
+        self._network = network
         self.timer_rngs: dict[tuple[str, str], RandomStream] = {}
         """By service and name: the random streams of the timers that are set to a random time."""
         self.life = 0
         self.down_reason = "not started yet"
         self.booted_at = 0
         self.clear()
+
+    @property
+    def links(self) -> dict[str, Link]:
+        """For plug-ins of earlier releases: `Network.link` for every other node, by its name."""
+        return {other: self._network.link(self.name, other) for other in self._network.links_from if other != self.name}
 
     def clear(self) -> None:
         """Drop everything that belongs to a life."""

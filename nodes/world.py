@@ -20,7 +20,6 @@ from algorithms.machine import (
     Note,
     Received,
     Record,
-    SetTimer,
     Started,
     Terminate,
     TimerFired,
@@ -32,7 +31,6 @@ from nodes.faults import (
     Calm,
     ClockFault,
     DiskFault,
-    Drift,
     Fault,
     Kill,
     Latency,
@@ -40,19 +38,16 @@ from nodes.faults import (
     MendDisk,
     MessageFault,
     Pause,
-    PostponeTimer,
     PowerLoss,
     Restart,
     Resume,
     ServiceFault,
-    Skew,
     SlowNode,
     StartService,
     StopService,
     TimerFault,
     Uniform,
     When,
-    WipeDisk,
 )
 from nodes.node import Factory, Node, Timer
 from nodes.observation import Booted, Crashed, Injected, Turn
@@ -103,12 +98,11 @@ class World(Traffic):
     ) -> Node:
         """Add a node that is down; `boot` starts it. `factories` make its machines, by service."""
         assert name not in self.nodes, f"There is a node {name} already."
-        node = Node(name, factories, Disk(sync_latency), service_time)
+        node = Node(name, factories, Disk(sync_latency), service_time, self.network)
         self.nodes[name] = node
         for service in factories:
             self._request_counts.setdefault(service, len(self._request_counts) * REQUESTS)
         self.network.add(name)
-        node.links = self.network.links_from[name]
         return node
 
     def start(self) -> None:
@@ -387,22 +381,13 @@ class World(Traffic):
         if self.wiring is not None:
             self.wiring.follow(fault)
 
-    def _move_timer(self, node: Node, fault: TimerFault) -> None:
-        timer = node.timers.get((fault.service, fault.timer))
-        if timer is None:
-            return
-        if isinstance(fault, PostponeTimer):
-            timer.due += fault.extra
-        else:
-            self._set_timer(node, fault.service, SetTimer(fault.timer, 0, 0))
-
     def _calm(self) -> None:
         self._awaited.clear()
         self._heal()
         for node in self.nodes.values():
             self._damage(node, MendDisk(node.name))
             node.service_time = node.usual_service_time
-            node.clock.drift(self.now, 0)
+            node.clock.mend(self.now)
             if node.paused:
                 self._resume(node)
             if not node.up:
@@ -477,20 +462,7 @@ class World(Traffic):
             self.agenda.push(max(node.busy_until, self.now), Ready(node.name, node.life))
 
     def _mistime(self, node: Node, fault: ClockFault) -> None:
-        match fault:
-            case SlowNode(_, service_time):
-                node.service_time = node.usual_service_time if service_time is None else service_time
-            case Skew(_, offset, monotonic):
-                node.clock.skew(self.now, offset, monotonic)
-            case Drift(_, ppm):
-                node.clock.drift(self.now, ppm)
-            case _:
-                assert_never(fault)
-
-    def _damage(self, node: Node, fault: DiskFault) -> None:
-        disk, was_full = node.disk, node.disk.full
-        assert not (node.up and type(fault) is WipeDisk), f"{node.name} is up; its disk cannot be wiped."
-        disk.disturb(fault, RandomStream(self.seed, "corrupt", node.name, node.life))
-        if was_full and not disk.full:
-            for service in [service for service, effects in node.waiting.items() if effects]:
-                self._sync(node, service)
+        if isinstance(fault, SlowNode):
+            node.service_time = node.usual_service_time if fault.service_time is None else fault.service_time
+        else:
+            node.clock.disturb(self.now, fault)

@@ -45,7 +45,7 @@ class SeedCoverage(NamedTuple):
 def under_way(world: World) -> tuple[str, ...]:
     """The items of `TROUBLES` that some node or link has now."""
     nodes = world.nodes.values()
-    links = [each for node in nodes for link in node.links.values() for each in (link, *link.kinds.values())]
+    links = [each for link in world.network.links() for each in (link, *link.kinds.values())]
     found = {
         "down": any(len(each.machines) < len(each.factories) for each in nodes),
         "pause": any(each.paused or each.service_time != each.usual_service_time for each in nodes),

@@ -43,30 +43,18 @@ class Servers:
 
     def hears(self, listener: str, speaker: str) -> bool:
         """Whether both run, and messages pass in this direction."""
-        if not self.runs(listener) or not self.runs(speaker):
-            return False
-        link = self.world.nodes[speaker].links.get(listener)
-        return link is None or link.plain or not (link.blocked or link.held or link.loss >= 1)
+        return self.runs(listener) and self.runs(speaker) and self.world.network.carries(speaker, listener)
 
     def talk(self, one: str, other: str) -> bool:
         """Whether both run, and messages pass in both directions."""
         return self.hears(one, other) and self.hears(other, one)
 
     def reached(self, name: str, others: Iterable[str]) -> list[str]:
-        """The nodes of `others` that `name` can `talk` to, which includes itself. Most links are plain, and cost
-        little."""
+        """The nodes of `others` that `name` can `talk` to, which includes itself."""
         if not self.runs(name):
             return []
-        nodes, service, found = self.world.nodes, self.service, []
-        links = nodes[name].links
-        for other in others:
-            node = nodes.get(other)
-            if node is None or node.paused or service not in node.machines:
-                continue
-            there, back = links.get(other), node.links.get(name)
-            if ((there is None or there.plain) and (back is None or back.plain)) or self.talk(name, other):
-                found.append(other)
-        return found
+        carries = self.world.network.carries
+        return [other for other in others if self.runs(other) and carries(name, other) and carries(other, name)]
 
     def sides(self, among: Sequence[str]) -> list[list[str]]:
         """The nodes of `among` that run, in groups that can `talk` directly or through each other; largest first."""
@@ -96,9 +84,8 @@ class Servers:
         """Listener and speaker of each link that is cut, in one direction; none if the cluster is large."""
         found: dict[frozenset[str], tuple[str, str]] = {}
         for speaker in among if len(among) <= SMALL else ():
-            links = self.world.nodes[speaker].links
             for listener in among:
-                if listener in links and not links[listener].plain and not self.hears(listener, speaker):
+                if not self.world.network.carries(speaker, listener):
                     found.setdefault(frozenset((listener, speaker)), (listener, speaker))
         return list(found.values())
 

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 from helpers.toys import Word
 from hypothesis import given
 from hypothesis import strategies as st
 
 from algorithms.broker.messages import OffsetFetchRequest
 from algorithms.machine import Cell
-from nodes.faults import Constant, Delay, Exponential, HealLink, Lose, OfKind, Slow, Uniform
+from nodes.faults import Constant, Cut, Delay, Exponential, HealLink, Hold, Lose, OfKind, Slow, Uniform
 from nodes.network import Link, Network
+from nodes.world import World
 
 PACKET = Word("hello")
 
@@ -205,3 +207,18 @@ def test_a_link_is_made_when_it_is_first_needed_and_listed_in_the_order_of_the_n
     late, early = made.link("a", "c"), made.link("a", "b")
     assert made.links() == [early, late]
     assert made.link("a", "c") is late
+
+
+@pytest.mark.parametrize("fault", [Cut("a", "b"), Hold("a", "b"), Lose("a", "b", 1.0)], ids=repr)
+def test_a_link_carries_packets_until_a_fault_stops_them_all(fault) -> None:
+    made = network("a", "b")
+    made.link("a", "b").disturb(Lose("a", "b", 0.5))
+    assert made.carries("a", "b")
+    made.link("a", "b").disturb(fault)
+    assert (made.carries("a", "b"), made.carries("b", "a")) == (False, True)
+
+
+def test_a_node_also_lists_the_links_that_no_packet_has_used() -> None:
+    world = World(1)
+    first, _ = world.add_node("a", {}), world.add_node("b", {})
+    assert first.links == {"b": world.network.link("a", "b")}
