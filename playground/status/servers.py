@@ -112,6 +112,14 @@ class Servers:
             return "slow"
         return "slow disk" if node.disk.latency > node.disk.usual_latency else ""
 
+    def full(self, among: Iterable[str]) -> list[str]:
+        """The nodes of `among` that run, and can save nothing."""
+        return [name for name in among if self.runs(name) and self.world.node(name).disk.full]
+
+    def full_disks(self, among: Iterable[str]) -> str:
+        """`n1 has a full disk`, for those that are `full`; empty if none is."""
+        return they(full, "has a full disk", "have full disks") if (full := self.full(among)) else ""
+
     def are_hindered(self, among: Sequence[str]) -> bool:
         """Whether a fault can make answers between these nodes late or lose them, even if all can `talk`."""
         links = (link for name in among for link in self.world.network.links_from[name].values())

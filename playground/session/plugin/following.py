@@ -84,6 +84,20 @@ class Trail:
             file.written + len(file.blocked) + sum(isinstance(each, WRITES) for each in turn.effects)
         )
 
+    def is_refused(self, node: str) -> bool:
+        """Whether the node's disk has not taken that write, being full or broken."""
+        found = self.world.node(node)
+        is_stuck = self.service not in found.machines or not self.can_write(node)
+        return is_stuck and found.disk.file(self.service).written < self._writes.get(node, 0)
+
+    def tell_write(self, turn: Turn, text: str = "", *others: str) -> None:
+        """`note_write`, and a step with the text, if there is one. If the disk refuses, the step says that instead."""
+        self.note_write(turn)
+        if not self.can_write(turn.node):
+            self.tell(f"{turn.node} gets the write, but its disk does not take it.", turn.node, tone="waiting")
+        elif text:
+            self.tell(text, turn.node, *others)
+
     def is_syncing(self, node: str) -> bool:
         """Whether the node still waits for its disk to make that write durable."""
         found = self.world.node(node)
