@@ -74,7 +74,7 @@ PROCESSES = (
             Sort.DOWN,
             "lost power: what was not synced is gone",
             "@ lose[s] power. Writes that were not synced are gone.",
-            "Cut the power of {node}, which loses what it had not synced.",
+            "Cut the power of {node}: what was not synced may be lost.",
         ),
         samples=(faults.PowerLoss("n5"),),
     ),
