@@ -150,7 +150,8 @@ def _trouble(picture: Picture, name: str) -> list[str]:
     node = picture.run.session.world.node(name)
     if stopped := [picture.called(each) for each in node.factories if each not in node.machines]:
         return [f"{listed(stopped)} stopped", "stopped"]
-    words = picture.run.session.timelines[picture.view.service].servers.hindrance(name)
+    timeline = next(iter(picture.run.session.timelines.values()))  # Any will do, and an exported page selects none.
+    words = timeline.servers.hindrance(name)
     words = words or ("disk lies" if node.disk.lying else "")
     return [words, words.replace("disk", "").strip()] if words else []
 
