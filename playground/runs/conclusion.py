@@ -30,7 +30,7 @@ from playground.runs.run import Run, allowed_to_fail
 from playground.runs.scenario import Scenario
 from playground.runs.script import Script
 from playground.runs.shown import GAP
-from playground.runs.statistics import latencies, longest_outage, longest_wait, percentile
+from playground.runs.statistics import latencies, longest_outage, longest_wait, overdue, percentile
 from playground.session.language import Ask, parse, write_term
 from playground.session.language.conditions import Call
 from playground.session.language.requests import request_of
@@ -114,7 +114,7 @@ class Ending(NamedTuple):
         """The script must have ended, and its session must be at that instant."""
         session = script.session
         unmet = tuple(each.text for each in script.checked_claims() if not each.held)
-        warnings = (Cell(each, "waiting") for each in session.remarks(warnings=True))
+        warnings = (Cell(_sentence(each, session.world.names), "waiting") for each in session.remarks(warnings=True))
         return cls(
             scenario,
             session.recording(),
@@ -168,13 +168,15 @@ def conclude(ending: Ending) -> Conclusion:
     histories, world = run.histories, run.session.world
     leaders = {name: _leaders(timeline) for name, timeline in run.session.timelines.items()}
     waits = {name: longest_wait(each, run.session.system(name), world) for name, each in histories.items()}
+    patience = patience_on(scenario.spec.network.latency)
+    late = {name: overdue(each, world, patience) for name, each in histories.items()}
     run.finish()
     checks = [each for each in run.result().checks if each.name != STEPS]
     figures = {
         name: _figures(run, name, histories[name], checks, moved.get(name), leaders[name], boots) for name in histories
     }
     for name, wait in waits.items():  # It includes the requests that were still open at the last step.
-        figures[name] = figures[name]._replace(longest_wait=max(figures[name].longest_wait, wait))
+        figures[name] = figures[name]._replace(longest_wait=max(figures[name].longest_wait, wait), overdue=late[name])
     for name, seen in ending.seen.items():
         each = figures[name]
         figures[name] = each._replace(lost=max(each.lost, seen.lost), stale=max(each.stale, seen.stale))
@@ -186,7 +188,7 @@ def conclude(ending: Ending) -> Conclusion:
     titles = {name: each.title for name, each in figures.items() if len(figures) > 1}
     headline = _headline(harm, checks, unmet, ending.remarks, titles)
     headline, said = _summed_up(headline, list(figures.values()), checks, ending)
-    rows = tuple(_rows(list(figures.values()), patience_on(scenario.spec.network.latency)))
+    rows = tuple(_rows(list(figures.values()), patience))
     notes += tuple(_service_notes(list(figures.values()), said))
     told = (*said.told, gist.POINT)  # A scenario's own sentence may be false if the run has gone otherwise.
     shown = (each for each in ending.shown if gist.SHOWN_AS_FIGURES.get(each.question, each.question) not in told)
@@ -330,7 +332,7 @@ def _harm(figures: Figures) -> str:
     if words := Harm(figures.lost, figures.stale).words:
         return words
     if figures.twice:
-        return f"{counted(figures.twice, 'write')} stored twice"
+        return counted(figures.twice, "duplicate write")
     return f"{_names(figures.broken)[0]} fails" if figures.broken else ""
 
 
@@ -376,6 +378,8 @@ def _rows(figures: Sequence[Figures], patience: int) -> Iterator[Row]:
         yield counts("requests that failed", [each.failed for each in figures], "waiting")
     if any(each.unknown for each in figures):
         yield counts("outcome unknown", [each.unknown for each in figures], "waiting")
+    if any(each.overdue for each in figures):
+        yield counts("still waiting", [each.overdue for each in figures], "waiting")
     if any(each.lost or not each.broken for each in figures):
         # A service that breaks other checks may have lost writes that no check counts.
         cells = (Cell(f"{each.lost:,}", "bad") if each.lost else _none(each) for each in figures)

@@ -14,7 +14,7 @@ from playground.checks.invariants import INVARIANTS
 from playground.checks.verdict import CheckResult
 from playground.status.words import lasting, listed
 
-LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "stored twice", "data moved"
+LOST, STALE, TWICE, MOVED = "acknowledged, then lost", "stale reads", "duplicates", "data moved"
 ANSWERED, LONGEST = "requests answered", "longest wait"
 """The labels of the figures in the table below the sentence."""
 
@@ -25,7 +25,7 @@ LONGEST_FINDING = 130
 SHOWN = {
     "chosen": "the value {} was chosen",
     "stopped": "the consumers spent {} ms without partitions",
-    "notified": "the number of watch events that clients got was {}",
+    "notified": "the total of watch events that clients had got was {}",
     "queued": "{} jobs were left waiting",
     "rate": "the clients got {} answers a second",
 }
@@ -61,6 +61,8 @@ class Figures(NamedTuple):
     unit: str
     """What its clients store, `write` or `record`; empty if they store nothing."""
     leaders: Leaders
+    overdue: int = 0
+    """Requests that had waited long at the last step, and are in no other count."""
 
 
 class Shown(NamedTuple):
@@ -84,7 +86,7 @@ def of_harm(figures: Sequence[Figures]) -> Gist | None:
     measures: tuple[tuple[str, Callable[[Figures], int], str, str], ...] = (
         (LOST, lambda each: each.lost, "lost {} acknowledged {}", "{} lost none"),
         (STALE, lambda each: each.stale, "answered {} {} with an outdated value", "no such read was seen in {}"),
-        (TWICE, lambda each: each.twice, "stored {} {} twice", "{} stored none twice"),
+        (TWICE, lambda each: each.twice, "stored {} duplicate {}", "{} stored none"),
     )
     for label, count, words, none in measures:
         if harmed := [each for each in figures if count(each)]:
@@ -143,7 +145,7 @@ def _shown(shown: Sequence[Shown]) -> Gist | None:
     if not values or "nothing" in values.values():
         return None
     told = (question,) if len(asked) == len(values) else ()
-    if question == "rate" and len(values) == 1:
+    if question in ("rate", "notified") and len(values) == 1:
         return Gist(SHOWN[question].format(", then ".join(each.value for each in asked)))
     (about, value), *others = values.items()
     clauses = [SHOWN[question].format(value) + (f" in {about}" if others else "")]
@@ -174,8 +176,8 @@ def _clients(figures: Sequence[Figures]) -> Gist:
     if len(asked) == 1:
         only, total = asked[0], _requests(asked[0])
         requests = {1: "its only request", 2: "both requests"}.get(total, f"all {total:,} requests")
-        if only.answered < total:
-            requests = f"{only.answered:,} of {counted(total, 'request')}"
+        if only.answered < total + only.overdue:
+            requests = f"{only.answered:,} of {counted(total + only.overdue, 'request')}"
         return Gist(f"{only.title} answered {requests}", (ANSWERED,) if len(figures) == 1 else ())
     if any(each.answered < _requests(each) for each in asked) and not any(each.leaders.names[1:] for each in asked):
         return _compared(

@@ -128,6 +128,12 @@ def longest_wait(operations: tuple[Operation, ...], system: System, world: World
     return max((0, *ended, *(world.now - (each.invoked_at or 0) for each in asked if _is_awaited(each, world))))
 
 
+def overdue(operations: tuple[Operation, ...], world: World, patience: int) -> int:
+    """How many requests have been open for at least `patience`. A consumer's poll is meant to wait."""
+    awaited = (each for each in operations if each.f != "poll" and _is_awaited(each, world))
+    return sum(world.now - (each.invoked_at or 0) >= patience for each in awaited)
+
+
 def _is_awaited(operation: Operation, world: World) -> bool:
     """Whether its client still waits for it. One that was killed does not, although its request never ends."""
     node = world.nodes.get(operation.client) if operation.ended is None else None

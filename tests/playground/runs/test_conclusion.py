@@ -165,3 +165,14 @@ def operation(f, value, began, ended, outcome="ok"):
 def test_a_read_is_stale_only_if_its_value_was_certainly_replaced(others, is_stale):
     read = operation("get", 1, 7, 8)
     assert stale_reads([operation("put", 1, 0, 1), *others, read]) == ([read] if is_stale else [])
+
+
+def test_a_request_that_still_waits_is_not_among_all_that_were_answered():
+    steps = 'steps = """\nput x 1\nwait 1s\nkill n1 n2 n3\nput x 2\nwait 300ms\n"""'
+    conclusion = concluded(read_scenario(steps, "waiting.toml"))
+    assert conclusion.sentence.text.startswith("Raft answered 1 of 2 requests")
+    assert row(conclusion, "still waiting") == ["1"]
+
+
+def test_two_records_with_four_duplicates_are_not_four_records():
+    assert of("broker-lost-response").sentence.text == "The broker stored 4 duplicate records."
