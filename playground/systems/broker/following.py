@@ -17,150 +17,24 @@ from algorithms.broker.messages import (
     ProduceRequest,
     ProduceResponse,
 )
-from algorithms.broker.records import KeyValue, RecordBatch
-from algorithms.broker.replica import Replica
 from algorithms.broker.topics import INTERNAL, TopicPartition
-from algorithms.machine import Answer, Append, Asked, Received, Record, Started, counted
+from algorithms.machine import Answer, Asked, Received, Record, counted
 from nodes.observation import Turn
 from nodes.world import World
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
-from playground.status.words import listed, they
+from playground.status.words import they
+from playground.systems.broker.lookup import leading_replica
+from playground.systems.broker.story.copies import ALL, Copies, named
 
-ALL = -1
 SAMPLE_KEY = "x"
-
-
-def named(partition: TopicPartition) -> str:
-    """`orders/2`, as commands name it."""
-    return f"{shown(partition.topic)}/{partition.partition}"
 
 
 def _leader(trail: Trail, name: str, partition: TopicPartition) -> str:
     """`n3, the leader of orders/2`. A client's metadata can be out of date."""
-    machine = trail.machine(name)
-    replica = machine.state.replicas.get(partition) if isinstance(machine, BrokerMachine) else None
-    leads = replica is not None and replica.leading is not None
+    replica = leading_replica(trail.world, trail.service, partition)
+    leads = replica is not None and replica.leader == name
     return f"{name}, {'' if leads else 'which it takes for '}the leader of {named(partition)}"
-
-
-class Copies:
-    """Tells the brokers' part, which it reads from their logs after each turn."""
-
-    def __init__(self, trail: Trail, partition: TopicPartition, record: KeyValue, acks: int) -> None:
-        self._trail, self._record, self._acks = trail, record, acks
-        self.partition = partition
-        self.offsets: dict[str, tuple[int, ...]] = {}
-        """By broker that has the record. One that is down keeps its entry, as its disk does."""
-        self.offset: int | None = None
-        self.leader = ""
-        self.in_sync: tuple[str, ...] = ()
-        self.is_committed = False
-        self.synced: dict[str, bool] = {}
-        """By broker: whether it has waited for its disk when it appended the record."""
-        leading = ((each.leader_epoch, each.leader) for each in self._replicas() if each.leading is not None)
-        self._epoch, self.newest = max(leading, default=(-1, ""))
-        """The leader of the newest epoch."""
-
-    def replica(self, node: str) -> Replica | None:
-        """The broker's replica of the partition; None if it is down or has none."""
-        machine = self._trail.machine(node)
-        return machine.state.replicas.get(self.partition) if isinstance(machine, BrokerMachine) else None
-
-    def _replicas(self) -> list[Replica]:
-        return [replica for name in self._trail.world.names if (replica := self.replica(name)) is not None]
-
-    def is_in(self, batches: Sequence[RecordBatch]) -> bool:
-        """Whether one of these batches has the record."""
-        return any(self._record in batch.records for batch in batches)
-
-    def take(self, turn: Turn) -> None:
-        """Look at the broker that has taken this turn."""
-        node, replica = turn.node, self.replica(turn.node)
-        if replica is None:
-            return
-        if replica.leading is not None and replica.leader_epoch > self._epoch:
-            self._epoch, self.newest = replica.leader_epoch, node
-            self._takes_over(node, replica.leading.in_sync_replicas)
-        written = [each for each in turn.effects if type(each) is Append and each.journal == replica.log.journal]
-        if type(turn.event) is Started or written:
-            if node not in self.offsets:
-                self.synced[node] = any(each.sync for each in written)
-            self._look_at_log(turn, replica)
-        if node == self.leader and replica.leading is not None and node in self.offsets and not self.is_committed:
-            self._look_at_watermark(node, replica, replica.leading.in_sync_replicas)
-
-    def _takes_over(self, node: str, in_sync: tuple[str, ...]) -> None:
-        if node == self.leader:
-            return
-        text = f"The controller makes {node} the leader of {named(self.partition)}."
-        if node in self.offsets:
-            self.leader, self.in_sync, self.offset = node, in_sync, self.offsets[node][0]
-            text += " It has the record."
-        elif self.offsets:
-            self.leader, self.is_committed = "", False
-            text += " It does not have the record."
-        self._trail.tell(text, node)
-
-    def _look_at_log(self, turn: Turn, replica: Replica) -> None:
-        node, before = turn.node, self.offsets.get(turn.node, ())
-        having = (batch for batch in replica.log.batches if self._record in batch.records)
-        now = tuple(batch.offsets()[batch.records.index(self._record)] for batch in having)
-        if now:
-            self.offsets[node] = now
-        if len(now) > len(before):
-            self._gained(node, replica, now)
-        elif before and not now and before[0] >= replica.log.start_offset:
-            del self.offsets[node]
-            why = "its disk had not kept it" if type(turn.event) is Started else "the leader's log does not have it"
-            gone = "" if self.offsets else " No broker has it now."
-            self._trail.tell(f"{node} drops the record: {why}.{gone}", node, tone="waiting")
-
-    def _gained(self, node: str, replica: Replica, offsets: tuple[int, ...]) -> None:
-        if replica.leading is None:
-            if len(offsets) == 1:
-                text = f"Follower {node} gets the record that it has fetched from {replica.leader}, and appends it."
-                self._trail.tell(text + self._still_awaited(node), node, replica.leader)
-        elif len(offsets) > 1:
-            text = f"{node} appends the retry as well, at offset {offsets[-1]}: without idempotence, it is a duplicate."
-            self._trail.tell(text, node, tone="bad")
-        else:
-            self.leader, self.offset, self.in_sync = node, offsets[0], replica.leading.in_sync_replicas
-            self._trail.tell(f"{node} appends the record at offset {self.offset}. {self._promise(node)}", node)
-
-    def _still_awaited(self, follower: str) -> str:
-        """A leader that is gone waits for nothing, and is told nothing."""
-        if self.is_committed or follower not in self.in_sync or not self._is_led_to(follower):
-            return ""
-        if lacking := [each for each in self.in_sync if each not in self.offsets]:
-            return f" The {'leader' if self._acks == ALL else 'high watermark'} still waits for {listed(lacking)}."
-        return " Its next fetch tells the leader so."
-
-    def _is_led_to(self, follower: str) -> bool:
-        replica = self.replica(self.leader) if self.leader else None
-        return replica is not None and replica.leading is not None and self._trail.can_talk(self.leader, follower)
-
-    def _promise(self, node: str) -> str:
-        followers = [each for each in self.in_sync if each != node]
-        if not followers:
-            return "No other replica is in sync."
-        if self._acks == ALL:
-            return f"With acks=all, it answers only when in-sync {they(followers, 'has', 'have')} it too."
-        return (
-            "With acks=1, it answers at once, without waiting for a follower." if self._acks else "Nobody else has it."
-        )
-
-    def _look_at_watermark(self, node: str, replica: Replica, in_sync: tuple[str, ...]) -> None:
-        if left := [each for each in self.in_sync if each not in in_sync]:
-            text = f"{they(left, 'is', 'are')} no longer in sync, so {node} stops waiting for {listed(left)}."
-            self._trail.tell(text, node, tone="waiting")
-        self.in_sync = in_sync
-        if replica.high_watermark > self.offsets[node][0]:
-            self.is_committed = True
-            have = "Every in-sync replica has it" if len(in_sync) > 1 else f"Only {node} is in sync"
-            safe = "now it is safe, and readable" if len(in_sync) > 1 else "consumers may read it"
-            text = f"{have}, so the high watermark moves past the record: {safe}."
-            self._trail.tell(text, *in_sync, tone="good" if len(in_sync) > 1 else "waiting")
 
 
 class Readers:
@@ -192,14 +66,16 @@ class Readers:
             if commit is not None and event.message.error is Error.NONE and commit[0] not in self.committed:
                 self.committed[commit[0]] = None
                 group, position = shown(commit[0]), commit[1]
-                text = f"{node} commits offset {position}, the next to read, so {group} will not get this record again."
-                self._trail.tell(text, node, event.source, tone="good")
+                was_read = commit[0] in self.groups.values()
+                effect = "will not get this record again" if was_read else "skips this record"
+                text = f"{node} commits offset {position}, the next to read, so {group} {effect}."
+                self._trail.tell(text, node, event.source, tone="good" if was_read else "plain")
 
     def _delivered(self, node: str) -> None:
         group = self._trail.machine(node).consumer.group
         if group and group in self.groups.values():
-            text = f"{node} gets the record a second time for {shown(group)}, because its offset was not committed."
-            self._trail.tell(text, node, tone="waiting")
+            why = "" if group in self.committed else ", because its offset was not committed"
+            self._trail.tell(f"{node} gets the record a second time for {shown(group)}{why}.", node, tone="waiting")
         else:
             member = f" of the group {shown(group)}" if group else ""
             self._trail.tell(f"Consumer {node}{member} fetches the record, and processes it.", node)
@@ -212,11 +88,11 @@ class Readers:
         return (source, message.correlation_id) in self._commits and message.group not in self.committed
 
     def expected(self) -> list[str]:
-        """The consumers of the topic whose group has not got the record."""
+        """The groups, and the consumers outside any, that read the topic and have yet to get the record."""
         views = [self._trail.machine(name).view() for name in self._trail.running(BrokerClient)]
         reading = [each for each in views if any(own.partition.topic == self._command.topic for own in each.consumed)]
-        served = {*self.groups, *filter(None, self.groups.values())}
-        return [each.name for each in reading if (each.group or each.name) not in served]
+        served = {*self.groups, *self.committed, *filter(None, self.groups.values())}
+        return [name for name in dict.fromkeys(each.group or each.name for each in reading) if name not in served]
 
     def uncommitted(self) -> list[str]:
         """The groups that have got the record, and are not past it."""
@@ -243,13 +119,14 @@ class ProduceTracer(Tracer):
             self._at_producer(turn)
         if copies is None:
             return
+        copies.look_at_disks()
         if isinstance(machine, BrokerMachine):
             copies.take(turn)
             self.index = copies.offset
             known = machine.state.image.partitions.get(copies.partition)
             if known is not None and turn.node == copies.leader:
                 self.replicas = tuple(sorted(known.replicas, key=lambda name: name != known.leader))
-        elif isinstance(machine, BrokerClient) and copies.offset is not None:
+        elif isinstance(machine, BrokerClient) and copies.offset is not None and copies.leader:
             self._readers.take(turn, copies.partition, copies.offset)
 
     def _at_producer(self, turn: Turn) -> None:
@@ -277,7 +154,7 @@ class ProduceTracer(Tracer):
         for each in request.batches:
             for record in reversed(each.batch.records):
                 if (each.partition.topic, record.key, record.value) == (command.topic, command.key, command.value):
-                    self._copies = Copies(self.trail, each.partition, record, request.acks)
+                    self._copies = Copies(self.trail, each.partition, record, request.acks, each.batch.is_transactional)
                     self._first_try(target, request, each.partition)
                     return
 
@@ -331,9 +208,11 @@ class ProduceTracer(Tracer):
         copies = self._copies
         if not isinstance(outcome, Produced) or copies is None or outcome.offset < 0:
             return "sent", "With acks=0 it waits for nothing, and will never hear of a loss."
-        if self.assurance() == "good":
-            having = len(copies.in_sync)
-            synced = sum(copies.synced[name] for name in copies.in_sync)
+        if copies.in_transaction:
+            return f"offset {outcome.offset}", "It counts only if its transaction commits."
+        if copies.is_safe:
+            having = len(copies.offsets)
+            synced = sum(copies.synced[name] for name in copies.offsets)
             disks = f"{synced} synced to disk" if synced else "but no broker waited for its disk"
             return f"offset {outcome.offset}", f"It is in {having} copies, {disks}."
         leads = copies.leader == copies.newest and self.trail.machine(copies.leader) is not None
@@ -341,13 +220,15 @@ class ProduceTracer(Tracer):
         return f"offset {outcome.offset}", f"{risk} may be lost."
 
     def assurance(self) -> Tone:
-        copies = self._copies
-        is_copied = copies is not None and all(name in copies.offsets for name in (*copies.in_sync, copies.newest))
-        return "good" if copies is not None and is_copied and len(copies.in_sync) > 1 else "waiting"
+        return "good" if self._copies is not None and self._copies.is_safe else "waiting"
 
     def loss(self) -> str:
         copies = self._copies
-        if copies is None or copies.offset is None or copies.newest in copies.offsets:
+        if copies is None or copies.offset is None:
+            return ""
+        copies.look_at_disks()
+        # A leader whose disk has lost the record gives way to an in-sync replica that has it.
+        if copies.newest in copies.offsets or (copies.leader == copies.newest and copies.offsets):
             return ""
         return f"the leader {copies.newest} does not have it" if copies.offsets else "no broker has it"
 
@@ -389,13 +270,13 @@ class ProduceTracer(Tracer):
         if copies is None or (copies.offset is not None and not copies.offsets):
             return ""
         if copies.offset is None:
-            return "No broker has got the record." if isinstance(self.trail.outcome, Produced) else ""
+            return "No broker has stored the record." if isinstance(self.trail.outcome, Produced) else ""
         if not copies.leader:
             return f"Only {they(self.holders(), 'has', 'have')} the record, and must drop it to follow the new leader."
         if not copies.is_committed:
             return f"The record is above the high watermark. Only {they(self.holders(), 'has', 'have')} it."
-        if self._readers.expected():
-            return "The record is readable, but no consumer has fetched it yet."
+        if readers := [shown(each) for each in self._readers.expected()]:
+            return f"The record is below the high watermark, but {they(readers, 'has', 'have')} not read it."
         groups = [shown(each) for each in self._readers.uncommitted()]
         return (
             f"{they(groups, 'has', 'have')} not committed the offset, and may read the record again." if groups else ""
@@ -438,7 +319,8 @@ class ReadTracer(Tracer):
             if each.error is not Error.NONE:
                 self.trail.tell_once(each.error, f"{node} answers: {each.error.value}.", node, tone="waiting")
                 continue
-            records = counted(sum(len(batch.records) for batch in each.batches), "record")
+            offsets = (offset for batch in each.batches if not batch.control for offset in batch.offsets())
+            records = counted(sum(offset >= (self.index or 0) for offset in offsets), "record")
             text = f"{node} returns {records}, and none from the high watermark ({each.high_watermark}) on."
             self.trail.tell_once(("returns", node), f"{text} The log keeps them.", node)
 

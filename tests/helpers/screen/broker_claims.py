@@ -2,130 +2,359 @@
 
 import re
 
-from helpers.screen.patterns import NAME, anything
-from helpers.screen.step_claims import acts, has
+from algorithms.broker.client.partitioner import partition_of_key
+from algorithms.broker.groups.group import COMPLETING, PREPARING, REBALANCING
+from algorithms.broker.messages import OffsetCommitResponse, ProduceResponse
+from algorithms.machine import Answer, Note, Send
+from helpers.screen.patterns import NAME
+from helpers.screen.step_claims import has
 
-CHANGES = ()
+CHANGES = (
+    "add consumer", "remove consumer", "pause c1", "restart c2", "consume orders --group audit on c7",
+    "reassign orders/0 {a} {b} {c} --throttle 1kB/s", "reassign orders/1 {a} {b}", "reassign orders/0 cancel",
+    "topic create news --partitions 2 --replicas 1", "topic alter orders --min-isr 3", "elect orders/2 --unclean",
+    "shut down {a}",
+)  # fmt: skip
 """Commands that come among the random faults."""
+
+# ---------------------------------------------------------------- partitions
+
+
+def named(f, text):
+    """The partitions in `p1 and p2`, which needs a single topic, or in `orders/1 and news/0`."""
+    is_alone = len({each.partition.topic for each in f.partitions()}) == 1
+    form = "p{0.partition}" if is_alone else "{0.topic}/{0.partition}"
+    known = {form.format(each.partition): each for each in f.partitions()}
+    return [known[each] for each in re.split(", | and ", text)]
+
+
+def each_of(f, text, holds):
+    """Whether it holds of the partitions that the text names, or of as many as it counts."""
+    if count := re.fullmatch(r"(\d+) partitions?", text):
+        return int(count[1]) <= sum(bool(holds(each)) for each in f.partitions())
+    return all(map(holds, named(f, text)))
+
+
+def is_short(f, record):
+    least = f.state(record.leader if record.leader in f.up else f.up[0]).min_in_sync(record.partition.topic)
+    return len(record.in_sync_replicas) < min(least, len(record.replicas)) and bool(lagging(record))
+
+
+def lagging(record):
+    return {*record.replicas} - {*record.in_sync_replicas, *record.adding}
+
+
+def counts_stuck(holds):
+    """A headline counts every partition that takes no safe write, and what it says holds of each."""
+
+    def check(f, count, total):
+        found = [each for each in f.partitions() if not f.can_commit(each) or is_short(f, each)]
+        return (count, total) == (len(found), len(f.partitions())) and all(holds(f, each) for each in found)
+
+    return check
 
 
 def no_controller(f):
     return not any(map(f.has_majority, f.running))
 
 
-def stuck(f, numbers, count=None):
-    blocked = [each.partition.partition for each in f.partitions() if not f.can_commit(each)]
-    return set(numbers or ()) <= set(blocked) and (count or 0) <= len(blocked)
+def stuck(f, text):
+    return each_of(f, text, lambda it: not f.can_commit(it))
 
 
 def new_leaders(f, text):
-    said = re.findall(rf"({NAME}) (?:now )?leads ((?:p\d+(?:, | and )?)+)", text)
-    led = [(name, each) for name, ps in said for each in f.partitions([int(it) for it in re.findall(r"\d+", ps)])]
+    said = re.findall(rf"({NAME}) (?:now )?leads (.+?)(?=, (?:and )?{NAME} |, so |$)", text)
     is_whole = "every partition is led" not in text or all(map(f.is_led, f.partitions()))
-    return all(each.leader == name and f.is_led(each) for name, each in led) and is_whole
-
-
-def has_left(f, names):
-    return any(not set(names) & set(each) for each in f.members())
-
-
-def reads(f, name, numbers):
-    owned = ([key.partition for key in each[name].assignment] for each in f.members() if name in each)
-    return (numbers or []) in map(sorted, owned)
-
-
-def lags(f, name):
-    return [it.partition.partition for it in f.partitions() if name in it.replicas and name not in it.in_sync_replicas]
+    return is_whole and all(each_of(f, ps, lambda it, n=name: it.leader == n and f.is_led(it)) for name, ps in said)
 
 
 def in_sync(f):
-    return all(len(each.in_sync_replicas) == len(each.replicas) for each in f.partitions())
+    return all(f.can_commit(each) and not lagging(each) for each in f.partitions())
+
+
+def moving(f):
+    return [each for each in f.partitions() if each.adding or each.removing]
+
+
+def time_left(f, name, deadline):
+    """The true time until this broker's clock shows the deadline."""
+    clock = f.world.node(name).clock
+    return (deadline - clock.read(f.world.now)) / (1 + clock.ppm / 1e6)
+
+
+def will_fence(f, names, time):
+    def is_due(controller, name):
+        heard = f.state(controller).active.contact.get(name)
+        left = heard and time_left(f, controller, heard + f.settings.broker_session_timeout)
+        return not (time and heard) or -1_000 <= time - left <= f.settings.broker_heartbeat_interval
+
+    return any(f.works(it) and all(not f.hears(it, name) and is_due(it, name) for name in names) for it in f.running)
+
+
+# ---------------------------------------------------------------- groups
+
+
+def coordinated(f, name=None):
+    """The broker and the group, for each broker that thinks that it coordinates the group, or any group."""
+    parts = ((broker, part) for broker in f.up for part in f.state(broker).groups.coordinated.values())
+    return [(broker, group) for broker, part in parts for group in part.values() if name in (None, group.name)]
+
+
+def groups(f, name=None):
+    return [group for _, group in coordinated(f, name)]
+
+
+def members(f, name=None):
+    return [each for group in groups(f, name) for each in group.members.values()]
+
+
+def consumers(f):
+    clients = map(f.machine, filter(f.runs, f.session.spec.clients))
+    return [each.consumer for each in clients if hasattr(each, "consumer")]
+
+
+def has_left(f, names, name):
+    return any(all(each.client not in names for each in group.members.values()) for group in groups(f, name))
+
+
+def is_assigned(f, group, name, text):
+    owned = [each.assignment for each in members(f, group) if each.client == name]
+    return ([] if text == "nothing" else [each.partition for each in named(f, text)]) in map(sorted, owned)
+
+
+def own_logs(f):
+    return [each for key, each in f.image.partitions.items() if key.topic == "__consumer_offsets"]
+
+
+def cannot_rebalance(f, name=None):
+    return any(each.state in REBALANCING for each in groups(f, name)) and any(
+        replica and replica.leading and len(replica.leading.in_sync_replicas) < 2
+        for replica in (f.replica(each.leader, each.partition) for each in own_logs(f))
+    )
+
+
+def unread(f, name=None):
+    """By the members' own positions, or else the committed offsets. Each view of the group has a figure."""
+    for group in groups(f, name):
+        clients = filter(None, (f.machine(each.client) for each in group.members.values()))
+        places = [(it.partition, it.position) for each in clients for it in each.view().consumed]
+        places += [(key, each.offset) for key, each in group.offsets.items()]
+        lag = 0
+        for key in (each.partition for each in f.partitions() if each.partition.topic == "orders"):
+            end = max((it.high_watermark for broker in f.up if (it := f.replica(broker, key))), default=0)
+            lag += max(0, end - max([0, *(offset for each, offset in places if each == key)]))
+        yield lag
+
+
+def will_expel(f, time):
+    return any(
+        not f.hears(broker, each.client) and (not time or abs(time_left(f, broker, each.deadline) - time) <= 50_000)
+        for broker, group in coordinated(f)
+        for each in group.members.values()
+    )
+
+
+def is_awaited(f, group, text):
+    """A member that is not called old must be its client's present life."""
+    late = [each for each in members(f, group) if each.joining is None]
+    lives = {(bool((it := f.machine(m.client)) and it.session.client_id != m.client_id), m.client) for m in late}
+    return all((bool(old), name) in lives for old, name in re.findall(rf"(the old )?({NAME})", text))
 
 
 BROKER = {
-    "<#> of <#> cannot commit": lambda f, count, _: (
-        count == sum(not f.can_commit(each) or len(each.in_sync_replicas) < 2 for each in f.partitions())
+    "<#> of <#> cannot commit": counts_stuck(lambda f, _: not in_sync(f)),
+    "<#> of <#> leaderless": counts_stuck(lambda f, each: not f.is_led(each)),
+    "<#> of <#> below minimum": counts_stuck(is_short),
+    "<#> under-replicated": lambda f, count: (
+        count == sum(bool(lagging(it)) for it in f.partitions()) and all(map(f.can_commit, f.partitions()))
     ),
-    "<#> of <#> leaderless": lambda f, count, _: count == sum(not f.is_led(each) for each in f.partitions()),
-    "<#> of <#> below minimum": lambda f, count, _: count == sum(len(it.in_sync_replicas) < 2 for it in f.partitions()),
-    "<#> under-replicated": lambda f, count: count == sum(len(it.in_sync_replicas) < 3 for it in f.partitions()),
+    "no broker can write": lambda f: not f.running and any(map(f.is_out_of_space, f.up)),
     "no controller": lambda f: not any(map(f.works, f.running)),
     "The brokers must first elect a new controller": lambda f: (
         not any(map(f.works, f.running)) and not no_controller(f)
     ),
     "No controller (has|can get) a majority, so no <*>": lambda f, _: no_controller(f),
-    "The controller declares <ns> dead (in <t>|soon)": lambda f, names, _: any(
-        f.works(each) and not any(f.hears(each, name) for name in names) for each in f.running
-    ),
+    "The controller declares <ns> dead (in <t>|soon)": will_fence,
     "The controller <n> cannot reach <ns>": lambda f, name, names: f.works(name) and not f.reach(name, names),
-    "The controller <n> declares <ns> dead .fenced.: no heartbeat for over <t>": lambda f, name, *_: f.leads(name),
+    "The controller <n> declares <ns> dead .fenced.: no heartbeat for over <t>": lambda f, name, *_: f.works(name),
     "The controller hears <n> again, and takes it back": lambda f, name: not f.image.brokers[name].is_fenced,
+    "The controller elects a replica that is not in sync|Any records that it lacks are lost": lambda f: (
+        f.works(f.turn.node) and any(type(each) is Note and each.rule == "broker.kip-106" for each in f.turn.effects)
+    ),
     "The brokers elect <n> as their controller": lambda f, name: f.works(name),
-    "<ns> {is} <why>( from <ns>)?, so nothing commits in (<ps>|<#> partitions) until <*> acts": (
-        lambda f, names, why, whence, numbers, count, _: f.is_absent(names, why, whence) and stuck(f, numbers, count)
+    "<ns> {is} <why>( from <ns>)?, so nothing commits in <*> until (the|a new) controller acts": (
+        lambda f, names, why, whence, ps: f.is_absent(names, why, whence) and stuck(f, ps)
     ),
-    "<n> cannot reach <ns>, so commits in <ps> wait": lambda f, name, names, numbers: (
-        not f.reach(name, names) and stuck(f, numbers)
+    "<n> cannot reach <ns>, so commits in <*> wait": lambda f, name, names, ps: (
+        not f.reach(name, names) and each_of(f, ps, lambda it: it.leader == name and {*names} <= {*it.in_sync_replicas})
     ),
-    "<n> cannot reach <n>, which is not in sync": lambda f, leader, name: not f.talk(leader, name) and not in_sync(f),
-    "No in-sync replica can lead (<ps>|<#> partitions) now": lambda f, numbers, _: (
-        not any(map(f.is_led, f.partitions(numbers or ())))
+    "<n> cannot reach <n>, which is not in sync": lambda f, leader, name: (
+        not f.talk(leader, name) and any(it.leader == leader and name in lagging(it) for it in f.partitions())
     ),
+    "No in-sync replica can lead <*> now": lambda f, ps: each_of(f, ps, lambda it: not f.is_led(it)),
     "<ns> {has} restarted, and must register before leading": lambda f, names: all(
         f.state(it).is_fenced for it in names
     ),
-    "A safe write to (<ps>|<#> partitions) needs more in-sync replicas": lambda f, numbers, _: all(
-        len(each.in_sync_replicas) < 2 for each in f.partitions(numbers or ())
+    "A safe write to <*> needs more in-sync replicas": lambda f, ps: each_of(f, ps, lambda it: is_short(f, it)),
+    "Safe writes and the rebalance need more in-sync replicas": lambda f: (
+        cannot_rebalance(f) and any(is_short(f, each) for each in f.partitions())
     ),
     "Every partition has a leader, but <ns> {is} <why>( from <ns>)?": lambda f, *values: (
         all(map(f.is_led, f.partitions())) and f.is_absent(*values)
     ),
-    "<ns> {is} missing from the in-sync replicas": lambda f, names: all(lags(f, it) for it in names),
-    "<n> had fallen behind in (<ps>|<#> partitions), and no longer counts as in sync": lambda f, name, numbers, count: (
-        set(numbers or ()) <= set(lags(f, name)) and (count or 0) <= len(lags(f, name))
+    "<ns> {is} missing from the in-sync replicas": lambda f, names: all(
+        f.runs(name) and not f.is_shut_down(name) and any(name in lagging(it) for it in f.partitions())
+        for name in names
     ),
-    "All replicas (of the 6 partitions are in sync|(but the new ones )?are in sync again)": lambda f: (
-        in_sync(f) and all(map(f.can_commit, f.partitions()))
+    "<n> had fallen behind in <*>, and no longer counts as in sync": lambda f, name, ps: each_of(
+        f, ps, lambda it: name in lagging(it)
     ),
+    "All replicas of the <#> partitions are in sync": lambda f, count: (
+        count == len(f.partitions()) and in_sync(f) and not moving(f)
+    ),
+    "All replicas are in sync again": lambda f: in_sync(f) and not moving(f),
+    "All replicas but the new ones are in sync again": in_sync,
     "<leaders>": new_leaders,
     "<n> is a broker now": lambda f, name: name in f.image.brokers,
-    "It gets existing partitions only on request": anything,
-    "<n> takes over as the coordinator of billing": lambda f, name: any(f.state(name).groups.coordinated.values()),
-    "<ns> {is} <why>, so nobody reads (<ps>|<#> partitions)": lambda f, names, why, *_: (
-        f.is_absent(names, why) and not any(map(f.reach, names))
+    "It gets existing partitions only on request": lambda f: any(
+        all(name not in it.in_sync_replicas for it in f.partitions()) for name in f.image.brokers
     ),
-    "The group billing does not know yet|the group notices that (in <t>|soon)": lambda f, _: any(f.members()),
-    "The coordinator has not heard <ns> for too long, so the group billing (rebalances|is empty)": has_left,
-    "rebalance is stuck|The group's own log lacks in-sync replicas, so no rebalance can end": lambda f: any(
-        key.topic == "__consumer_offsets" and len(each.in_sync_replicas) < 2 for key, each in f.image.partitions.items()
+    "a producer waits": lambda f: any(len(f.reach(name)) < len(f.running) for name in f.session.spec.clients),
+    # Reassignments.
+    "moving <#> partitions?": lambda f, count: count == len(moving(f)),
+    "A reassignment asks the brokers to copy <*> to <ns>": lambda f, ps, names: all(
+        any(name in it.replicas for it in named(f, ps)) for name in names
     ),
-    "<ns> ({has} missed the rebalance timeout, so the group billing|leaves? the group "
-    "billing, which) (rebalances|is empty)": has_left,
-    "<ns> joins? the group billing, which rebalances": lambda f, names: any(
-        set(names) <= set(it) for it in f.members()
+    "A reassignment asks the brokers to take replicas away from <*>": lambda f, ps: each_of(
+        f, ps, lambda it: not it.adding
     ),
-    "<ns> {has} given up all partitions, so nobody reads until the rebalance ends": anything,
-    "(The group billing is stable: )?<n> reads (<ps>|nothing)": reads,
-    "(The group billing is stable: )?<n> reads <#> partitions": lambda f, name, count: any(
-        name in each and len(each[name].assignment) == count for each in f.members()
+    "<ns> cop(y|ies) <*>: <#> of <#> records": lambda f, names, ps, copied, records: (
+        copied <= records
+        and all(any(name in it.adding and f.talk(name, it.leader) for it in named(f, ps)) for name in names)
     ),
-    "The group waits for <ns> to join again": lambda f, names: any(
-        all(name in each and each[name].joining is None for name in names) for each in f.members()
+    "Moving <*> needs more in-sync replicas": lambda f, ps: each_of(f, ps, lambda it: it in moving(f) and lagging(it)),
+    "reassignment is stuck": lambda f: any(
+        len(f.reach(name)) < len(f.running) or f.is_shut_down(name) for it in moving(f) for name in it.replicas
     ),
-    "no consumer|The group billing has no consumer": lambda f: not all(f.members()),
-    # `Truth` compares the lags, on the tile, where a second figure stands beside them.
-    "group rebalances|consumers lag|<#> records are unread|The group billing (is|has|waits) <*>": anything,
-    "a consumer waits|The members of billing receive their partitions": anything,
-    "<n> cannot reach <n>, the leader of <ps>": lambda f, name, leader, numbers: (
-        not f.talk(name, leader) and f.partitions(numbers)[0].leader == leader
+    "The reassignment waits, as <ns> {is} <why>( from <ns>)?": lambda f, *values: moving(f) and f.is_absent(*values),
+    "The reassignment waits, as <n> cannot reach <n>": lambda f, *pair: moving(f) and not f.talk(*pair),
+    "The reassignment is complete(: <ns> holds? replicas of <*>)?": lambda f, names, ps: (
+        not moving(f) and all(any(name in it.replicas for it in named(f, ps)) for name in names or ())
     ),
-    "<n> still takes <n> for the leader of <ps>, and gets nothing new": lambda f, name, old, numbers: all(
-        f.machine(name).session.leader(each.partition) == old != each.leader for each in f.partitions(numbers)
+    "The reassignment of <*> is cancelled": lambda f, _: (
+        not moving(f) and sum("reassign" in each.text for each in f.session.interventions) > 1
     ),
-    "<n> waits to join billing": lambda f, name: f.runs(name) and f.machine(name).consumer.state_word != "stable",
-    "<n> cannot reach <n>, the coordinator of billing": lambda f, name, it: f.runs(name) and not f.talk(name, it),
-    "<n> assigns the partitions for the new generation": lambda f, name: any(name in each for each in f.members()),
+    # Groups.
+    "<n> takes over as the coordinator of <*>": lambda f, name, group: name in dict(coordinated(f, group)),
+    "no coordinator|The group <*> has no coordinator: its own log has no leader": lambda f, _: (
+        not all(map(f.is_led, own_logs(f)))
+    ),
+    "<ns> {is} <why>, so nobody in <*> reads <*>": lambda f, names, why, group, ps: (
+        f.is_absent(names, why)
+        and each_of(
+            f, ps, lambda it: any(it.partition in m.assignment and not f.reach(m.client) for m in members(f, group))
+        )
+    ),
+    "The group does not know yet|the group notices that (in <t>|soon)": will_expel,
+    "The coordinator has not heard <ns> for too long, so the group <*> (rebalances|is empty)": has_left,
+    "rebalance is stuck|The group <*> cannot rebalance: its log lacks in-sync replicas": cannot_rebalance,
+    "<ns> {has} missed the rebalance timeout, so the group <*> (rebalances|is empty)": has_left,
+    "<ns> leaves? the group <*>, which (rebalances|is empty)": lambda f, names, group: (
+        has_left(f, names, group)
+        and all(any(f.world.now - f.heard[it].get(name, 0) < 500_000 for it, _ in coordinated(f)) for name in names)
+    ),
+    "<ns> joins? the group <*>, which rebalances": lambda f, names, group: (
+        {*names} <= {each.client for each in members(f, group)}
+    ),
+    "<ns> {has} given up all partitions, so <*> reads nothing until the rebalance ends": lambda f, names, _: (
+        not any(f.machine(name).view().consumed for name in names if f.runs(name))
+    ),
+    "(The group <*> is stable: )?<n> gets <*>": is_assigned,
+    "(The group <*> is stable: )?<n> reads <*>": lambda f, group, name, ps: (
+        f.runs(name) and is_assigned(f, group, name, ps)
+    ),
+    "The group <*> is stable: <#> consumers? (read|get)s? <#> partitions?": lambda f, name, *counts: (
+        counts in [(len(it.members), sum(len(m.assignment) for m in it.members.values())) for it in groups(f, name)]
+    ),
+    "The group <*> waits for <*> to join again": is_awaited,
+    "The group <*> waits a moment for more members": lambda f, name: any(
+        it.state == PREPARING and time_left(f, broker, it.join_opens) > -100_000 for broker, it in coordinated(f, name)
+    ),
+    "The group <*> waits until its new assignment is replicated": lambda f, name: any(
+        it.is_writing for it in groups(f, name)
+    ),
+    "no consumer|The group <*> has no consumer": lambda f, name: not all(it.members for it in groups(f, name)),
+    "group rebalances": lambda f: (
+        any(it.state in REBALANCING for it in groups(f)) or any(it.state_word == "syncing" for it in consumers(f))
+    ),
+    "consumers lag": lambda f: max(unread(f)) > 5,
+    "(The group <*> is behind: )?<#> records are unread": lambda f, name, count: count in unread(f, name),
+    "The group <*> is <#> records behind": lambda f, name, count: count in unread(f, name),
+    "The group <*> has caught up": lambda f, name: min(unread(f, name)) <= 30,
+    "a consumer waits": lambda f: (
+        any(it.state_word not in ("", "stable") for it in consumers(f))
+        or any(not f.talk(broker, name) for broker, _ in coordinated(f) for name in f.session.spec.clients)
+    ),
+    "The members of <*> receive their partitions": lambda f, name: (
+        (name, "syncing") in [(it.group, it.state_word) for it in consumers(f)]
+    ),
+    "<n> cannot reach <n>, the leader of <*>": lambda f, name, leader, ps: (
+        f.runs(name) and not f.talk(name, leader) and each_of(f, ps, lambda it: it.leader == leader)
+    ),
+    "<n> still takes <n> for the leader of <*>, and gets nothing new": lambda f, name, old, ps: each_of(
+        f, ps, lambda it: f.machine(name).session.leader(it.partition) == old != it.leader
+    ),
+    "<n> waits to join <*>": lambda f, name, _: f.runs(name) and f.machine(name).consumer.state_word != "stable",
+    "<n> cannot reach <n>, the coordinator of <*>": lambda f, name, it, group: (
+        f.runs(name) and not f.talk(name, it) and it in dict(coordinated(f, group))
+    ),
+    "<n> assigns the partitions for the new generation": lambda f, name: (
+        f.runs(name)
+        and any(
+            it.state == COMPLETING and not it.is_writing and it.members[it.leader].client == name for it in groups(f)
+        )
+    ),
 }
+
+# ---------------------------------------------------------------- one record
+
+
+def place(w):
+    """The replica and the offset of the record, at each broker that is up and has it."""
+    for replica in filter(None, map(w.replica, w.f.up)):
+        for batch in replica.log.batches:
+            records = zip(batch.offsets(), batch.records, strict=True)
+            yield from ((replica, offset) for offset, each in records if each.key == w.token)
+
+
+def has_read(w, name, *_):
+    answers = [each for each in w.f.turn.effects if type(each) is Answer]
+    return (w.f.turn.node == name and w.token in repr(answers)) or is_past(w, w.f.machine(name).consumer, "position")
+
+
+def is_past(w, consumer, field):
+    own = {each.partition: getattr(each, field) for each in consumer.consumed_view()}
+    return any(own.get(replica.partition, -1) > offset for replica, offset in place(w))
+
+
+def has_received(w, kind, source=None):
+    """Of several turns at one instant, only the last is known."""
+    turn = w.f.turn
+    if isinstance(getattr(turn.event, "message", None), kind):
+        return source in (None, turn.event.source)
+    heard = (w.f.heard[name] for name in w.f.session.spec.clients)
+    return any(at == w.f.world.now and source in (None, name) for each in heard for name, at in each.items())
+
+
+def answers_at_once(w):
+    """After a full disk, the answer has waited with the write."""
+    turn = w.f.turn
+    sent = [type(each.message) for each in turn.effects if type(each) is Send]
+    return not w.f.is_out_of_space(w.subject) and (w.token not in repr(turn.event) or ProduceResponse in sent)
+
+
+def is_transactional(w):
+    return all(it.is_transactional for replica, _ in place(w) for it in replica.log.batches if w.token in repr(it))
 
 
 def waits_for(w, names):
@@ -134,15 +363,23 @@ def waits_for(w, names):
 
 
 STEPS = {
-    "<n> holds the record until <*>": anything,
+    "<n> hashes the key <*>, which puts the record into partition <#> of the <#> in <*>": (
+        lambda w, _, key, number, count, topic: (
+            (key, count) == (w.token, len(w.f.image.of_topic(topic))) and number == partition_of_key(key, count)
+        )
+    ),
+    "<n> holds the record until <*>": lambda w, *_: not w.copies,
     "<n> (sends it|has no acknowledgement, so it sends the record) to <n>(, <*>| again)": lambda w, _, name, role: (
         not (role or "").startswith("the leader") or any(each.leading for each in w.f.state(name).replicas.values())
     ),
     "<n> appends the (record at offset <#>|retry as well, <*>)": has,
     "With acks=all, it answers only when in-sync <ns> {has} it too": lambda w, names: w.outcome is None,
     "Nobody else has it": lambda w: w.copies == 1,
-    "With acks=1, it answers at once, without waiting for a follower": anything,
-    "No other replica is in sync|With acks=0 it waits for nothing, and will never hear of a loss": anything,
+    "With acks=1, it answers at once, without waiting for a follower": answers_at_once,
+    "No other replica is in sync": lambda w: w.replica(w.subject).leading.in_sync_replicas == (w.subject,),
+    "With acks=0 it waits for nothing, and will never hear of a loss": lambda w: w.outcome.offset < 0,
+    "<n> gets the record, but its disk does not take it": lambda w, name: w.lacks(name),
+    "It counts only if its transaction commits": is_transactional,
     "Follower <n> gets the record that it has fetched from <n>, and appends it": has,
     "The (leader|high watermark) still waits for <ns>": waits_for,
     "Its next fetch tells the leader so": lambda w: any(w.f.talk(name, w.subject) for name in w.leaders()),
@@ -152,20 +389,27 @@ STEPS = {
     "<ns> {is} no longer in sync, so <n> stops waiting for <ns>": lambda w, names, leader, _: (
         not (set(names) & set(w.replica(leader).leading.in_sync_replicas))
     ),
-    "It is in <#> copies, <*>": lambda w, count, _: count <= w.copies,
+    "It is in <#> copies, <*>": lambda w, count, _: count == w.copies,
     "(If <n> fails now, the|The) record may be lost": lambda w, name: not name or name in w.f.up,
-    "The controller makes <n> the leader of <*>": acts,
-    "<n> answers: <*>": anything,
-    "<n> drops the (record|write): <*>": lambda w, name, _: w.lacks(name),
-    "Consumer <n>( of the group billing)? fetches the record, and processes it": acts,
-    "<n> (commits offset <*>|gets the record a second time <*>)": acts,
-    "The record is above the high watermark": lambda w: all(
-        it.high_watermark <= it.log.end_offset for name in w.f.up if (it := w.replica(name))
+    "The controller makes <n> the leader of <*>/<#>": lambda w, name, topic, number: any(
+        it.leading and (key.topic, key.partition) == (topic, number) for key, it in w.f.state(name).replicas.items()
     ),
+    "<n> answers: <*>": lambda w, name, _: w.f.service != "broker" or has_received(w, ProduceResponse, name),
+    "<n> drops the (record|write): <*>": lambda w, name, _: w.lacks(name),
+    "Consumer <n>( of the group <*>)? fetches the record, and processes it": has_read,
+    "<n> gets the record a second time <*>": has_read,
+    "<n> commits offset <#>, the next to read, so <*>": lambda w, _, committed, __: (
+        has_received(w, OffsetCommitResponse) and min((offset for _, offset in place(w)), default=0) < committed
+    ),
+    "The record is above the high watermark": lambda w: all(it.high_watermark <= offset for it, offset in place(w)),
     "Only <ns> {has} (it|the record, and must drop it to follow the new leader)": lambda w, names: (
         w.has(*names) and len(names) == w.copies
     ),
-    "No broker has got the record": lambda w: not w.copies,
-    "The record is readable, but no consumer has fetched it yet": lambda w: w.copies,
-    "billing has not committed the offset, and may read the record again": anything,
+    "No broker has stored the record": lambda w: not w.copies,
+    "The record is below the high watermark, but <*> {has} not read it": lambda w, text: (
+        w.copies and not any(it.group in text and is_past(w, it, "committed") for it in consumers(w.f))
+    ),
+    "<*> {has} not committed the offset, and may read the record again": lambda w, text: (
+        not any(it.group in text and is_past(w, it, "committed") for it in consumers(w.f))
+    ),
 }

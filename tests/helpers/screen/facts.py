@@ -5,6 +5,7 @@ It must not use `playground.status`, a system's state or a tracer, whose sentenc
 
 from collections import Counter, defaultdict
 
+from algorithms.broker.commands import OffsetsCommitted, Produced
 from algorithms.broker.topics import INTERNAL
 from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Received, Send, TimerFired, Unknown
 from algorithms.ring.table import placement
@@ -26,6 +27,7 @@ class Facts:
         self.answered_at, self.rings, self.keys = 0, {}, {}
         self.answered_before, self.failed_at, self._open = 0, {}, {}
         self._image = None
+        self._successes = (Produced, OffsetsCommitted) if service == "broker" else (Ok,)
         self.world.add_observer(Watch(self._observe, service))
 
     def _observe(self, turn):
@@ -58,7 +60,7 @@ class Facts:
                 self._open.pop((turn.node, each.request_id), None)
                 if type(each.result) in (Failed, Unknown):
                     self.failed_at[turn.node] = turn.at
-                elif type(each.result) is Ok and turn.at > self.answered_at:
+                elif type(each.result) in self._successes and turn.at > self.answered_at:
                     self.answered_before, self.answered_at = self.answered_at, turn.at
 
     @property
@@ -94,7 +96,13 @@ class Facts:
             return machine.state.zab.state
         return machine.replication if self.service == "redis_server" else machine.state
 
+    def is_out_of_space(self, name):
+        file = self.world.node(name).disk.files.get(self.service)
+        return bool(file and file.blocked)
+
     def runs(self, name):
+        if self.service == "broker" and name and self.is_out_of_space(name):
+            return False  # It sends nothing until its disk has taken that write.
         return bool(name) and self.machine(name) is not None and not self.world.node(name).paused
 
     def hears(self, one, other):
@@ -122,6 +130,13 @@ class Facts:
         nodes, rest = [self.world.node(name) for name in names], [each for each in self.running if each not in names]
         if trouble in ("down", "paused"):
             return all(node.paused if trouble == "paused" else not node.up for node in nodes)
+        if trouble.endswith("space"):
+            return all(map(self.is_out_of_space, names))
+        shut_down = [name for name in names if self.service == "broker" and self.is_shut_down(name)]
+        if shut_down and trouble in ("shut down", "out of reach", "missing"):
+            return self.is_absent([name for name in names if name not in shut_down], trouble, whence)
+        if trouble == "shut down":
+            return not names
         if trouble == "stopped":
             return all(node.up and self.machine(node.name) is None for node in nodes)
         others = whence or self.running
@@ -267,6 +282,9 @@ class Facts:
 
     def replica(self, name, key):
         return self.state(name).replicas.get(key) if name in self.up else None
+
+    def is_shut_down(self, name):
+        return name in self.up and self.state(name).is_shut_down
 
     def is_led(self, record):
         """A leader that has restarted leads nothing until it has registered again."""

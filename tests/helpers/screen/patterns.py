@@ -22,7 +22,7 @@ PLACEHOLDERS = {
     "#": (r"\d[\d,]*|one|a", lambda text: 1 if text in ("one", "a") else int(text.replace(",", ""))),
     "t": (r"[\d.,]+ m?s", _time),
     "ps": (r"p\d+(?:(?:, | and )p\d+)*", lambda text: [int(each) for each in re.findall(r"\d+", text)]),
-    "why": ("down|paused|stopped|partly cut off|cut off|out of reach|missing", str),
+    "why": ("down|shut down|out of (?:disk )?space|paused|stopped|partly cut off|cut off|out of reach|missing", str),
     "leaders": (".*(?:now leads|have new leaders).*", str),
     "*": (".+?", str),
 }

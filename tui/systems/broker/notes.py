@@ -25,7 +25,7 @@ KEY = {
 }  # fmt: skip
 """The signs that the last row explains, if they are in the picture."""
 
-OPEN = ("Ongoing", "PrepareCommit", "PrepareAbort")
+OPEN = {"Ongoing": "open", "PrepareCommit": "commits", "PrepareAbort": "aborts"}
 """The states in which a transaction holds consumers back."""
 MOST_NAMED = 6
 """Longer lists of partitions are only counted."""
@@ -50,15 +50,16 @@ def draw_notes(
         flow.line().say(f"{names} {why if len(names + why) < canvas.width else why.partition(':')[0]}", colors.gold)
     named = [each for each in groups if each.name]
     for group in named[:1]:
-        _group(flow.line(), group, is_starved=all(each.trouble for each in partitions))
+        _group(flow.line(), group, is_starved=state.is_starved)
         draw_members(flow, group, min(rows_of_members(group, canvas.width), flow.rows_left))
     transactions = _transactions(state)  # Their markers take offsets, so the log's length would not count records.
     acknowledged = sum(each.produced_records for each in clients_of(scene).values())
     if acknowledged and not named and not transactions and all(each.is_led for each in partitions):
-        stored = sum(each.log.log.end_offset for each in partitions if each.log is not None)
-        flow.line().say(f"{acknowledged:,} acknowledged, {stored:,} in the log", colors.text)
+        stored = sum(state.end_of(each.partition, each.leader) for each in state.partitions)
+        verb = "sent" if state.timeline.spec.client.acks == "0" else "acknowledged"
+        flow.line().say(f"{acknowledged:,} {verb}, {stored:,} in the log", colors.text)
     for each in [each for each in transactions if each.state in OPEN][:2]:
-        words = f"{each.state} in {counted(len(each.partitions), 'partition')}"
+        words = f"{OPEN[each.state]} in {counted(len(each.partitions), 'partition')}"
         flow.line().facts([(f"transaction {visible(each.transactional_id)}:", words)])
     for group in named[1:]:
         _group(flow.line(), group, sum(group.reader_of(each) is None for each in group.positions))
@@ -99,9 +100,9 @@ def _group(flow: Flow, group: Group, unread: int = 0, is_starved: bool = False) 
 
 
 def _transactions(state: BrokerState) -> list[TransactionState]:
-    parts = (part for broker in state.states.values() for part in broker.transactions.coordinated.values())
-    found = {each.now.transactional_id: each.now for part in parts for each in part.transactions.values()}
-    return list(found.values())
+    led = ((key, state.states.get(each.leader)) for key, each in state.image.partitions.items())
+    parts = (broker.transactions.coordinated.get(key) for key, broker in led if broker is not None)
+    return [each.now for part in parts if part is not None for each in part.transactions.values()]
 
 
 def rows_of_members(group: Group, width: int) -> int:

@@ -59,7 +59,8 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
         is_new = state.servers.runs(leader) and leader not in state.restarting
         trouble = (f"{leader} takes over", "new leader", "new") if is_new else ("no leader", "stuck")
     elif not state.servers.runs(leader):
-        trouble = ("leader paused", "paused", "stuck")
+        why = "disk full" if state.servers.is_out_of_space(leader) else "paused"
+        trouble = (f"leader {state.servers.trouble(leader)}", why, "stuck")
     elif awaited := " ".join(state.awaited(record)):
         trouble = (f"commits wait for {awaited}", f"waits for {awaited}", f"needs {awaited}", "stuck")
     elif len(record.in_sync_replicas) < needs:
@@ -68,18 +69,19 @@ def _partition(state: BrokerState, record: PartitionRecord) -> Partition:
 
 
 def draw_replica(canvas: Canvas, x: int, y: int, partition: Partition, name: str) -> int:
-    """One sign and the broker's name. The leader stands on its colour."""
+    """A sign and the broker's name. The leader stands on its colour."""
     colors, record = canvas.colors, partition.record
+    move = "+" if name in record.adding else "-" if name in record.removing else ""
+    if move:
+        canvas.explain(move, colors.bright, f"a replica that a reassignment {'adds' if move == '+' else 'takes away'}")
     if name == record.leader and partition.is_led:
         crown = canvas.look.glyphs.roles[Role.LEADER]
         canvas.explain(crown, colors.text, "a leader")
-        return canvas.chip(x, y, name, crown, "")
+        return canvas.chip(x, y, name, crown + move, "")
     if not canvas.is_up(name):
         return canvas.name(canvas.sign(x, y, "✕", colors.vermilion, "a machine that is down"), y, name)
-    if name in record.adding:
-        x = canvas.sign(x, y, "+", colors.bright, "a new replica that is copying the partition")
-    elif name in record.removing:
-        x = canvas.sign(x, y, "-", colors.bright, "a replica that will go once the new one has caught up")
+    if move:
+        x = canvas.text(x, y, move, colors.bright)
     elif name not in record.in_sync_replicas:
         x = canvas.sign(x, y, "~", colors.vermilion, "a replica that is out of sync")
         return canvas.put(x, y, name, ink(colors.grey, canvas.ground, italic=True))

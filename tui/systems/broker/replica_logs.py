@@ -90,7 +90,7 @@ def draw_logs(canvas: Canvas, scene: Scene, state: BrokerState, partition: Parti
         if name in remarks:
             row.fitted(1, 0, remarks[name].remark, remarks[name].remark_color(row), bold=True)
         else:
-            _standing(row, partition, copies, name)
+            _standing(row, partition, copies, name, "" if state.servers.runs(name) else state.servers.trouble(name))
     _markers(canvas.part(0, len(names) + 1, canvas.width, canvas.height), axis, _places(canvas, partition, groups))
 
 
@@ -182,7 +182,7 @@ def _is_doomed(partition: Partition, copies: dict[str, Copy], batch: RecordBatch
     )
 
 
-def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: str) -> None:
+def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: str, trouble: str) -> None:
     """The replica's state in the most words that fit, or else the end of its log."""
     record, colors, end = partition.record, row.colors, copies[name].end
     behind = max(each.end for each in copies.values()) if record.leader not in copies else copies[record.leader].end
@@ -190,8 +190,8 @@ def _standing(row: Canvas, partition: Partition, copies: dict[str, Copy], name: 
     while (last := copies[name].batch_at(kept - 1)) and _is_doomed(partition, copies, last, kept - 1):
         kept -= 1
     lacks = f", {behind - kept:,} behind" if behind > kept else ""
-    if not row.is_up(name):
-        words, color = (f"down{lacks}", "down"), colors.vermilion
+    if trouble:
+        words, color = (f"{trouble}{lacks}", trouble), colors.vermilion
     elif name == record.leader and not partition.is_led:
         words, color = ("does not lead yet", "named"), colors.gold
     elif name == record.leader:

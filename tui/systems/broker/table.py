@@ -47,6 +47,7 @@ def draw_table(canvas: Canvas, partitions: Sequence[Partition], group: Group, ch
     is_wired = canvas.width >= WIRED and len(group.readers) <= len(shown) and (pitch > 1 or is_tidy(group))
     left, gap = max(map(len, labels)) + 1 + is_roomy, int(canvas.width >= WIRED)
     lag_at = left + max(sum(len(name) + 1 + gap for name in each.replicas) for each in shown) + 1
+    lag_at += not gap and any(each.record.adding or each.record.removing for each in shown)  # A leader has two signs.
     names = max((len(each.name) for each in group.readers), default=2)
     if is_roomy:  # The group's name stands above its consumers, and must leave room for the heading of the lag.
         names = max(names, min(len(group.name), LONGEST_GROUP) - 1)
@@ -113,7 +114,7 @@ def _progress(room: Canvas, partition: Partition, group: Group, longest: int) ->
     elif lag is not None:
         _lag(room, lag, max(LAG_SCALE, *group.lags.values()))
     elif log is not None and not group.readers:
-        room.fitted(0, 0, f"{log.high_watermark - log.log.start_offset:,} readable")
+        room.fitted(0, 0, f"ends at {log.log.end_offset:,}")
 
 
 def _hand_over(room: Canvas, owner: Reader | None, heir: Reader) -> None:

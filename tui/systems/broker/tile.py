@@ -88,7 +88,7 @@ def _member(canvas: Canvas, state: BrokerState, name: str) -> Member:
     elif known.is_shutting_down:
         member = Member(name, "hands over", loud=True)
     if any(each.node == name for each in state.leaders):
-        caption = "controller" if name == state.leader else "no quorum"
+        caption = "no quorum" if name != state.leader and state.servers.runs(name) else "controller"
         sign, meaning = canvas.look.glyphs.landed, "the controller, which chooses the partitions' leaders"
         return Member(name, caption, sign, meaning, loud=True, ill=name != state.leader)
     return member._replace(remark="campaigns", tone="waiting") if broker.raft.role == "candidate" else member
@@ -145,6 +145,7 @@ def _logs(
         y = 2 if spare > 5 else 1
     rows = least + (spare - y > 1)
     count = max(1, (canvas.height - y - min(6, len(partitions))) // (rows + 1)) if scene.followed is None else 1
+    partitions = [each for each in partitions if each.key.topic == shown.key.topic]  # The heading names one topic.
     first = partitions.index(shown) // count * count
     for partition in partitions[first : first + count]:
         draw_logs(canvas.part(0, y, canvas.width, rows), scene, state, partition, groups)

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from functools import cached_property
 
-from algorithms.broker.groups.group import ASSIGNING, COMPLETING, REBALANCING, Group
+from algorithms.broker.groups.group import ASSIGNING, COMPLETING, REBALANCING, Group, Member
 from algorithms.broker.messages.consumer_group import ConsumerMember
 from algorithms.broker.state import State
 from algorithms.broker.topics import TopicPartition
 from algorithms.machine import counted
+from playground.status.servers import Servers
 from playground.status.state import Past
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed
@@ -21,33 +22,36 @@ LAG, CAUGHT_UP = 1_500_000, 500_000
 written that long ago (us). With one limit, the health would flicker."""
 FEW = 5
 """So many unread records are no backlog. An open transaction alone holds back a few."""
-JAMMED = "The group's own log lacks in-sync replicas, so no rebalance can end."
+CANNOT_REBALANCE = "The group {} cannot rebalance: its log lacks in-sync replicas."
 
 
 class GroupState:
-    """`coordinator` is the broker that the metadata name. `ends` has each partition's first and readable end offset."""
+    """`coordinator` leads `home`, the internal partition that stores the group.
+
+    `ends` has each partition's first and readable end offset.
+    """
 
     def __init__(
-        self, timeline: Past, group: Group, coordinator: State, ends: Mapping[TopicPartition, tuple[int, int]]
-    ) -> None:
-        self._timeline, self._servers, self._coordinator, self._ends = timeline, timeline.servers, coordinator, ends
+        self, timeline: Past, servers: Servers, group: Group, coordinator: State, home: TopicPartition,
+        ends: Mapping[TopicPartition, tuple[int, int]],
+    ) -> None:  # fmt: skip
+        self._timeline, self._servers, self._coordinator, self._ends = timeline, servers, coordinator, ends
+        self.home = coordinator.replicas[home]
         self.group, self.name, self.coordinator = group, group.name, coordinator.name
         self.members = sorted(each.client for each in group.members.values())
         """The clients that the coordinator counts on, whether they run or not."""
 
     @cached_property
     def absent(self) -> list[str]:
-        """The members that have stopped, or cannot reach a coordinator that works."""
+        """The members that a working coordinator does not hear."""
         if not self._servers.runs(self.coordinator):
             return []
-        return [name for name in self.members if not self._servers.talk(self.coordinator, name)]
+        return [name for name in self.members if not self._servers.hears(self.coordinator, name)]
 
     @property
-    def is_jammed(self) -> bool:
-        """Whether a rebalance cannot end, because the internal partition that stores the group refuses writes."""
-        state = self._coordinator
-        own = (key for key, groups in state.groups.coordinated.items() if self.name in groups)
-        return self.group.state in REBALANCING and not all(state.enough_in_sync(state.replicas[key]) for key in own)
+    def cannot_rebalance(self) -> bool:
+        """Whether a rebalance cannot end, because the `home` refuses writes."""
+        return self.group.state in REBALANCING and not self._coordinator.enough_in_sync(self.home)
 
     @property
     def is_telling(self) -> bool:
@@ -92,25 +96,27 @@ class GroupState:
     def rebalance(self) -> Status | None:
         """What keeps the group from reading; None if nothing does."""
         servers, world = self._servers, self._servers.world
-        if absent := self.absent:
-            timer = world.timer(self.coordinator, servers.service, "group check")
-            ends = min(each.deadline for each in self.group.members.values() if each.client in absent)
-            # The timer is set for a time of the coordinator's own clock, which relates the two.
-            due = timer.due + ends - self._coordinator.groups.timer_at if timer is not None else 0
-            when = f"in {lasting(due - world.now)}" if due > world.now else "soon"
+        if self.cannot_rebalance:
+            return Status(Health.DEGRADED, "rebalance is stuck", CANNOT_REBALANCE.format(self.name))
+        # The session of a member that waits for the rebalance does not run out.
+        expiring = [each for each in self.group.members.values() if each.client in self.absent and not each.is_waiting]
+        if absent := sorted({each.client: None for each in expiring}):
+            clock = world.node(self.coordinator).clock
+            ends = min(each.deadline for each in expiring)
+            due = world.now + clock.duration(left) if (left := ends - clock.read(world.now)) > 0 else 0
+            when = f"in {lasting(due - world.now)}" if due else "soon"
             sentence = f"{servers.absence(absent)}; the group notices that {when}."
             return Status(Health.DEGRADED, servers.short_absence(absent), sentence, "rebalance", due=due)
-        if self.is_jammed:
-            return Status(Health.DEGRADED, "rebalance is stuck", JAMMED)
         if self.group.state in REBALANCING:
             sentence = _phase(self.group, self._called)
             return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance", due=self._next_step())
         return None
 
-    def _called(self, member: ConsumerMember) -> str:
+    def _called(self, member: ConsumerMember | Member) -> str:
         """A consumer that has restarted is a member twice, until the session of its earlier life ends."""
         client = client_of(self._servers.world, member.client, self._servers.service)
-        is_old = client is not None and client.consumer.member_id not in ("", member.member_id)
+        is_simulated = member.client_id.startswith(f"{member.client}.")
+        is_old = is_simulated and client is not None and client.session.client_id != member.client_id
         return f"the old {member.client}" if is_old else member.client
 
     def _next_step(self) -> int:
@@ -147,19 +153,21 @@ class GroupState:
         return None
 
 
-def _phase(group: Group, called: Callable[[ConsumerMember], str]) -> str:
+def _phase(group: Group, called: Callable[[ConsumerMember | Member], str]) -> str:
     if group.state == ASSIGNING:
         return f"The coordinator of {group.name} computes a new target at the next heartbeat."
     if group.consumer is not None:
         members, epoch = group.consumer.members, group.consumer.assignment_epoch
         if revoking := sorted({called(each): None for each in members if each.revoking}):
-            return f"The group waits for {listed(revoking, 3)} to give up partitions."
+            return f"The group {group.name} waits for {listed(revoking, 3)} to give up partitions."
         behind = sorted({called(each): None for each in members if not each.has_reached(epoch)})
-        return f"The group waits for the next heartbeat of {listed(behind, 3)}."
+        return f"The group {group.name} waits for a heartbeat of {listed(behind, 3)}."
+    if group.state == COMPLETING and group.is_writing:
+        return f"The group {group.name} waits until its new assignment is replicated."
     if group.state == COMPLETING:
         leader = group.members.get(group.leader)
         return f"{leader.client if leader else 'One member'} assigns the partitions for the new generation."
-    late = sorted({each.client: None for each in group.members.values() if each.joining is None})
+    late = sorted({called(each): None for each in group.members.values() if each.joining is None})
     if late:
-        return f"The group waits for {listed(late, 3)} to join again."
+        return f"The group {group.name} waits for {listed(late, 3)} to join again."
     return f"The group {group.name} waits a moment for more members."

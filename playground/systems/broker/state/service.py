@@ -6,16 +6,18 @@ from collections.abc import Iterable, Sequence
 from functools import cached_property
 from typing import Any
 
+from algorithms.broker.discovery import GROUP, partition_of
 from algorithms.broker.image import Image
 from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.state import State
 from algorithms.broker.topics import INTERNAL, TopicPartition
 from algorithms.machine import counted
-from playground.status.state import Leader, Member, ServiceState
+from playground.status.state import Leader, Member, Past, ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import lasting, listed, they
 from playground.systems.broker.lookup import brokers, client_of, controllers
+from playground.systems.broker.state.brokers import Brokers
 from playground.systems.broker.state.groups import GroupState
 from playground.systems.broker.state.settling import unrest
 
@@ -33,6 +35,11 @@ class BrokerState(ServiceState):
     title, term_noun = "the broker", "epoch"
     has_leaders = has_shards = True
     blocking = ("poll",)
+    servers: Brokers
+
+    def __init__(self, timeline: Past) -> None:
+        super().__init__(timeline)
+        self.servers = Brokers(self.world, self.service, timeline.servers.clients)
 
     @classmethod
     def member(cls, machine: Any) -> Member | None:
@@ -76,18 +83,21 @@ class BrokerState(ServiceState):
 
     @cached_property
     def gone(self) -> list[str]:
-        """The registered brokers that the controller cannot talk to. If none can be elected, no side is the cluster."""
-        names = [name for name in self.world.nodes if name in self.image.brokers]
+        """The brokers that have shut down, or that the controller cannot talk to.
+
+        If no controller can be elected, no side is the cluster.
+        """
+        servers, names = self.servers, [name for name in self.world.nodes if name in self.image.brokers]
         if self.leader:
-            return [name for name in names if not self.servers.talk(self.leader, name)]
+            return [name for name in names if not servers.talk(self.leader, name) or servers.is_shut_down(name)]
         if any(map(self.reaches_majority, self.states)):
-            return self.servers.missing(names)
-        return [name for name in names if not self.servers.runs(name)]
+            return servers.missing(names)
+        return [name for name in names if not servers.runs(name)]
 
     @property
     def unfenced(self) -> list[str]:
         """The brokers that are gone, and that the metadata still count on."""
-        return [name for name in self.gone if not self.image.brokers[name].is_fenced]
+        return [name for name in self.gone if self.image.is_active(name)]
 
     @property
     def shard_leaders(self) -> dict[TopicPartition, str]:
@@ -117,7 +127,7 @@ class BrokerState(ServiceState):
     def groups(self) -> dict[str, GroupState]:
         """Each group that has or had members, at the coordinator that the metadata name."""
         return {
-            group.name: GroupState(self.timeline, group, state, self.ends)
+            group.name: GroupState(self.timeline, self.servers, group, state, key, self.ends)
             for name, state in self.states.items()
             for key, groups in state.groups.coordinated.items()
             if groups and key in self.image.partitions and self.image.partitions[key].leader == name
@@ -203,6 +213,11 @@ class BrokerState(ServiceState):
     def has_stuck_shards(self) -> bool:
         return bool(self._stuck)
 
+    @property
+    def is_starved(self) -> bool:
+        """Whether no new record becomes readable. Too few in-sync replicas stop only writes with acks=all."""
+        return len(self._stuck if self.timeline.spec.client.acks == "all" else self.blocked()) == len(self.partitions)
+
     def moving(self) -> list[PartitionRecord]:
         """The partitions that are being reassigned."""
         return [each for each in self.partitions if each.adding or each.removing]
@@ -228,12 +243,15 @@ class BrokerState(ServiceState):
     @property
     def status(self) -> Status:
         if not any(map(self.servers.runs, self.states)):
+            if full := list(filter(self.servers.is_out_of_space, self.states)):
+                return Status(Health.DOWN, "no broker can write", f"{self.servers.absence(full)}.")
             return Status(Health.DOWN, "no broker runs", "No broker is running.")
         if not self.image.active_brokers() and not self.partitions and any(map(self.reaches_majority, self.states)):
             return Status(Health.DOWN, "starting", "The brokers elect a controller and register with it.", "start")
         return (
             self._fail_over()
             or self._unavailable()
+            or self._stranded_producer()
             or self._rebalance()
             or self._reassignment()
             or self._hindered()
@@ -249,7 +267,11 @@ class BrokerState(ServiceState):
 
     @property
     def _stuck_headline(self) -> str:
-        return f"{len(self._stuck)} of {len(self.partitions)} cannot commit"
+        """It counts all partitions that are stuck, and names their trouble if they share it."""
+        why = "cannot commit" if self.blocked() else "below minimum"
+        if self.leader and not self.unfenced and len(self.leaderless()) == len(self._stuck):
+            why = "leaderless"
+        return f"{len(self._stuck)} of {len(self.partitions)} {why}"
 
     @property
     def _health(self) -> Health:
@@ -261,13 +283,14 @@ class BrokerState(ServiceState):
         if self.leader and not self.unfenced:
             return None
         blocked, health = self.blocked(), self._health
-        headline = self._stuck_headline if blocked else "no controller"
+        headline = self._stuck_headline if self._stuck else "no controller"
         if self.leader:
-            headline = headline if blocked else self.servers.short_absence(self.gone)
+            headline = headline if self._stuck else self.servers.short_absence(self.gone)
             silent = [name for name in self.unfenced if not self.servers.hears(self.leader, name)]
             if not silent:
                 return Status(health, headline, f"The controller {self.leader} cannot reach {listed(self.unfenced)}.")
-            due = self._fence_due(silent)
+            due = min(map(self._fence_due, silent))
+            silent = [name for name in silent if self._fence_due(name) == due]
             when = f"in {lasting(due - self.world.now)}" if due > self.world.now else "soon"
             return Status(
                 health, headline, f"The controller declares {listed(silent, 3)} dead {when}.", "fail-over", due=due
@@ -279,40 +302,50 @@ class BrokerState(ServiceState):
         due, _ = self.servers.first_timer("metadata election", eligible)
         return Status(health, headline, "The brokers must first elect a new controller.", "fail-over", due=due)
 
-    def _fence_due(self, silent: list[str]) -> int:
-        """When the controller fences the first of these brokers; 0 if it is about to."""
-        state = self.states[self.leader]
-        heard = min(state.active.contact.get(name, state.now) for name in silent)
-        # The controller's clock stands between its turns, so its timer says what time it is there.
+    def _fence_due(self, name: str) -> int:
+        """The controller's first tick after this broker's session has ended; 0 if it has ended already."""
+        clock, now = self.world.node(self.leader).clock, self.world.now
+        heard = self.states[self.leader].active.contact.get(name, clock.read(now))
+        ends = now + clock.duration(heard + self.settings.broker_session_timeout - clock.read(now))
         tick = self.world.timer(self.leader, self.service, "controller")
-        left = heard + self.settings.broker_session_timeout - state.now
-        return self._fence_time(tick.due, left) if tick is not None and left >= 0 else 0
-
-    def _fence_time(self, tick: int, left: int) -> int:
-        """The first tick of the controller, from the one at `tick` on, after `left` more microseconds."""
-        period = max(1, self.settings.broker_heartbeat_interval // 2)
-        return int(tick + max(0, -((tick - self.world.now - left) // period)) * period)
+        period = max(1, clock.duration(self.settings.broker_heartbeat_interval // 2))
+        return tick.due + max(0, (ends - tick.due) // period + 1) * period if tick is not None and ends >= now else 0
 
     def _unavailable(self) -> Status | None:
-        total = len(self.partitions)
         if lost := self.leaderless():
             sentence, episode = f"No in-sync replica can lead {self.listed(lost)} now.", ""
             if self.restarting:
                 who = they(self.restarting, "has", "have", 2)
                 sentence, episode = f"{who} restarted, and must register before leading.", "fail-over"
-            return Status(self._health, f"{len(lost)} of {total} leaderless", sentence, episode)
+            return Status(self._health, self._stuck_headline, sentence, episode)
         if blocked := self.blocked():
-            first = blocked[0]
-            sentence = (
-                f"{first.leader} cannot reach {listed(self.awaited(first))}, so commits in {self.listed([first])} wait."
-            )
+            leader, awaited = blocked[0].leader, self.awaited(blocked[0])
+            alike = [each for each in blocked if (each.leader, self.awaited(each)) == (leader, awaited)]
+            sentence = f"{leader} cannot reach {listed(awaited)}, so commits in {self.listed(alike)} wait."
             return Status(self._health, self._stuck_headline, sentence, "repair")
-        is_jammed = self._health is not Health.DOWN and any(each.is_jammed for each in self.groups.values())
-        if (short := self.too_few()) and not is_jammed:
+        if short := self.too_few():
             sentence = f"A safe write to {self.listed(short)} needs more in-sync replicas."
+            if any(each.cannot_rebalance for each in self.groups.values()):
+                sentence = "Safe writes and the rebalance need more in-sync replicas."
             episode = "repair" if any(name not in self.gone for name in self.out_of_sync(short)) else ""
-            return Status(self._health, f"{len(short)} of {total} below minimum", sentence, episode)
+            return Status(self._health, self._stuck_headline, sentence, episode)
         return None
+
+    def _stranded_producer(self) -> Status | None:
+        """What other clients and partitions get done must not hide that these writes go nowhere."""
+        for name in filter(self.servers.runs, self.servers.clients):
+            client = client_of(self.world, name, self.service)
+            batches = client.producer.accumulator.unfinished if client is not None else []
+            for key in dict.fromkeys(each.partition for each in batches):
+                record = self.image.partitions.get(key)
+                if record is not None and record.leader and not self.servers.talk(name, record.leader):
+                    sentence = f"{name} cannot reach {record.leader}, the leader of {self.names([key])}."
+                    return Status(Health.DEGRADED, "a producer waits", sentence)
+        return None
+
+    def _lacks_coordinator(self, group: str) -> bool:
+        key = partition_of(self.states[self.leader], GROUP, group)
+        return key is not None and key in self.image.partitions and not self.image.partitions[key].leader
 
     def _rebalance(self) -> Status | None:
         if found := next(filter(None, (each.rebalance() for each in self.groups.values())), None):
@@ -323,6 +356,9 @@ class BrokerState(ServiceState):
             if (group := self.groups.get(name)) and not self.servers.talk(client, group.coordinator):
                 sentence = f"{client} cannot reach {group.coordinator}, the coordinator of {name}."
                 return Status(Health.DEGRADED, "a consumer waits", sentence)
+            if not group and self._lacks_coordinator(name):
+                sentence = f"The group {name} has no coordinator: its own log has no leader."
+                return Status(Health.DEGRADED, "no coordinator", sentence)
             if word == "syncing":
                 sentence = f"The members of {name} receive their partitions."
                 return Status(Health.DEGRADED, "group rebalances", sentence, "rebalance")
@@ -333,18 +369,19 @@ class BrokerState(ServiceState):
     def _reassignment(self) -> Status | None:
         if not (moving := self.moving()):
             return None
-        takers = sorted({name: None for each in moving for name in each.adding})
+        pairs = [(each, name) for each in moving for name in each.adding]
+        takers = sorted({name: None for each, name in pairs if name not in each.in_sync_replicas})
         keepers = {name: None for each in moving for name in each.replicas if name not in each.removing}
-        if absent := [name for name in self.gone if name in keepers]:
-            sentence = f"The reassignment waits, as {self.servers.absence(absent)}."
+        cut = [f"{name} cannot reach {each.leader}" for each, name in pairs if not self.servers.talk(each.leader, name)]
+        if (absent := [name for name in self.gone if name in keepers]) or cut:
+            sentence = f"The reassignment waits, as {self.servers.absence(absent) if absent else cut[0]}."
             return Status(Health.DEGRADED, "reassignment is stuck", sentence)
         headline = f"moving {counted(len(moving), 'partition')}"
-        pairs = [(each, name) for each in moving for name in each.adding]
         copied = sum(self.end_of(each.partition, name) for each, name in pairs)
         records = sum(self.end_of(each.partition, each.leader) for each, _ in pairs)
         sentence = f"{they(takers, 'copies', 'copy', 2)} {self.listed(moving)}: {copied} of {records} records."
         if not takers:
-            sentence = f"The replicas that are to keep {self.listed(moving)} must first be in sync."
+            sentence = f"Moving {self.listed(moving)} needs more in-sync replicas."
         progress = min(1.0, copied / records) if records else None
         return Status(Health.DEGRADED, headline, sentence, "reassignment", progress=progress)
 

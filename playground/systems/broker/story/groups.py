@@ -6,12 +6,12 @@ from algorithms.broker import rules
 from algorithms.broker.groups.group import COMPLETING, EMPTY, STABLE, Group
 from algorithms.broker.messages.consumer_group import ConsumerGroup, partitions_of
 from algorithms.broker.topics import TopicPartition
-from algorithms.machine import Note, TimerFired, counted
+from algorithms.machine import counted
 from nodes.observation import Turn
-from playground.status.story import Narrator
+from playground.status.story import Narrator, cites
 from playground.status.values import Health
 from playground.status.words import listed, they
-from playground.systems.broker.state.groups import JAMMED, GroupState
+from playground.systems.broker.state.groups import CANNOT_REBALANCE, GroupState
 from playground.systems.broker.state.service import BrokerState
 
 CUES = (
@@ -27,21 +27,24 @@ class GroupAccount:
 
     def __init__(self, coordinator: str) -> None:
         self.coordinator = coordinator
-        self.members: list[str] = []
+        self.epoch = -1
+        """The leader epoch in which the coordinator has read the group from its log."""
+        self.members: dict[str, int] = {}
+        """By client: when its session ends, on the coordinator's clock."""
         self.absent: list[str] = []
         self.generation = 0
         """The last one that was stable."""
         self.target = 0
         """With the consumer protocol: the last assignment epoch, and what each client had yet to give up."""
         self.revoking: dict[str, tuple[TopicPartition, ...]] = {}
-        self.is_assigning = self.is_behind = self.is_jammed = False
+        self.is_assigning = self.is_behind = self.cannot_rebalance = False
 
 
 class GroupNarrator:
     """The part of a `BrokerNarrator` that follows the groups."""
 
     def __init__(self, narrator: Narrator) -> None:
-        self._narrator, self._servers, self._say = narrator, narrator.servers, narrator.say
+        self._narrator, self._say = narrator, narrator.say
         self._known: dict[str, GroupAccount] = {}
 
     def is_ready(self, state: BrokerState) -> bool:
@@ -52,24 +55,27 @@ class GroupNarrator:
     def narrate(self, state: BrokerState, turn: Turn | None) -> None:
         for each in state.groups.values():
             group, coordinator = each.group, each.coordinator
+            if not state.servers.runs(coordinator):
+                continue  # Nobody hears of what it decides.
             known = self._known.setdefault(group.name, GroupAccount(coordinator))
             if known.coordinator != coordinator and group.members:
                 self._say(f"{coordinator} takes over as the coordinator of {group.name}.", (coordinator,))
-                known.members = each.members  # It has them from its log, so nobody has joined or left.
-            known.coordinator = coordinator
+            if known.epoch != each.home.leader_epoch:
+                known.members = _sessions(group)  # It has them from its log, so nobody has joined or left.
+            known.coordinator, known.epoch = coordinator, each.home.leader_epoch
             self._tell_lag(state, each, known)
             self._tell_absent(state, group, known)
-            self._tell_members(group, known, turn)
+            self._tell_members(group, known, turn, state.states[coordinator].now)
             if group.consumer is not None:
                 self._tell_moves(state, group.consumer, known)
-            if each.is_jammed and not known.is_jammed:
-                self._say(JAMMED, (coordinator,), Health.DEGRADED, is_outcome=True)
-            known.is_jammed = each.is_jammed
-            if not each.is_jammed:
+            if each.cannot_rebalance and not known.cannot_rebalance:
+                self._say(CANNOT_REBALANCE.format(group.name), (coordinator,), Health.DEGRADED, is_outcome=True)
+            known.cannot_rebalance = each.cannot_rebalance
+            if not each.cannot_rebalance:
                 self._tell_assignment(state, group, known)
 
     def _tell_lag(self, state: BrokerState, group: GroupState, known: GroupAccount) -> None:
-        if group.group.state != STABLE or group.absent or group.is_behind == known.is_behind:
+        if group.group.state != STABLE or group.absent or group.is_behind == known.is_behind or state.leaderless():
             return
         known.is_behind = not known.is_behind
         if known.is_behind:
@@ -82,24 +88,26 @@ class GroupNarrator:
     def _tell_absent(self, state: BrokerState, group: Group, known: GroupAccount) -> None:
         absent = state.groups[group.name].absent if known.coordinator not in state.gone else []
         if new := [name for name in absent if name not in known.absent]:
-            idle = [name for name in new if not self._servers.reached(name, self._servers.names)]
+            idle = [name for name in new if not state.servers.reached(name, state.servers.names)]
             theirs = [key for each in group.members.values() if each.client in idle for key in each.assignment]
-            effect = f", so nobody reads {state.names(theirs)}" if theirs else ""
-            text = f"{self._servers.absence(new)}{effect}. The group {group.name} does not know yet."
+            effect = f", so nobody in {group.name} reads {state.names(theirs)}" if theirs else ""
+            text = f"{state.servers.absence(new)}{effect}. The group does not know yet."
             self._say(text, new, Health.DEGRADED)
         known.absent = absent
 
-    def _tell_members(self, group: Group, known: GroupAccount, turn: Turn | None) -> None:
-        members = sorted(each.client for each in group.members.values())
+    def _tell_members(self, group: Group, known: GroupAccount, turn: Turn | None, now: int) -> None:
+        members = _sessions(group)
         joined = [name for name in members if name not in known.members]
         left = [name for name in known.members if name not in members]
+        # A session that ends during a rebalance leaves no note.
+        silent = [name for name in left if known.members[name] <= now]
         known.members, by = members, (known.coordinator,)
         then = "is empty" if group.state == EMPTY else "rebalances"
-        if left and turn and any(type(each) is Note and each.rule == rules.NOT_REVOKED.id for each in turn.effects):
+        if left and turn and (cites(turn, rules.NOT_REVOKED) or cites(turn, rules.NOT_JOINED)):
             text = f"{they(left, 'has', 'have')} missed the rebalance timeout, so the group {group.name} {then}."
             self._say(text, (*by, *left), Health.DEGRADED)
-        elif left and turn is not None and type(turn.event) is TimerFired:
-            text = f"The coordinator has not heard {listed(left)} for too long, so the group {group.name} {then}."
+        elif silent:
+            text = f"The coordinator has not heard {listed(silent)} for too long, so the group {group.name} {then}."
             self._say(text, (*by, *left), Health.DEGRADED)
         elif left:
             text = f"{they(left, 'leaves', 'leave')} the group {group.name}, which {then}."
@@ -128,7 +136,8 @@ class GroupNarrator:
         owners = sorted(each.client for each in group.members.values() if each.assignment)
         is_eager = group.protocol != COOPERATIVE
         if group.state == COMPLETING and not known.is_assigning and owners and is_eager:
-            text = f"{they(owners, 'has', 'have')} given up all partitions, so nobody reads until the rebalance ends."
+            effect = f"{group.name} reads nothing until the rebalance ends"
+            text = f"{they(owners, 'has', 'have')} given up all partitions, so {effect}."
             self._say(text, (*by, *owners), Health.DEGRADED, is_outcome=True)
         known.is_assigning = group.state == COMPLETING
         is_new = group.state == STABLE and group.generation > known.generation
@@ -137,6 +146,10 @@ class GroupNarrator:
         elif is_new:
             known.generation = group.generation
             self._say(_assignment(state, group), (*by, *known.members), is_outcome=True)
+
+
+def _sessions(group: Group) -> dict[str, int]:
+    return dict(sorted((each.client, each.deadline) for each in group.members.values()))
 
 
 def _assignment(state: BrokerState, group: Group) -> str:
@@ -154,8 +167,9 @@ def _assignment(state: BrokerState, group: Group) -> str:
 def _shares(state: BrokerState, group: Group) -> str:
     """Who reads what; only counts if that would not fit into a line."""
     members = sorted(group.members.values(), key=lambda each: each.client)
-    shares = [f"{each.client} reads {state.names(each.assignment) or 'nothing'}" for each in members]
+    verb = "get" if state.groups[group.name].absent else "read"  # A member can go between joining and its share.
+    shares = [f"{each.client} {verb}s {state.names(each.assignment) or 'nothing'}" for each in members]
     if len(text := "; ".join(shares)) <= 60 and " partitions" not in text:
         return text
-    readers = "one consumer reads" if len(members) == 1 else f"{len(members)} consumers read"
+    readers = f"one consumer {verb}s" if len(members) == 1 else f"{len(members)} consumers {verb}"
     return f"{readers} {counted(len(group.assigned()), 'partition')}"

@@ -54,8 +54,8 @@ class BrokerNarrator(Narrator):
         self._leaders: dict[TopicPartition, str] = {}
         self._lagging: list[tuple[str, TopicPartition]] = []
         """The replicas that were last out of sync, until it has been told that none is."""
-        self._moved: dict[TopicPartition, tuple[str, ...]] = {}
-        """The partitions of the present reassignment, each with the brokers that gain it."""
+        self._moved: dict[TopicPartition, PartitionRecord] = {}
+        """The partitions of the present reassignment, as they last were while they moved."""
         self._moving_since: int | None = None
         """When a reassignment began that has not been told."""
 
@@ -87,7 +87,7 @@ class BrokerNarrator(Narrator):
         stuck = [each for each in state.blocked() if any(name in each.in_sync_replicas for name in new)] if new else []
         if stuck and any(map(state.reaches_majority, state.states)):
             until = "the controller acts" if state.leader else "a new controller acts"
-            text = f"{self.servers.absence(new)}, so nothing commits in {state.listed(stuck)} until {until}."
+            text = f"{state.servers.absence(new)}, so nothing commits in {state.listed(stuck)} until {until}."
             self.say(text, new, Health.DEGRADED)
         self._gone = state.gone
 
@@ -110,15 +110,14 @@ class BrokerNarrator(Narrator):
             silent = [
                 name
                 for name, broker in sorted(state.image.brokers.items())
-                if not broker.is_fenced
-                and controller.now - controller.active.contact.get(name, controller.now) > patience
+                if broker.is_active and controller.now - controller.active.contact.get(name, controller.now) > patience
             ]
             if silent:
                 verdict = f"declares {listed(silent)} dead (fenced): no heartbeat for over {lasting(patience)}"
                 self.say(f"The controller {turn.node} {verdict}.", (turn.node, *silent), Health.DEGRADED)
             self._fencing = True
-        if cites(turn, rules.ELECT_UNCLEAN):
-            text = "The controller elects a replica that is not in sync. The records that it lacks are lost."
+        if cites(turn, rules.ELECT_UNCLEAN) and turn.node == state.leader:
+            text = "The controller elects a replica that is not in sync. Any records that it lacks are lost."
             self.say(text, (turn.node,), Health.DOWN)
 
     def _tell_brokers(self, state: BrokerState, by: tuple[str, ...]) -> None:
@@ -157,9 +156,8 @@ class BrokerNarrator(Narrator):
         new = [(name, key) for name, key in lagging if (name, key) not in self._lagging and state.image.is_active(name)]
         for name in sorted(dict(new)):
             where = state.names(key for each, key in new if each == name)
-            self.say(
-                f"{name} had fallen behind in {where}, and no longer counts as in sync.", (*by, name), Health.DEGRADED
-            )
+            text = f"{name} had fallen behind in {where}, and no longer counts as in sync."
+            self.say(text, (*by, name), Health.DEGRADED)
         if lagging:
             self._lagging = lagging
         elif self._lagging and state.partitions and not state.blocked():
@@ -171,23 +169,26 @@ class BrokerNarrator(Narrator):
         moving, now = state.moving(), self.world.now
         if moving and not self._moved:
             self._moving_since = now
-        self._moved |= {each.partition: each.adding for each in moving}
-        takers = sorted({name: None for adding in self._moved.values() for name in adding})
-        what = state.names(self._moved) if self._moved else ""
+        self._moved |= {each.partition: each for each in moving}
+        moved = list(self._moved.values())
         if self._moving_since is not None and (not moving or now - self._moving_since >= GATHERING):
-            self._moving_since = None
+            self._moving_since, takers, what = None, _takers(moved), state.listed(moved)
             task = f"copy {what} to {listed(takers)}" if takers else f"take replicas away from {what}"
-            self.say(f"A reassignment was requested: the brokers begin to {task}.", (*by, *takers), Health.DEGRADED)
-        if self._moved and not moving:
-            is_done = all(
-                key in state.image.partitions and name in state.image.partitions[key].replicas
-                for key, adding in self._moved.items()
-                for name in adding
-            )
-            result = f": {they(takers, 'holds', 'hold')} replicas of {what}" if takers else ""
-            done = f"The reassignment is complete{result}."
-            self.say(done if is_done else f"The reassignment of {what} is cancelled.", by, is_outcome=True)
+            self.say(f"A reassignment asks the brokers to {task}.", (*by, *takers), Health.DEGRADED)
+        if moved and not moving:
+            replicas = {each.partition: set(each.replicas) for each in state.partitions}
+            done = [each for each in moved if replicas.get(each.partition) == {*each.replicas} - {*each.removing}]
+            if cancelled := [each for each in moved if each not in done]:
+                self.say(f"The reassignment of {state.listed(cancelled)} is cancelled.", by, is_outcome=True)
+            if done:
+                takers = _takers(done)
+                result = f": {they(takers, 'holds', 'hold')} replicas of {state.listed(done)}" if takers else ""
+                self.say(f"The reassignment is complete{result}.", by, is_outcome=True)
             self._moved = {}
+
+
+def _takers(records: list[PartitionRecord]) -> list[str]:
+    return sorted({name: None for each in records for name in each.adding})
 
 
 def _leaderships(state: BrokerState, records: list[PartitionRecord]) -> str:

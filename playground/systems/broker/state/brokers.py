@@ -1,0 +1,34 @@
+"""Which brokers can do their work."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from algorithms.broker.machine import BrokerMachine
+from playground.status.servers import CUT_OFF, Servers
+
+NO_SPACE = "out of disk space"
+
+
+class Brokers(Servers):
+    """A broker whose full disk has refused a write sends nothing until there is room, so it counts as not running."""
+
+    def runs(self, name: str) -> bool:
+        return super().runs(name) and not self.is_out_of_space(name)
+
+    def is_out_of_space(self, name: str) -> bool:
+        disk = self.world.nodes[name].disk
+        return disk.full and self.service in disk.files and bool(disk.files[self.service].blocked)
+
+    def is_shut_down(self, name: str) -> bool:
+        """Such a broker serves no partition, but still votes on the metadata."""
+        machine = self.world.machine(name, self.service)
+        return isinstance(machine, BrokerMachine) and machine.state.is_shut_down
+
+    def trouble(self, name: str) -> str:
+        if (trouble := super().trouble(name)) != CUT_OFF:
+            return trouble
+        return "shut down" if self.is_shut_down(name) else NO_SPACE if self.is_out_of_space(name) else trouble
+
+    def short_absence(self, names: Sequence[str]) -> str:
+        return super().short_absence(names).replace(NO_SPACE, "out of space")

@@ -1,0 +1,181 @@
+"""Tells which brokers have a followed record, and when the high watermark passes it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from algorithms.broker.machine import BrokerMachine
+from algorithms.broker.records import KeyValue, RecordBatch
+from algorithms.broker.replica import Replica
+from algorithms.broker.storage import LOG
+from algorithms.broker.topics import TopicPartition
+from algorithms.machine import Append, Started
+from nodes.observation import Turn
+from playground.session.plugin.following import Trail, shown
+from playground.status.words import listed, they
+from playground.systems.broker.state.brokers import Brokers
+
+ALL = -1
+NOT_KEPT = "its disk had not kept it"
+
+
+def named(partition: TopicPartition) -> str:
+    """`orders/2`, as commands name it."""
+    return f"{shown(partition.topic)}/{partition.partition}"
+
+
+class Copies:
+    """Tells the brokers' part, which it reads from their logs after each turn."""
+
+    def __init__(
+        self, trail: Trail, partition: TopicPartition, record: KeyValue, acks: int, in_transaction: bool
+    ) -> None:
+        self._trail, self._record, self._acks = trail, record, acks
+        self.partition, self.in_transaction = partition, in_transaction
+        self._brokers = Brokers(trail.world, trail.service, ())
+        self._unwritten: dict[str, None] = {}
+        """The brokers whose disks have not taken the record."""
+        self._disks: dict[str, object] = {}
+        """By holder without a replica in memory: the state of its disk when that was last searched."""
+        self.offsets: dict[str, tuple[int, ...]] = {}
+        """By broker that has the record. One that is down keeps its entry as long as its disk does."""
+        self.offset: int | None = None
+        self.leader = ""
+        self.in_sync: tuple[str, ...] = ()
+        self.is_committed = False
+        self.synced: dict[str, bool] = {}
+        """By broker: whether it has waited for its disk when it appended the record."""
+        leading = ((each.leader_epoch, each.leader) for each in self._replicas() if each.leading is not None)
+        self._epoch, self.newest = max(leading, default=(-1, ""))
+        """The leader of the newest epoch."""
+
+    def replica(self, node: str) -> Replica | None:
+        """The broker's replica of the partition; None if it is down or has none."""
+        machine = self._trail.machine(node)
+        return machine.state.replicas.get(self.partition) if isinstance(machine, BrokerMachine) else None
+
+    def _replicas(self) -> list[Replica]:
+        return [replica for name in self._trail.world.names if (replica := self.replica(name)) is not None]
+
+    @property
+    def is_safe(self) -> bool:
+        """Whether the record outlives any one broker, and no abort can take it back."""
+        is_copied = all(name in self.offsets for name in (*self.in_sync, self.newest))
+        return is_copied and len(self.in_sync) > 1 and not self.in_transaction
+
+    def is_in(self, batches: Sequence[RecordBatch]) -> bool:
+        """Whether one of these batches has the record."""
+        return any(self._record in batch.records for batch in batches)
+
+    def take(self, turn: Turn) -> None:
+        """Look at the broker that has taken this turn."""
+        node, replica = turn.node, self.replica(turn.node)
+        if replica is None:
+            return
+        if replica.leading is not None and replica.leader_epoch > self._epoch:
+            self._epoch, self.newest = replica.leader_epoch, node
+            self._takes_over(node, replica.leading.in_sync_replicas)
+        written = [each for each in turn.effects if type(each) is Append and each.journal == replica.log.journal]
+        if type(turn.event) is Started or written:
+            if node not in self.offsets:
+                self.synced[node] = any(each.sync for each in written)
+            self._look_at_log(node, replica, type(turn.event) is Started)
+        if node == self.leader and replica.leading is not None and node in self.offsets and not self.is_committed:
+            self._look_at_watermark(node, replica, replica.leading.in_sync_replicas)
+
+    def look_at_disks(self) -> None:
+        """A copy can come and go without a turn of its replica: a disk gets room or is wiped, or a replica moves."""
+        for node in [each for each in self._unwritten if self._trail.can_write(each)]:
+            del self._unwritten[node]
+            if (replica := self.replica(node)) is not None:
+                self._look_at_log(node, replica, False)
+        for node in [each for each in self.offsets if self.replica(each) is None]:
+            disk = self._trail.world.node(node).disk
+            mark = disk.durable, disk.waiting, [each.written for each in disk.files.values()]
+            if self._disks.get(node) == mark:
+                continue
+            self._disks[node] = mark
+            logs = (each for each in disk.saved(self._trail.service).journals if each.name == f"{LOG}{self.partition}")
+            if not self.is_in([each for log in logs for each in log.records if isinstance(each, RecordBatch)]):
+                self._drop(node, "its replica is deleted" if self._trail.machine(node) else NOT_KEPT)
+
+    def _drop(self, node: str, why: str) -> None:
+        del self.offsets[node]
+        gone = "" if self.offsets else " No broker has it now."
+        self._trail.tell(f"{node} drops the record: {why}.{gone}", node, tone="waiting")
+
+    def _takes_over(self, node: str, in_sync: tuple[str, ...]) -> None:
+        if node == self.leader and node in self.offsets:
+            return
+        text = f"The controller makes {node} the leader of {named(self.partition)}."
+        if node in self.offsets:
+            self.leader, self.in_sync, self.offset = node, in_sync, self.offsets[node][0]
+            text += " It has the record."
+        elif self.offsets:
+            self.leader, self.is_committed = "", False
+            text += " It does not have the record."
+        self._trail.tell(text, node)
+
+    def _look_at_log(self, node: str, replica: Replica, has_started: bool) -> None:
+        before = self.offsets.get(node, ())
+        having = (batch for batch in replica.log.batches if self._record in batch.records)
+        now = tuple(batch.offsets()[batch.records.index(self._record)] for batch in having)
+        if now != before and not has_started and not self._trail.can_write(node):
+            self._unwritten[node] = None
+            if not before:
+                text = f"{node} gets the record, but its disk does not take it."
+                self._trail.tell_once(("full", node), text, node, tone="waiting")
+            return
+        if now:
+            self.offsets[node] = now
+        if len(now) > len(before):
+            self._gained(node, replica, now)
+        elif before and not now and before[0] >= replica.log.start_offset:
+            self._drop(node, NOT_KEPT if has_started else "the leader's log does not have it")
+
+    def _gained(self, node: str, replica: Replica, offsets: tuple[int, ...]) -> None:
+        if replica.leading is None:
+            if len(offsets) == 1:
+                text = f"Follower {node} gets the record that it has fetched from {replica.leader}, and appends it."
+                self._trail.tell(text + self._still_awaited(node), node, replica.leader)
+        elif len(offsets) > 1:
+            text = f"{node} appends the retry as well, at offset {offsets[-1]}: without idempotence, it is a duplicate."
+            self._trail.tell(text, node, tone="bad")
+        else:
+            self.leader, self.offset, self.in_sync = node, offsets[0], replica.leading.in_sync_replicas
+            self._trail.tell(f"{node} appends the record at offset {self.offset}. {self._promise(node)}", node)
+
+    def _still_awaited(self, follower: str) -> str:
+        """A leader that is gone waits for nothing, and is told nothing."""
+        if self.is_committed or follower not in self.in_sync or not self._is_led_to(follower):
+            return ""
+        if lacking := [each for each in self.in_sync if each not in self.offsets]:
+            return f" The {'leader' if self._acks == ALL else 'high watermark'} still waits for {listed(lacking)}."
+        return " Its next fetch tells the leader so."
+
+    def _is_led_to(self, follower: str) -> bool:
+        replica = self.replica(self.leader) if self.leader else None
+        return replica is not None and replica.leading is not None and self._brokers.talk(self.leader, follower)
+
+    def _promise(self, node: str) -> str:
+        followers = [each for each in self.in_sync if each != node]
+        if not followers:
+            return "No other replica is in sync."
+        if self._acks == ALL:
+            return f"With acks=all, it answers only when in-sync {they(followers, 'has', 'have')} it too."
+        return (
+            "With acks=1, it answers at once, without waiting for a follower." if self._acks else "Nobody else has it."
+        )
+
+    def _look_at_watermark(self, node: str, replica: Replica, in_sync: tuple[str, ...]) -> None:
+        if left := [each for each in self.in_sync if each not in in_sync]:
+            text = f"{they(left, 'is', 'are')} no longer in sync, so {node} stops waiting for {listed(left)}."
+            self._trail.tell(text, node, tone="waiting")
+        self.in_sync = in_sync
+        if replica.high_watermark > self.offsets[node][0]:
+            self.is_committed = True
+            have = "Every in-sync replica has it" if len(in_sync) > 1 else f"Only {node} is in sync"
+            safe = "now it is safe, and readable" if self.is_safe else "consumers may read it"
+            safe = "its transaction decides whether it counts" if self.in_transaction else safe
+            text = f"{have}, so the high watermark moves past the record: {safe}."
+            self._trail.tell(text, *in_sync, tone="good" if self.is_safe else "waiting")

@@ -1,0 +1,108 @@
+"""What the screen says of the broker stays true under full disks, reassignments, transactions and several groups.
+
+At first n1 is the controller and n2 the coordinator. p0 is on n1, n2 and n3, and p3 on n4, n5 and n1.
+"""
+
+import re
+from contextlib import closing
+
+import pytest
+from helpers.screen import hunting
+from helpers.screen.boards import Watched
+from helpers.screen.hunting import MS, Hunt, spec_of
+from msgspec.structs import replace
+
+TO_P3 = "follow produce orders {} v --partition 3"
+
+
+def after(*actions):
+    """A number lets so many milliseconds pass. The hunt checks every sentence on the way."""
+    hunt = Hunt("broker")
+    for each in actions:
+        if isinstance(each, int):
+            hunt.run(each * MS)
+        elif each.startswith("follow "):
+            hunt.follow(each.removeprefix("follow "))
+        else:
+            hunt.do(each)
+    assert not hunt.wrong
+    return hunt
+
+
+def slow(*values):
+    return pytest.param(*values, marks=pytest.mark.slow)
+
+
+@pytest.mark.parametrize(
+    ("actions", "words"),
+    [
+        (("disk n4 full", 200), "4 of 6 cannot commit: The controller declares n4 dead in"),
+        (("disk n1 n2 n3 full", 900), "No controller has a majority"),
+        (("shut down n4", 900), "Every partition has a leader, but n4 is shut down."),
+        (("kill n4", 300, "kill n5", 50), "The controller declares n4 dead in"),
+        (("drift n1 +300000ppm", "kill n4", 50), "The controller declares n4 dead in 501 ms."),
+        (("drift n2 +300000ppm", "kill c1", 50), "the group notices that in 8"),
+        (("kill n4", 900, "isolate app1", 300), "a producer waits: app1 cannot reach n"),
+        (("cut n2 -> c1", 50), "c1 cannot reach n2, the coordinator of billing."),
+        (("restart c2", 500), "The group billing waits for the old c2 to join again."),
+        slow(("cut n3 -- n2", "reassign orders/2 n2 n3 n5", 1_900), "The reassignment waits, as n2 cannot reach n3."),
+        slow(("kill n4 n5", 2_000), "2 of 6 below minimum: Safe writes and the rebalance need"),
+    ],
+)
+def test_the_status_names_what_holds_the_service_back(actions, words):
+    status = after(*actions).monitor.status("broker")
+    assert words in f"{status.headline}: {status.sentence}"
+
+
+@pytest.mark.parametrize(
+    ("actions", "words"),
+    [
+        (("disk n4 full", 300), "n4 is out of disk space, so nothing commits in"),
+        slow(("kill c1", 500, "kill c2", "add consumer", 1_500), "The coordinator has not heard c1 for too long"),
+        (("consume orders --group audit on c7", 200, "pause c1", 50), "so nobody in billing reads p0, p1 and p2."),
+        (
+            ("kill n3", 900, "reassign orders/0 n1 n3", 200, "reassign orders/0 cancel", 200),
+            "The reassignment of p0 is cancelled.",
+        ),
+    ],
+)
+def test_the_story_gives_the_true_cause_and_effect(actions, words):
+    assert words in " ".join(each.text for each in after(*actions).monitor.story)
+
+
+@pytest.mark.parametrize(
+    ("actions", "words"),
+    [
+        (("disk n4 full", TO_P3, 50, "calm", 50), "n4 gets the record, but its disk .* n4 appends the record"),
+        ((TO_P3, 20, "kill n5", "disk n5 wipe", 20), "n5 drops the record: its disk had not kept it."),
+        (("pause c2", TO_P3, 20, "reassign orders/3 n4 n1", 200), "n5 drops the record: its replica is deleted."),
+    ],
+)
+def test_a_followed_record_is_where_its_steps_say(actions, words):
+    assert re.search(words, " ".join(each.text for each in after(*actions).follower.steps))
+
+
+def test_a_record_of_an_open_transaction_is_not_called_safe(monkeypatch):
+    spec = spec_of("broker", ())
+    (service,) = spec.services
+    *others, c7 = service.special
+    c7 = replace(c7, settings=replace(c7.settings, transactional_id="app"))
+    spec = replace(spec, services=(replace(service, special=(*others, c7)),))
+    monkeypatch.setattr(hunting, "spec_of", lambda *_: spec)
+    steps = after("pause c2", "transaction begin on c7", 300, f"{TO_P3} on c7", 200).follower.steps
+    assert steps[-1].text.endswith("It counts only if its transaction commits.")
+    assert all(each.tone != "good" for each in steps)
+
+
+def test_a_leader_that_is_to_leave_has_its_mark_beside_the_crown():
+    with closing(Watched(spec_of("broker", ()))) as board:
+        board.do("cut n4 -- n2", "reassign orders/3 n5 n1 n2", then=100 * MS)
+        text = board.text("broker", (40, 24))
+        assert "♛-n4" in text
+        assert "- leaving" in text
+
+
+def test_the_log_of_a_stopped_broker_says_so():
+    with closing(Watched(spec_of("broker", ()))) as board:
+        board.do("stop broker on n4", then=50 * MS)
+        assert re.search("n4 +stopped", board.text("broker", (118, 30)))
