@@ -24,9 +24,12 @@ class Harm(Struct):
     """Whether the watcher finds the stale reads itself. Otherwise they are looked for in what the clients get."""
     regained: int = 0
     """Writes that were counted as lost, until a server that still had them took over."""
+    with_cause: int = 0
+    """How many of the latest losses have that `cause`."""
 
     def lose(self, count: int, cause: str, *nodes: str) -> None:
         """So many more writes are lost."""
+        self.with_cause = count + (self.with_cause if cause == self.cause else 0)
         self.lost, self.cause, self.nodes = self.lost + count, cause, nodes
 
     def regain(self, count: int) -> None:

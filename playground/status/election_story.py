@@ -34,8 +34,6 @@ class ElectionNarrator(Narrator):
         self._has_quorum = True
         self._rounds: list[int] = []
         """The terms that were campaigned for since the last leader was lost."""
-        self._rivals: list[str] = []
-        """The candidates of the last of them."""
         self._crowned: dict[str, tuple[int, int]] = {}
         """The leaders that have not stepped down: each one's term and time of boot."""
         self._away: dict[str, int | None] = {}
@@ -57,11 +55,11 @@ class ElectionNarrator(Narrator):
             self._tell_vacancy(state)
         if state.lack_of_room and not self._lacks_room:
             self.say(state.status.sentence, (), Health.DOWN)
+        elif self._lacks_room and not state.lack_of_room:
+            self.last_outcome = self.world.now  # The clients need a moment to get through.
         self._lacks_room = bool(state.lack_of_room)
         if turn is not None and turn.node in everyone and everyone[turn.node].role in (ASKING, CANDIDATE):
             self._tell_campaign(state, turn)
-            aim = self._rounds[-1] if self._rounds else 0
-            self._rivals = [name for name, own in everyone.items() if (own.role, own.aim) == (CANDIDATE, aim)]
 
     def status(self, state: ElectionState) -> Status:
         if state.leader or state.eligible:
@@ -87,6 +85,7 @@ class ElectionNarrator(Narrator):
             if own is None or own.role == LEADER or node(name).booted_at != booted_at:
                 continue
             why = ""
+            self.timer_set.pop(name, None)  # It has not waited for a leader while it led.
             if own.term > term and own.leader and own.leader != name:
                 why = f"learns that {own.leader} leads {noun} {own.term} and "
             elif name not in own.voters:
@@ -154,7 +153,7 @@ class ElectionNarrator(Narrator):
             silence = self.world.now - self.timer_set.get(name, self.world.now)
             why = f"has heard no leader for {lasting(silence)}" if silence >= SHORTEST_SILENCE else "times out"
             why = why if name in self.timer_set else "has heard no leader"
-            if not self._leader_told[0]:
+            if not self._leader_told[0] and own.aim <= 1:
                 self.say(f"{name} calls the first election.", (name,), Health.DEGRADED)
             elif type(turn.event) is TimerFired:
                 self.say(f"{name} {why} and calls an election.", (name,), Health.DOWN)
@@ -163,8 +162,8 @@ class ElectionNarrator(Narrator):
             self._rounds.append(own.aim)
         elif not leader and own.aim > self._rounds[-1] and len(self._rounds) < MOST_ROUNDS:
             again = f"{name} tries {state.term_noun} {own.aim}"
-            is_split = self._rivals[1:] and not self.servers.are_hindered(reached)
-            what = f"{listed(self._rivals)} split the {state.vote_noun}s of" if is_split else "Nobody has won"
+            rivals = state.splitting(self._rounds[-1], name)
+            what = f"{listed(rivals)} split the {state.vote_noun}s of" if rivals else "Nobody has won"
             is_won = any(each.term == self._rounds[-1] for each in self.timeline.elected[-MOST_ROUNDS:])
             text = f"{again}." if is_won else f"{what} {state.term_noun} {self._rounds[-1]}, so {again}."
             self.say(text, (name,), Health.DOWN)
@@ -173,14 +172,15 @@ class ElectionNarrator(Narrator):
     def _tell_members(self, state: ElectionState) -> None:
         own, leader = state.everyone[state.leader], state.leader
         (voters, learners), now = self._members, self.world.now
-        if new := [name for name in own.learners if voters and name not in learners]:
+        copying = tuple(name for name in own.learners if name in learners or self.servers.talk(leader, name))
+        if new := [name for name in copying if voters and name not in learners]:
             self.say(f"{they(new, 'copies', 'copy')} the log from {leader} and cannot vote yet.", (leader, *new))
         if len(own.to_win) == 1 and sorted(voters) != sorted(own.voters):
             if voters:
                 text = f"The {state.voters_noun} are now {listed(own.voters, 7)}; {are_needed(own.to_win[0][1])}."
                 self.say(text, (leader,), is_outcome=True)
             voters = own.voters
-        self._members = voters, own.learners
+        self._members = voters, copying
         for name in self.servers.names:
             if name not in self._machines and now - self.world.node(name).booted_at > SETTLING_IN:
                 self._machines.append(name)

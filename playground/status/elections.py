@@ -40,6 +40,8 @@ class Voter(NamedTuple):
     learners: tuple[str, ...] = ()
     stored: int | None = None
     """The end of its log, in the units of `committed`; None if that is the same."""
+    choice: str | None = None
+    """Who has its only vote in `term`, in a system where votes can split."""
 
     @property
     def voters(self) -> tuple[str, ...]:
@@ -232,6 +234,19 @@ class ElectionState(ServiceState):
             if own.role in stages and name in self.eligible
         }
         return max(ranks, key=ranks.__getitem__, default="")
+
+    def splitting(self, term: int, name: str) -> list[str]:
+        """The candidates among which the voters that `name` reaches have split this term; empty if they have not.
+
+        `name` may have just gone on to the next term. If another has voted for it, it had voted for itself too.
+        """
+        everyone = self.everyone
+        choices = {each: everyone[each].choice if everyone[each].term == term else None for each in self.reached(name)}
+        if name in choices.values():
+            choices[name] = name
+        rivals = [each for each in choices if each in choices.values()]
+        hopes = ([each for each, choice in choices.items() if choice in (rival, None)] for rival in rivals)
+        return rivals if rivals[1:] and all(spare(everyone[name].to_win, each) < 0 for each in hopes) else []
 
     def _campaign(self, name: str) -> str:
         own = self.everyone[name]

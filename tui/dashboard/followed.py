@@ -30,6 +30,7 @@ def draw_followed(canvas: Canvas, picture: Picture, followed: Followed) -> None:
     for y, (step, place, text) in enumerate(rows[first : first + inner.height]):
         _row(inner.part(0, y, inner.width, 1), step, text, indent, not place, step is followed.steps[-1])
     for y, text in enumerate(followed.ahead, len(rows) - first):
+        inner.text(2, y, "planned", inner.colors.faint)  # A fault may yet prevent it.
         inner.text(indent, y, clip(text, width), inner.colors.faint)
     if first and canvas.height > 3:
         earlier = sum(not place for _, place, _ in rows[:first])

@@ -32,13 +32,14 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
         if view.keys and view.line is not None:
             draw_hint(canvas, 0, "Enter: go there", "Esc: leave", after=17)
         inner = canvas.part(2, 1, canvas.width - 4, canvas.height - 1 - max(1, taken))
-    lines = _window(picture, inner.height)
+    latest = list(islice(lines_of(picture.run, view.tiles), LATEST if view.line is None else None))
+    lines = _window(picture, latest, inner.height)
     who = max(3, *map(len, (*map(picture.called, view.tiles), *(_subject(picture, line) for line in lines))))
     when = len(f"{picture.run.now / 1e6:.2f} s")
     room = inner.width - when - who - 2
     while len(lines) > 1 and sum(len(wrapped(line.text, room, MOST_ROWS)) for line in lines) > inner.height:
-        lines = _window(picture, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
-    y, gaps = 0, _after_gaps(picture, lines)
+        lines = _window(picture, latest, len(lines) - 1)  # Fewer whole sentences say more than their beginnings.
+    y, gaps = 0, _after_gaps(latest, lines)
     if gaps and is_boxed:
         how = [f"{view.keys['next_pane']}: move here to scroll"] if view.keys else []
         draw_hint(canvas, 0, f"{GAP} lines left out", *how, after=17)
@@ -52,9 +53,9 @@ def draw_story(canvas: Canvas, picture: Picture) -> None:
         y += len(texts)
 
 
-def _after_gaps(picture: Picture, lines: list[Line]) -> list[Line]:
+def _after_gaps(latest: list[Line], lines: list[Line]) -> list[Line]:
     """The lines that did not come right after the one above them."""
-    earlier = dict(pairwise(islice(lines_of(picture.run, picture.view.tiles), LATEST)))
+    earlier = dict(pairwise(latest))
     return [line for above, line in pairwise(lines) if earlier.get(line, above) != above]
 
 
@@ -71,13 +72,12 @@ def _message(canvas: Canvas, view: Viewpoint) -> list[str]:
     return wrapped(view.message, canvas.width - 2, 2 if canvas.height == 2 else 1)
 
 
-def _window(picture: Picture, rows: int) -> list[Line]:
+def _window(picture: Picture, latest: list[Line], rows: int) -> list[Line]:
     """The lines around the selected one. Otherwise the latest, but first what one needs to understand the picture: the
     actions that the services react to, each one's latest outcome since (the selected service's first), its latest
     reaction, and the other outcomes.
     """
     view = picture.view
-    latest = list(islice(lines_of(picture.run, view.tiles), LATEST if view.line is None else None))
     if view.line in latest:
         first = max(0, min(latest.index(view.line) - rows // 2, len(latest) - rows))
         return latest[first : first + rows][::-1]

@@ -32,11 +32,9 @@ def continues(earlier: Fault, fault: Fault) -> bool:
     """Whether two faults of one instant belong into one sentence."""
     if isinstance(earlier, LinkFault) and isinstance(fault, LinkFault):
         return _link_sentence(earlier, "") == _link_sentence(fault, "")
-    return type(earlier) is type(fault) and type(fault).__struct_fields__ == ("node",) and _is_plain(fault)
-
-
-def _is_plain(fault: Fault) -> bool:
-    return wording_of(fault).story.endswith("{node}.")
+    if type(earlier) is not type(fault) or isinstance(fault, faults.When | faults.Mute | faults.Deafen):
+        return False
+    return hasattr(fault, "node") and _sentence(earlier, node="") == _sentence(fault, node="")
 
 
 def fired(line: Line, trigger: faults.When | None) -> Line:
@@ -70,7 +68,11 @@ def action_line(at: int, done: Sequence[Fault], servers: Sequence[str]) -> Line:
     nodes = tuple(dict.fromkeys(node for each in done if (node := getattr(each, "node", ""))))
     if isinstance(first, faults.When):
         return Line(at, "", f"Set a fault for the moment when {first.node} {first.trigger} {first.what}.", nodes, tone)
-    return Line(at, "", _sentence(first, node=listed(nodes, 6)), nodes, tone)
+    names = listed(nodes, 6)
+    text = _sentence(first, node=names)
+    for part in ("disk", "clock") if nodes[1:] else ():
+        text = text.replace(f"{names}'s {part}", f"the {part}s of {names}")
+    return Line(at, "", text, nodes, tone)
 
 
 def _sentence(fault: Fault, **subject: str) -> str:
@@ -79,7 +81,9 @@ def _sentence(fault: Fault, **subject: str) -> str:
 
 def _partition(groups: tuple[tuple[str, ...], ...], servers: Sequence[str]) -> str:
     if len(groups) != 2:
-        return f"Split the network into {len(groups)} sides: {'; '.join(_side(each, servers) for each in groups)}."
+        names = [name for each in groups for name in each]
+        parts = "sides" if len(names) == len(set(names)) else "groups that overlap"
+        return f"Split the network into {len(groups)} {parts}: {'; '.join(_side(each, servers) for each in groups)}."
     few, many = sorted(groups, key=lambda group: sum(name in servers for name in group))
     if bridges := [name for name in few if name in many]:
         one, other = ([name for name in group if name not in bridges] for group in (few, many))

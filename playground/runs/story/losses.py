@@ -40,9 +40,9 @@ class Losses:
         if ever_lost > self._lost and (now >= self._lost_at + GAP or harm.regained > self._regained):
             count = ever_lost - self._lost
             writes = counted(count, "more acknowledged write" if self._lost else "acknowledged write")
-            say(
-                f"{writes} {'is' if count == 1 else 'are'} lost: {harm.cause}.", harm.nodes, Health.DOWN, not self._lost
-            )
+            why = ": " if harm.with_cause >= count else ", the latest because "
+            text = f"{writes} {'is' if count == 1 else 'are'} lost{why}{harm.cause}."
+            say(text, harm.nodes, Health.DOWN, not self._lost)
             self._lost, self._lost_at = ever_lost, now
         if count := harm.regained - self._regained:
             them = "it" if count == 1 else "them"

@@ -55,6 +55,7 @@ class RaftState(ElectionState):
             to_commit=quorums,
             learners=configuration.learners,
             stored=state.log.last_index,
+            choice=state.voted_for,
         )
 
 

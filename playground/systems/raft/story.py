@@ -6,6 +6,7 @@ from typing import ClassVar
 
 from algorithms.machine import Append, Record
 from algorithms.raft import rules
+from algorithms.raft.machine import RaftMachine
 from algorithms.raft.messages import RequestVote, RequestVoteResponse, TimeoutNow
 from nodes.observation import Turn
 from playground.session.events.happening import Sort
@@ -41,6 +42,9 @@ class RaftNarrator(ElectionNarrator):
     def tell_turn(self, turn: Turn) -> None:
         if cites(turn, rules.TRUNCATE):
             index = next(effect.index for effect in turn.effects if type(effect) is Append)
-            kind = "committed" if cites(turn, rules.LOST_COMMIT) else "uncommitted"
-            text = f"{turn.node} drops its {kind} entries from index {index} on, and takes the leader's."
+            # A leader has all that is committed, unless disks have lied or were wiped.
+            leader = self.world.machine(self.timeline.leader, self.service) if self.timeline.leader else None
+            is_whole = not isinstance(leader, RaftMachine) or leader.state.log.last_index >= self.timeline.committed
+            kind = "committed " if cites(turn, rules.LOST_COMMIT) else "uncommitted " if is_whole else ""
+            text = f"{turn.node} drops its {kind}entries from index {index} on, and takes the leader's."
             self.say(text, (turn.node,), Health.DEGRADED, is_outcome=True)

@@ -39,7 +39,7 @@ TABLES = {
 STEP_TABLES = ring_claims.STEPS, broker_claims.STEPS, small_claims.STEPS, STEPS
 SUBTLE = (
     "power-loss {a}", "power-loss {a} {b} {c}", "stop {service} on {a}", "stop {service} on {a} {b} {c}",
-    "pause {client}", "isolate {client}", "resume all", "slow-node {a} 30ms", "drift {a} +30%", "skew {a} +2s",
+    "pause {client}", "isolate {client}", "resume all", "slow-node {a} 30ms", "drift {a} +300000ppm", "skew {a} +2s",
     "disk {a} full", "disk {a} {b} {c} full", "disk {a} slow 400ms", "disk {a} {b} {c} slow 400ms", "disk {a} fail",
     "disk {a} lie", "disk {a} corrupt", "slow {a} -- * 400ms", "delay * -- * 20ms..80ms", "lose {a} -- * 50%",
     "lose * -- * 20%", "lose {a} -> * 100%", "hold {a} -> *", "duplicate * -- * 30%", "limit {a} -> * 2kB/s",
@@ -137,6 +137,7 @@ class Hunt:
     def run(self, duration, until=None):
         """Let time pass, or until a new step has these words. A followed request is checked after each instant."""
         end = self.world.now + duration
+        assert end < 60_000 * MS, "The test waits for something that does not come."
         while self.world.now < end:
             look = min(end, self.world.now + self.chance.choice((2, 10, 50, 150)) * MS)
             while self.follower is not None and not self.follower.is_over and self.world.now < look:

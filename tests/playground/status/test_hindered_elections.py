@@ -20,6 +20,13 @@ def story(hunt):
     return " ".join(line.text for line in hunt.monitor.story)
 
 
+def story_of_scenario(name):
+    run = Run(load(name), 1)
+    monitor = Monitor(run.session.world, run.session.spec)
+    run.play_to(400 * MS)
+    return " ".join(line.text for line in monitor.story)
+
+
 def followed(hunt, command=None):
     hunt.follow(command)
     hunt.run(100 * MS)
@@ -31,6 +38,12 @@ def test_full_disks_stay_the_cause_after_the_leader_has_stepped_down():
     assert hunt.monitor.status("raft").sentence == "n1 has a full disk, so nothing new commits."
     assert "n3 has heard no majority for too long and steps down." in story(hunt)
     assert "enough" not in story(hunt)
+
+
+def test_the_time_in_which_a_server_led_is_no_silence():
+    hunt = after("deafen n3", then=700)
+    hunt.do("kill n1 n2", "restart n4 n5", "heal", "fire election on n3", then=5 * MS)
+    assert "n3 has heard no leader and calls an election." in story(hunt)
 
 
 def test_votes_that_no_disk_has_saved_are_not_split():
@@ -55,10 +68,19 @@ def test_a_paused_client_does_not_wait_for_the_service():
 
 
 def test_servers_that_have_missed_a_change_of_members_are_not_counted_as_the_new_members():
-    run = Run(load("paxos-reconfiguration"), 1)
-    monitor = Monitor(run.session.world, run.session.spec)
-    run.play_to(400 * MS)
-    assert monitor.story[-1].text.startswith("The servers count on n1, n2 and n3, and reach too few")
+    assert "The servers count on n1, n2 and n3, and reach too few" in story_of_scenario("paxos-reconfiguration")
+
+
+def test_two_votes_against_two_are_split():
+    assert " split the votes of term 1, so " in story_of_scenario("raft-split-vote")
+
+
+def test_a_learner_that_is_down_copies_nothing():
+    assert "the log from" not in story_of_scenario("raft-forced-recovery")
+
+
+def test_a_fault_of_several_disks_is_one_sentence():
+    assert "Filled the disks of n1 and n2." in story(after("disk n1 n2 full"))
 
 
 def test_a_write_on_lying_disks_gets_no_tick():

@@ -43,6 +43,17 @@ def test_every_sentence_is_true_under_random_faults(name, seed, rounds):
     assert hunt.claims.total() > 30
 
 
+@pytest.mark.parametrize(
+    "seed", [pytest.param(seed, marks=pytest.mark.slow if seed < 3 else pytest.mark.long) for seed in range(1, 16)]
+)
+@pytest.mark.parametrize("name", SERVICES)
+def test_every_sentence_is_true_under_faults_of_disks_clocks_and_slow_links(name, seed):
+    kind, settings = SERVICES[name]
+    hunt = Hunt(kind, seed, **settings).at_random(4, subtle=True)
+    assert not hunt.wrong, (hunt.wrong[:5], [each.text for each in hunt.session.interventions])
+    assert hunt.claims.total() > 30
+
+
 # ---------------------------------------------------------------- cases, by their actions
 
 THREE_SIDES = "partition n1 n2 | n3 n4 | n5"
@@ -246,7 +257,7 @@ def test_nobody_stands_in_for_a_node_that_has_left_the_ring():
     hunt = Hunt("ring")
     hunt.do("kill n4", then=1_500 * MS)
     hunt.do("remove node n4", then=4_000 * MS)
-    assert " in for " not in story_of(hunt).partition("The keys are on 4 nodes now")[2]
+    assert "as hints" not in story_of(hunt).partition("The keys are on 4 nodes now")[2]
     assert "The keys are on 4 nodes now" in story_of(hunt)
 
 
