@@ -8,6 +8,7 @@ from collections import Counter, defaultdict
 from algorithms.broker.commands import OffsetsCommitted, Produced
 from algorithms.broker.topics import INTERNAL
 from algorithms.machine import Answer, Asked, Failed, Invoke, Ok, Received, Send, TimerFired, Unknown
+from algorithms.ring.commands import Found
 from algorithms.ring.table import placement
 from nodes.observation import Turn, Watch
 
@@ -60,7 +61,7 @@ class Facts:
                 self._open.pop((turn.node, each.request_id), None)
                 if type(each.result) in (Failed, Unknown):
                     self.failed_at[turn.node] = turn.at
-                elif type(each.result) in self._successes and turn.at > self.answered_at:
+                elif type(each.result) in (*self._successes, Found) and turn.at > self.answered_at:
                     self.answered_before, self.answered_at = self.answered_at, turn.at
 
     @property
