@@ -145,7 +145,8 @@ class WriteTracer(Tracer):
         elif self._is_event(payload):
             self._watchers.setdefault(target, False)
         elif logs.is_of_connection(node, target, payload) and node != self._write.leader and self._write.is_committed:
-            trail.tell_once("replies", f"{node} hears of the commit, applies the write, and only then answers.", node)
+            then = "and only then answers" if trail.can_write(node) else "but cannot write to its disk"
+            trail.tell_once("replies", f"{node} hears of the commit, applies the write, {then}.", node)
 
     def _is_event(self, payload: Record | None) -> bool:
         """A client that reconnects gets the events that it has missed, under the zxid of whatever came last."""

@@ -259,7 +259,8 @@ class QuorumWrite:
         if not self._places:
             return ""
         if not self.is_committed:
-            who = they(sorted(self._places), "has", "have")
+            up = sorted(filter(self._trail.machine, self._places))  # A power loss may have taken it from the others.
+            who = they(up, "has", "have") if up else "Only servers that are down may have"
             return f"{who} the {self._noun}, uncommitted. A leader may yet commit or drop it."
         behind = self._behind()
         if not behind:

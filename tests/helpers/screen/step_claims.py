@@ -153,6 +153,8 @@ STEPS = {
     "<ns> {has} heard of the commit from the leader, and applied the write too": lambda w, names: w.holds(*names),
     "<n> (has caught up, and applies {entry} too|hears of the commit, applies the write, and only then answers)": has,
     "<ns> {has} the write, uncommitted": lambda w, names: w.holds(*names),
+    "Only servers that are down may have the write, uncommitted": lambda w: w.lacks(*w.f.up),
+    "<n> hears of the commit, applies the write, but cannot write to its disk": lambda w, name: w.holds(name),
     "A leader may yet commit or drop it|A server catches up once a leader reaches it": anything,
     "<ns> {has} not applied the write": lambda w, names: all(
         name not in w.f.up or w.token not in repr(w.f.machine(name).view()) or w.f.service == "paxos" for name in names

@@ -168,7 +168,7 @@ def test_a_read_is_stale_only_if_its_value_was_certainly_replaced(others, is_sta
 
 
 def test_a_request_that_still_waits_is_not_among_all_that_were_answered():
-    steps = 'steps = """\nput x 1\nwait 1s\nkill n1 n2 n3\nput x 2\nwait 300ms\n"""'
+    steps = 'title = "t"\nsteps = """\nput x 1\nwait 1s\nkill n1 n2 n3\nput x 2\nwait 300ms\n"""'
     conclusion = concluded(read_scenario(steps, "waiting", "waiting.toml"))
     assert conclusion.sentence.text.startswith("Raft answered 1 of 2 requests")
     assert row(conclusion, "still waiting") == ["1"]
