@@ -348,12 +348,23 @@ def word_text_lazily(kind: type[Any]) -> None:
 word_text_lazily(Note)
 
 
-def counted(number: int, noun: str) -> str:
-    """`1 key`, `2 keys`: a number and its noun."""
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
+def counted(number: int, noun: str, plural: str = "") -> str:
+    """`1 key`, `2 keys`: a number and its noun. Give the `plural` if it takes more than an s."""
+    return f"{number} {noun}" if number == 1 else f"{number:,} {plural or noun + 's'}"
 
 
 Effect = Send | SetTimer | CancelTimer | Save | Append | Trim | Erase | Invoke | Answer | Note
+
+
+class Explaining:
+    """A base for the object that collects the `effects` of a turn, usually a machine's state."""
+
+    __slots__ = ()
+    effects: list[Effect]
+
+    def explain(self, rule: Rule, /, **values: object) -> None:
+        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
+        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
 
 # ---------------------------------------------------------------- outcomes of a client's request

@@ -30,9 +30,8 @@ from algorithms.machine import (
     CancelTimer,
     Effect,
     Event,
-    Note,
+    Explaining,
     Received,
-    Rule,
     Save,
     Saved,
     Send,
@@ -72,7 +71,7 @@ class Pending:
     """Whether some worker may still do it."""
 
 
-class Balancer:
+class Balancer(Explaining):
     """Only its pool survives a crash. The clients of requests in progress then run into their timeout."""
 
     def __init__(self, workers: tuple[str, ...], settings: BalancerSettings) -> None:
@@ -137,7 +136,7 @@ class Balancer:
         others = [name for name in healthy if (name,) != request.tried[-1:]] or healthy
         fewest = min(map(request.tried.count, others))
         worker = self._choose(request, [name for name in others if request.tried.count(name) == fewest])
-        self._explain(rules.ROUTE, key=request.key, worker=worker, count=self.outstanding[worker])
+        self.explain(rules.ROUTE, key=request.key, worker=worker, count=self.outstanding[worker])
         request.tried += (worker,)
         self.outstanding[worker] += 1
         self.effects.append(Send(worker, Job(request.id, len(request.tried), request.key)))
@@ -173,13 +172,13 @@ class Balancer:
     def _retry(self, request: Pending, why: Words) -> None:
         """A retry helps if one worker is in trouble. If all are, it adds to their load, hence the budget."""
         if len(request.tried) > self.settings.retries:
-            self._explain(rules.LAST_TRY, key=request.key, reason=why)
+            self.explain(rules.LAST_TRY, key=request.key, reason=why)
             self._give_up(request, "overloaded")
         elif self.settings.retry_budget and self.budget < RETRY_COST:
-            self._explain(rules.BUDGET, key=request.key, reason=why)
+            self.explain(rules.BUDGET, key=request.key, reason=why)
             self._give_up(request, "overloaded")
         else:
-            self._explain(rules.RETRY, key=request.key, reason=why)
+            self.explain(rules.RETRY, key=request.key, reason=why)
             self.budget -= RETRY_COST
             self.retries += 1
             self._try(request)
@@ -211,19 +210,19 @@ class Balancer:
         """
         if version < self.versions.get(client, version):
             # The older pool would bring back a worker that the client has removed since.
-            self._explain(rules.OUTDATED_POOL, client=client, workers=pool.workers)
+            self.explain(rules.OUTDATED_POOL, client=client, workers=pool.workers)
             return
         self.versions[client] = version
         self.pool = {name: self.pool.get(name, 0) for name in pool.workers}
         self.effects.append(Save("pool", pool))
         if isinstance(pool, OvertakingPool):
             self.effects.append(Save(VERSION + client, version))
-        self._explain(rules.POOL, workers=pool.workers)
+        self.explain(rules.POOL, workers=pool.workers)
 
     def _probe(self) -> None:
         for name, missed in self.pool.items():
             if missed == self.settings.unhealthy_after:
-                self._explain(rules.HEALTH, worker=name, count=missed)
+                self.explain(rules.HEALTH, worker=name, count=missed)
             self.pool[name] += 1
             self.effects.append(Send(name, Probe()))
         self.effects.append(SetTimer("probe", self.settings.probe_interval, self.settings.probe_interval))
@@ -231,7 +230,7 @@ class Balancer:
     def _healthy(self, worker: str) -> None:
         if worker in self.pool:
             if not self._is_healthy(worker):
-                self._explain(rules.HEALTHY_AGAIN, worker=worker)
+                self.explain(rules.HEALTHY_AGAIN, worker=worker)
             self.pool[worker] = 0
 
     def _is_healthy(self, worker: str) -> bool:
@@ -239,10 +238,6 @@ class Balancer:
         return self.pool[worker] <= self.settings.unhealthy_after
 
     # ------------------------------------------------------------ for onlookers
-
-    def _explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
     def view(self) -> BalancerView:
         """The machine's state for onlookers."""

@@ -20,7 +20,7 @@ from algorithms.broker.settings import BrokerSettings
 from algorithms.broker.topics import TopicPartition
 from algorithms.broker.transactions.transaction import Transactions
 from algorithms.lives import Uptime
-from algorithms.machine import CancelTimer, Effect, Note, Record, Rule, Send, SetTimer, Words
+from algorithms.machine import CancelTimer, Effect, Explaining, Record, Send, SetTimer
 from algorithms.raft.machine import RaftMachine
 from algorithms.raft.state import State as RaftState
 
@@ -61,7 +61,7 @@ class Controller:
         """Whether that was far too late."""
 
 
-class State:
+class State(Explaining):
     """One broker."""
 
     def __init__(
@@ -173,10 +173,6 @@ class State:
         return in_sync > len(leading.followers) or in_sync >= self.min_in_sync(replica.partition.topic)
 
     # ------------------------------------------------------------ acting
-
-    def explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
     def send(self, target: str, message: Record) -> None:
         """Send as soon as everything synced so far is durable."""

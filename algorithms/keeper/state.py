@@ -22,7 +22,7 @@ from algorithms.keeper.watches import Watches
 from algorithms.keeper.zab.application import Application
 from algorithms.keeper.zab.machine import Zab
 from algorithms.keeper.zxid import Zxid
-from algorithms.machine import Effect, Note, Record, Rule, SetTimer, Words
+from algorithms.machine import Effect, Explaining, Record, SetTimer
 
 # ---------------------------------------------------------------- clients
 
@@ -144,7 +144,7 @@ class Leadership:
 # ---------------------------------------------------------------- the whole
 
 
-class State:
+class State(Explaining):
     """One server."""
 
     def __init__(
@@ -186,10 +186,6 @@ class State:
         return self.settings.read_only_mode and self.zab.state.role == "looking" and alone
 
     # ------------------------------------------------------------ acting
-
-    def explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
     def set_timer(self, name: str, wait: int) -> None:
         """Set the timer `keeper NAME`, in us."""

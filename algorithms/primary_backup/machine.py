@@ -19,18 +19,16 @@ from algorithms.machine import (
     CancelTimer,
     Effect,
     Event,
+    Explaining,
     Failed,
-    Note,
     Received,
     Record,
-    Rule,
     Save,
     Saved,
     Send,
     SetTimer,
     Started,
     TimerFired,
-    Words,
 )
 from algorithms.primary_backup import rules
 from algorithms.primary_backup.messages import Acknowledgement, StateUpdate
@@ -65,7 +63,7 @@ class Waiting(NamedTuple):
     response: ClientResponse
 
 
-class PrimaryBackupMachine:
+class PrimaryBackupMachine(Explaining):
     """One of `servers`. A server that is not among them never takes over, and nobody sends it anything."""
 
     def __init__(self, name: str, servers: tuple[str, ...], settings: PrimaryBackupSettings) -> None:
@@ -153,7 +151,7 @@ class PrimaryBackupMachine:
         silent = self.state.primary if self.state.primary != self.name else ""
         rule = rules.TAKE_OVER if silent else rules.TAKE_OVER_FROM_NOBODY
         epoch = self.state.epoch + 1
-        self._explain(rule, epoch=epoch, primary=silent, milliseconds=self.patience // 1_000)
+        self.explain(rule, epoch=epoch, primary=silent, milliseconds=self.patience // 1_000)
         self.is_primary = True
         self.state_machine.restore(self.state.contents)
         self.backups = {name: Backup() for name in self.others}
@@ -169,7 +167,7 @@ class PrimaryBackupMachine:
             given_up = self._is_given_up(backup)
             backup.silent += 1
             if self._is_given_up(backup) and not given_up:
-                self._explain(rules.GIVE_UP, backup=name)
+                self.explain(rules.GIVE_UP, backup=name)
         self._replicate()
         self._acknowledge()
 
@@ -184,7 +182,7 @@ class PrimaryBackupMachine:
 
         The clients of `waiting` hear nothing: the other primary may have what they asked for, or not.
         """
-        self._explain(rules.GIVE_WAY, primary=update.primary, epoch=update.epoch)
+        self.explain(rules.GIVE_WAY, primary=update.primary, epoch=update.epoch)
         self.is_primary = False
         self.waiting.clear()
         self.effects.append(CancelTimer("heartbeat"))
@@ -236,10 +234,6 @@ class PrimaryBackupMachine:
         """Keep the new state. Whatever is sent after it waits for the disk."""
         self.state = state
         self.effects.append(Save(STATE, state))
-
-    def _explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
     def view(self) -> PrimaryBackupView:
         """The machine's picture for onlookers."""

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import assert_never
 
 from algorithms.lives import Life, next_life
-from algorithms.machine import CancelTimer, Effect, Note, Rule, Save, Saved, Send, SetTimer, Words
+from algorithms.machine import CancelTimer, Effect, Explaining, Save, Saved, Send, SetTimer
 from algorithms.redis_server import rules
 from algorithms.redis_server.log import FSYNC, Log
 from algorithms.redis_server.messages import (
@@ -33,13 +33,13 @@ HEARTBEAT, DOWN = "heartbeat", "down"
 TIMERS = (HEARTBEAT, DOWN, FSYNC)
 
 
-class Replication:
+class Replication(Explaining):
     """The state of one life of a server. It adds to the list `effects`, which the server empties."""
 
     def __init__(
         self, name: str, nodes: tuple[str, ...], settings: RedisSettings, saved: Saved, now: int, effects: list[Effect]
     ) -> None:
-        self.name, self.settings, self._effects = name, settings, effects
+        self.name, self.settings, self.effects = name, settings, effects
         self.others = [each for each in nodes if each != name]
         self.log = Log(settings.appendfsync, saved, effects)
         stored = saved.cell(CONFIGURATION)
@@ -58,7 +58,7 @@ class Replication:
         """By replica: when it was last sent all data."""
         effects.append(Save("life", Life(self.life)))
         if self.log.entries:
-            self._explain(rules.LOAD, count=len(self.log))
+            self.explain(rules.LOAD, count=len(self.log))
         self._begin_role()
 
     @property
@@ -110,13 +110,9 @@ class Replication:
             case _:
                 assert_never(message)
 
-    def _explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self._effects.append(Note("", rule.source, rule.id, Words(rule, values)))
-
     def _begin_role(self) -> None:
         self.acknowledged, self._heard_at, self._votes = {}, {}, []
-        self._effects.append(CancelTimer(DOWN if self.is_primary else HEARTBEAT))
+        self.effects.append(CancelTimer(DOWN if self.is_primary else HEARTBEAT))
         if self.is_primary:
             self._send_heartbeats()
         elif self._is_member:
@@ -134,11 +130,11 @@ class Replication:
                 self._acknowledge(each, is_stuck=False)
         if self.others:
             wait = self.settings.down_after // 4
-            self._effects.append(SetTimer(HEARTBEAT, wait, wait))
+            self.effects.append(SetTimer(HEARTBEAT, wait, wait))
 
     def _replicate(self, replica: str, offset: int) -> None:
         history, entries = self.log.history_at(offset) or "", tuple(self.log.entries[offset:])
-        self._effects.append(Send(replica, Replicate(self.configuration, offset, history, entries)))
+        self.effects.append(Send(replica, Replicate(self.configuration, offset, history, entries)))
 
     def _take_acknowledgement(self, replica: str, ack: ReplicaAck, now: int) -> None:
         if not self.is_primary:
@@ -153,14 +149,14 @@ class Replication:
         elif now >= self._full_syncs.get(replica, now):
             # The replica has writes that the primary lacks, also if the primary has lost them in a power loss.
             self._full_syncs[replica] = now + self.settings.down_after // 4
-            self._effects.append(Send(replica, FullSync(self.configuration, self.history, tuple(self.log.entries))))
+            self.effects.append(Send(replica, FullSync(self.configuration, self.history, tuple(self.log.entries))))
 
     # ------------------------------------------------------------ a replica
 
     def _acknowledge(self, target: str, is_stuck: bool) -> None:
         offset = len(self.log)
         ack = ReplicaAck(self.configuration, offset, self.log.history_at(offset) or "", is_stuck)
-        self._effects.append(Send(target, ack))
+        self.effects.append(Send(target, ack))
 
     def _hear_primary(self, now: int) -> None:
         self._primary_heard_at, self._votes = now, []
@@ -181,19 +177,19 @@ class Replication:
         if self.log.history_at(len(self.log)) != message.history:
             pairs = zip(self.log.entries, message.entries, strict=False)
             if dropped := len(self.log) - sum(own.history == theirs.history for own, theirs in pairs):
-                self._explain(rules.FULL_SYNC, primary=primary, count=dropped)
+                self.explain(rules.FULL_SYNC, primary=primary, count=dropped)
             self.log.replace(message.entries)
         self._acknowledge(primary, is_stuck=False)
 
     def _follow(self, configuration: Configuration, now: int) -> None:
         if self.is_primary:
-            self._explain(rules.DEMOTE, primary=configuration.primary, epoch=configuration.epoch)
+            self.explain(rules.DEMOTE, primary=configuration.primary, epoch=configuration.epoch)
         self._primary_heard_at = now
         self._reconfigure(configuration)
 
     def _reconfigure(self, configuration: Configuration) -> None:
         self.configuration = configuration
-        self._effects.append(Save(CONFIGURATION, configuration))
+        self.effects.append(Save(CONFIGURATION, configuration))
         self._begin_role()
 
     # ------------------------------------------------------------ fail-over
@@ -201,15 +197,15 @@ class Replication:
     def _watch_primary(self) -> None:
         if self.settings.failover and self._is_member:
             wait = self.settings.down_after
-            self._effects.append(SetTimer(DOWN, wait, wait + wait // 2))
+            self.effects.append(SetTimer(DOWN, wait, wait + wait // 2))
 
     def _ask_for_votes(self) -> None:
         old = self.configuration
         if not self._votes:
-            self._explain(rules.SUSPECT, primary=old.primary, milliseconds=self.settings.down_after // MS)
+            self.explain(rules.SUSPECT, primary=old.primary, milliseconds=self.settings.down_after // MS)
         self._voted_in, self._votes = max(self._voted_in, old.epoch) + 1, []
         request = FailoverRequest(old, self._voted_in, len(self.log))
-        self._effects += [Send(each, request) for each in self.others if each != old.primary]
+        self.effects += [Send(each, request) for each in self.others if each != old.primary]
         self._watch_primary()
         self._count_vote(self.name, FailoverVote(self._voted_in))
 
@@ -218,7 +214,7 @@ class Replication:
         has_lost_primary = not self.is_primary and now - self._primary_heard_at >= self.settings.down_after // 2
         if has_lost_primary and request.epoch > self._voted_in and request.offset >= len(self.log):
             self._voted_in, self._votes = request.epoch, []
-            self._effects.append(Send(candidate, FailoverVote(request.epoch)))
+            self.effects.append(Send(candidate, FailoverVote(request.epoch)))
             self._watch_primary()
 
     def _count_vote(self, voter: str, vote: FailoverVote) -> None:
@@ -227,5 +223,5 @@ class Replication:
             return
         self._votes.append(voter)
         if len(self._votes) >= self.quorum:
-            self._explain(rules.PROMOTE, primary=self.configuration.primary, epoch=vote.epoch, count=len(self.log))
+            self.explain(rules.PROMOTE, primary=self.configuration.primary, epoch=vote.epoch, count=len(self.log))
             self._reconfigure(Configuration(vote.epoch, self.name))

@@ -24,6 +24,7 @@ from algorithms.machine import (
     CancelTimer,
     Effect,
     Event,
+    Explaining,
     Failed,
     Journal,
     Note,
@@ -38,7 +39,6 @@ from algorithms.machine import (
     TimerFired,
     Torn,
     WallClock,
-    Words,
 )
 from algorithms.replicated import rules
 from algorithms.replicated.messages import Carried, ChangeConfiguration, ClientCommand, ClientResponse, KeepAlive
@@ -157,7 +157,7 @@ class Leadership:
 # ---------------------------------------------------------------- one server
 
 
-class Server(ABC):
+class Server(Explaining, ABC):
     """The state of one server, as far as it does not depend on the consensus."""
 
     __slots__ = (
@@ -249,10 +249,6 @@ class Server(ABC):
         """The message that makes `target` campaign at once; None while it lacks part of the log."""
 
     # ------------------------------------------------------------ acting on the world
-
-    def explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
     def note(self, text: str, rule: Rule) -> None:
         """Note a decision in a plain text, as a plug-in's subclass may."""

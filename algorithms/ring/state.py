@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from algorithms.lives import Uptime
-from algorithms.machine import CancelTimer, Effect, Erase, Note, Record, Rule, Save, Send, SetTimer, Words
+from algorithms.machine import CancelTimer, Effect, Erase, Explaining, Record, Save, Send, SetTimer
 from algorithms.placement.ring import HashRing
 from algorithms.ring.exchange import Exchange, Handover
 from algorithms.ring.hints import Hints
@@ -29,7 +29,7 @@ from algorithms.ring.table import Owners, Ring, names_of, partners, placement
 from algorithms.ring.versions import Versions, join
 
 
-class State:
+class State(Explaining):
     """One server."""
 
     __slots__ = (
@@ -168,10 +168,6 @@ class State:
             self.cancel_timer(f"op {operation.number}")
 
     # ------------------------------------------------------------ effects
-
-    def explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
     def send(self, target: str, message: Record) -> None:
         """Send a message once everything saved so far is durable."""

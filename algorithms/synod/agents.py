@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from algorithms.ballots import NO_BALLOT, Ballot, Quorums
-from algorithms.machine import CancelTimer, Effect, Note, Record, Rule, Save, Saved, Send, SetTimer, Words
+from algorithms.machine import CancelTimer, Effect, Explaining, Record, Save, Saved, Send, SetTimer, Words
 from algorithms.synod import rules
 from algorithms.synod.messages import (
     Accept,
@@ -31,7 +31,7 @@ RETRY, BACKOFF = "retry", "back-off"
 LEARN, INQUIRY = "learn", "inquiry"
 
 
-class Outbox:
+class Outbox(Explaining):
     """The effects of the turn in progress."""
 
     def __init__(self, acceptors: tuple[str, ...]) -> None:
@@ -59,10 +59,6 @@ class Outbox:
     def cancel_timers(self, *names: str) -> None:
         """Cancel these timers if they are set."""
         self.effects += [CancelTimer(name) for name in names]
-
-    def explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
 
 class Acceptor:
@@ -115,8 +111,6 @@ class Proposer:
         self.promises: dict[str, Promise] = {}
         self.accepts: dict[str, None] = {}
         self.refusals: dict[str, None] = {}
-        self.attempts = 0
-        """How many ballots it has begun in this life."""
         self._highest = NO_BALLOT
         """The highest ballot it has heard of."""
         self._settings = settings
@@ -142,7 +136,6 @@ class Proposer:
         two values (section 2.5).
         """
         message = self.prepare(self._highest)
-        self.attempts += 1
         self._outbox.save(PROPOSER_CELL, LastRound(message.ballot.round))
         self._outbox.broadcast(message)
         self._outbox.set_timer(RETRY, self._settings.retry_timeout)

@@ -141,11 +141,6 @@ class Consumer:
         return self._delivery.is_busy
 
     @property
-    def is_held(self) -> bool:
-        """Whether transactions poll in the consumer's place."""
-        return self._delivery.is_held
-
-    @property
     def partition_count(self) -> int:
         """The number of partitions it reads."""
         return len(self._fetcher.positions)

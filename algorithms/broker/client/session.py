@@ -24,7 +24,7 @@ from algorithms.broker.messages import (
 from algorithms.broker.messages.data import PartitionMetadata
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition
 from algorithms.lives import Uptime
-from algorithms.machine import CancelTimer, Effect, Note, Record, Rule, Send, SetTimer, Words
+from algorithms.machine import CancelTimer, Effect, Explaining, Record, Send, SetTimer
 
 CARRIERS = FetchRequest | ProduceRequest
 """Requests that carry records, or whose answers do."""
@@ -41,7 +41,7 @@ class Pending(Record, frozen=True):
     asked_at: int
 
 
-class Session:
+class Session(Explaining):
     """The part of a client that all its other parts share."""
 
     def __init__(self, name: str, servers: tuple[str, ...], settings: BrokerClientSettings) -> None:
@@ -147,10 +147,6 @@ class Session:
     def timer(self, name: str, wait: int) -> None:
         """Set a timer. The first word of its name is the part that handles it."""
         self.effects.append(SetTimer(name, wait, wait))
-
-    def explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
     # ------------------------------------------------------------ who leads what
 

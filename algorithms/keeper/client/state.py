@@ -32,15 +32,13 @@ from algorithms.machine import (
     Answer,
     CancelTimer,
     Effect,
+    Explaining,
     Failed,
-    Note,
     Ok,
     Outcome,
     Record,
-    Rule,
     SetTimer,
     Unknown,
-    Words,
 )
 
 Sendable = Write | Read | AddWatch | RemoveWatches | AddAuth | CloseSession
@@ -274,7 +272,7 @@ class Tenancy(Recipe):
 # ---------------------------------------------------------------- the whole
 
 
-class Client:
+class Client(Explaining):
     """One client. `status` is `KeeperClientView.state`."""
 
     def __init__(self, name: str, servers: tuple[str, ...], settings: KeeperClientSettings, resource_node: str) -> None:
@@ -353,10 +351,6 @@ class Client:
             self.see(zxid)
 
     # ------------------------------------------------------------ acting
-
-    def explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
     def set_timer(self, name: str, shortest: int, longest: int = 0) -> None:
         """Set a timer, in us."""

@@ -28,7 +28,7 @@ from algorithms.keeper.zab.messages import (
     Vote,
 )
 from algorithms.keeper.zxid import ZERO, Zxid
-from algorithms.machine import Append, CancelTimer, Effect, Note, Record, Rule, Save, Send, SetTimer, Words
+from algorithms.machine import Append, CancelTimer, Effect, Explaining, Record, Save, Send, SetTimer
 
 Phase = Literal["election", "discovery", "synchronisation", "broadcast"]
 
@@ -142,7 +142,7 @@ class Proposal(NamedTuple):
 # ---------------------------------------------------------------- the whole
 
 
-class State:
+class State(Explaining):
     """One server. Onlookers may read it at any time; only Zab's rules write to it."""
 
     def __init__(
@@ -244,10 +244,6 @@ class State:
         return moved_at + ticks * self.settings.tick_time - self.now if moved_at is not None else 0
 
     # ------------------------------------------------------------ acting
-
-    def explain(self, rule: Rule, /, **values: object) -> None:
-        """Note a decision by the rule that it follows, with the values of that rule's sentence."""
-        self.effects.append(Note("", rule.source, rule.id, Words(rule, values)))
 
     def send(self, target: str, message: Record) -> None:
         """Send a plain message, without waiting for the disk."""

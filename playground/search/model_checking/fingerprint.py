@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Hashable, Iterator
+from operator import itemgetter
 from typing import Any
 
 from algorithms.machine import Machine, Record
@@ -26,7 +27,7 @@ def _value(thing: Any, without: frozenset[str]) -> Hashable:
     if thing is None or isinstance(thing, str | int | float | bytes | Record):
         return thing
     if isinstance(thing, dict):
-        return tuple(sorted(((repr(key), _value(each, without)) for key, each in thing.items()), key=_first))
+        return tuple(sorted(((repr(key), _value(each, without)) for key, each in thing.items()), key=itemgetter(0)))
     if isinstance(thing, list | tuple | deque):
         return tuple(_value(each, without) for each in thing)
     if isinstance(thing, set | frozenset):
@@ -34,10 +35,6 @@ def _value(thing: Any, without: frozenset[str]) -> Hashable:
     if callable(thing):
         return getattr(thing, "__qualname__", "")
     return (type(thing).__name__, *(_value(each, without) for name, each in _attributes(thing) if name not in without))
-
-
-def _first(pair: tuple[str, Hashable]) -> str:
-    return pair[0]
 
 
 def _attributes(thing: object) -> Iterator[tuple[str, Any]]:

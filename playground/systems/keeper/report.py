@@ -10,7 +10,7 @@ from algorithms.keeper.messages import ResourceResponse, WriteResource
 from algorithms.keeper.state import State
 from algorithms.keeper.txns import CloseSessionTxn, CreateSessionTxn, Txn
 from algorithms.keeper.zxid import ZERO
-from algorithms.machine import Received, Record, Save, Send
+from algorithms.machine import Received, Record, Save, Send, counted
 from algorithms.units import MS
 from nodes.observation import Observation, Turn
 from nodes.world import World
@@ -27,7 +27,7 @@ class KeeperLedger:
 
     def __init__(self, world: World, service: str) -> None:
         self._world, self._service = world, service
-        self.opened = self.closed = self.expired = 0
+        self.opened = self.expired = 0
         """Counts of sessions."""
         self.transactions = 0
         self.accepted = self.rejected = self.overwritten = 0
@@ -67,7 +67,6 @@ class KeeperLedger:
             case CreateSessionTxn():
                 self.opened += 1
             case CloseSessionTxn(_, expired):
-                self.closed += 1
                 self.expired += expired
 
     def _written(self, turn: Turn, request: WriteResource) -> None:
@@ -141,24 +140,20 @@ def section_of(world: World, service: str, ledger: KeeperLedger) -> Section | No
 
 def _lines(facts: KeeperFacts, zxid: str) -> tuple[str, ...]:
     who = f"{facts.leader} leads" if facts.leader else "no server leads"
-    leaders, transactions = _count(facts.reigns, "leader"), _count(facts.transactions, "transaction")
-    sessions, watches = _count(facts.sessions, "session"), _count(facts.watches, "watch", "es")
+    leaders, transactions = counted(facts.reigns, "leader"), counted(facts.transactions, "transaction")
+    sessions, watches = counted(facts.sessions, "session"), counted(facts.watches, "watch", "watches")
     lines = (
         f"{who} at the end, in epoch {facts.epoch}; the run had {leaders}, "
         f"{write_duration(facts.without_leader // MS * MS)} without a leader, and {transactions}",
-        f"{_count(facts.znodes, 'znode')}, {facts.ephemerals} of them ephemeral; {sessions} of {facts.sessions_opened} "
-        f"opened, {facts.sessions_expired} expired; {watches} left, "
-        f"{_count(facts.notifications, 'watch event')} received; the last zxid is {zxid}",
+        f"{counted(facts.znodes, 'znode')}, {facts.ephemerals} of them ephemeral; {sessions} of "
+        f"{facts.sessions_opened} opened, {facts.sessions_expired} expired; {watches} left, "
+        f"{counted(facts.notifications, 'watch event')} received; the last zxid is {zxid}",
     )
     tried = facts.guarded_accepted + facts.guarded_rejected
     if not tried:
         return lines
     return (
         *lines,
-        f"{_count(tried, 'write')} carried a fencing token; of those with an outdated token, the resource rejected "
+        f"{counted(tried, 'write')} carried a fencing token; of those with an outdated token, the resource rejected "
         f"{facts.guarded_rejected} and accepted {facts.guarded_overwritten}",
     )
-
-
-def _count(number: int, thing: str, ending: str = "s") -> str:
-    return f"{number:,} {thing}{'' if number == 1 else ending}"

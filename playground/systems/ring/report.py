@@ -160,7 +160,7 @@ def holdings(world: World, service: str, before: Holdings | None) -> RingHolding
     )
     fullest = peak([size for name, (_, size) in loads.items() if name in weights])
     now.lines = (
-        f"all copies of the {_count(len(places))} take {write_bytes(total)}; "
+        f"all copies of the {counted(len(places), 'key')} take {write_bytes(total)}; "
         f"the fullest node holds {fullest:.2f} times the mean",
     )
     if isinstance(before, RingHoldings):
@@ -184,10 +184,6 @@ def _load(name: str, places: Mapping[str, tuple[int, tuple[str, ...]]]) -> tuple
     """The number of keys and bytes on a node."""
     held = [size for size, names in places.values() if name in names]
     return len(held), sum(held)
-
-
-def _count(keys: int) -> str:
-    return "1 key" if keys == 1 else f"{keys:,} keys"
 
 
 def share(part: int, whole: int) -> str:

@@ -23,7 +23,7 @@ from algorithms.keeper.messages import (
     WriteResource,
 )
 from algorithms.keeper.zxid import ZERO, Zxid
-from algorithms.machine import Received, Record, Started
+from algorithms.machine import Received, Record, Started, counted
 from nodes.observation import Booted, Observation, Turn
 from nodes.world import World
 from playground.checks.findings import Findings
@@ -231,13 +231,13 @@ class KeeperChecker:
         """How much the check has covered."""
         match name:
             case names.TOTAL_ORDER:
-                return f"; {_count(len(self.servers.sequence.order), 'transaction')}"
+                return f"; {counted(len(self.servers.sequence.order), 'transaction')}"
             case names.ACKNOWLEDGED:
-                return f"; {_count(self.sessions.acknowledged, 'write')}"
+                return f"; {counted(self.sessions.acknowledged, 'write')}"
             case names.FIFO:
-                return f"; {_count(self.sessions.replies, 'reply', 'replies')}"
+                return f"; {counted(self.sessions.replies, 'reply', 'replies')}"
             case names.WATCHES:
-                return f"; {_count(self.watches.events, 'event')}"
+                return f"; {counted(self.watches.events, 'event')}"
             case names.LOCKS:
                 believed = self.locks.two_believers
                 more = f"; {_times(believed)} a client with an expired session still believed it held one"
@@ -245,13 +245,9 @@ class KeeperChecker:
             case names.ELECTIONS:
                 return f"; won {_times(self.locks.elected)}"
             case names.FENCING:
-                return f"; {_count(self.locks.guarded, 'guarded write')} accepted"
+                return f"; {counted(self.locks.guarded, 'guarded write')} accepted"
             case _:
                 return ""
-
-
-def _count(number: int, thing: str, many: str = "") -> str:
-    return f"{number:,} {thing if number == 1 else many or f'{thing}s'}"
 
 
 def _times(number: int) -> str:

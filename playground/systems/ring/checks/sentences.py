@@ -8,6 +8,7 @@ from algorithms.placement.ring import Member
 from algorithms.ring.table import Ring
 from algorithms.ring.versions import Chunk, Manifest, Value, Version
 from algorithms.units import SECOND
+from algorithms.wording import listed
 from playground.checks.model import value_text
 
 LONGEST = 40
@@ -21,10 +22,7 @@ def moment(at: int) -> str:
 
 def names(nodes: Iterable[str]) -> str:
     """`n1, n2 and n3`, or `nobody` for an empty list."""
-    found = list(nodes)
-    if not found:
-        return "nobody"
-    return " and ".join(filter(None, (", ".join(found[:-1]), found[-1])))
+    return listed(list(nodes)) or "nobody"
 
 
 def value(what: Value) -> str:

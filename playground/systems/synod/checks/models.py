@@ -49,9 +49,9 @@ def learned(machine: Machine) -> str | None:
 
 
 def state_of(machine: Machine) -> Hashable:
-    """The promises matter until phase 2 begins. Refusals, attempts and waiting clients change nothing that follows."""
+    """The promises matter until phase 2 begins. Refusals and waiting clients change nothing that follows."""
     past = () if isinstance(machine, SynodMachine) and machine.proposer.phase == "prepare" else ("promises",)
-    return fingerprint(machine, ("attempts", "refusals", "accepts", "_waiting", "_asks", *past))
+    return fingerprint(machine, ("refusals", "accepts", "_waiting", "_asks", *past))
 
 
 def may_arrive(learner: str, envelope: Envelope) -> bool:
