@@ -12,7 +12,7 @@ import stat
 import sys
 import tempfile
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 
 from playground.io.errors import BadInput
@@ -60,11 +60,12 @@ class Output:
             raise BadInput(f"{visible(self.path)} cannot be written: {reason}") from None
 
 
-def outputs(paths: dict[str, str], force: bool = False, inputs: tuple[str, ...] = ()) -> dict[str, Output]:
-    """The files that options name, by option. Raises BadInput if two options name the same file."""
-    made = {option: Output(option, path, force, inputs) for option, path in paths.items()}
-    places = {os.path.realpath(path): option for option, path in paths.items()}
-    for option, path in paths.items():
+def outputs(paths: Mapping[str, str | None], force: bool = False, inputs: tuple[str, ...] = ()) -> dict[str, Output]:
+    """By option: its file, unless its path is None. Raises BadInput if two options name the same file."""
+    given = {option: path for option, path in paths.items() if path is not None}
+    made = {option: Output(option, path, force, inputs) for option, path in given.items()}
+    places = {os.path.realpath(path): option for option, path in given.items()}
+    for option, path in given.items():
         other = places[os.path.realpath(path)]
         if other != option and not made[option].is_device:
             raise BadInput(f"{option} and {other} would write to the same file, {visible(path)}")

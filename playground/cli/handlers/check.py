@@ -106,9 +106,7 @@ class FileVerdict(msgspec.Struct, frozen=True):
 def check_files(files: tuple[str, ...], svg: str | None, html: str | None, force: bool, **typed: Any) -> int:
     """Print the verdict on each file, and write the pictures. Returns the exit code."""
     options, several = Options(**typed), len(files) > 1
-    pictures = {}
-    if paths := {name: path for name, path in (("--svg", svg), ("--html", html)) if path is not None}:
-        pictures = outputs(paths, force, files)
+    pictures = outputs({"--svg": svg, "--html": html}, force, files)
     verdicts: Counter[Holds] = Counter()
     kept, unread = [], 0
     for path in files:

@@ -87,7 +87,7 @@ def grade_lab(name: str, submission: str | None, part: str | None, json: bool, f
         raise BadInput(f"name either the folder with your {found.skeleton.name}, or your program with --node")
     if submission is not None and submission.lower().endswith(".zip") and os.path.isfile(submission):
         raise BadInput(f"{visible(submission)} is a zip; add --csv if it holds a class, or else unpack it")
-    written = outputs({option: path for option, path in files.items() if path is not None})
+    written = outputs(files)
     marks: list[Mark] = []
     for mark in grade(found, submission, part, cores()):
         if not json:

@@ -82,7 +82,7 @@ def _mode(options: dict[str, Any]) -> str:
 
 
 def _play(course: Course, name: str, options: dict[str, Any]) -> int:
-    _ask_first(course.original(name))
+    ask_about_programs(course.original(name), confirm)
     sitting = Sitting(course, name, None if options["watch"] else ProgressStore(), options["restart"])
     if options["plain"]:
         converse(sitting, (each.decode(errors="replace") for each in lines(standard_input(), "standard input")), say)
@@ -94,10 +94,6 @@ def _play(course: Course, name: str, options: dict[str, Any]) -> int:
     return play(
         speed=options["speed"], glyphs=options["glyphs"], lesson=sitting.reread() if options["watch"] else sitting
     )
-
-
-def _ask_first(lesson: Lesson) -> None:
-    ask_about_programs(lesson, confirm)
 
 
 def _list(course: Course) -> None:
@@ -121,7 +117,7 @@ def _progress(course: Course, names: tuple[str, ...], as_json: bool, csv: bool) 
 def _check(course: Course, names: tuple[str, ...], seeds: int | None, as_json: bool) -> int:
     lessons = {name: course.original(name) for name in names or (cover.name for cover in course.covers)}
     for lesson in lessons.values():
-        _ask_first(lesson)
+        ask_about_programs(lesson, confirm)
     misplaced, proofs = [] if names else course.misplaced(), []
     for name, lesson in lessons.items():
         proofs.append(proof := prove(lesson, seeds or SEEDS))
@@ -165,7 +161,7 @@ def _text(course: Course, name: str) -> None:
 def _html(course: Course, name: str) -> None:
     from playground.teaching.lessons.web import web_page
 
-    _ask_first(lesson := course.load(name))
+    ask_about_programs(lesson := course.load(name), confirm)
     # The page is UTF-8 in every locale. Windows PowerShell recodes what it redirects, and only ASCII survives that.
     sys.stdout.buffer.write(web_page(lesson).encode("ascii" if os.name == "nt" else "utf-8", "xmlcharrefreplace"))
 

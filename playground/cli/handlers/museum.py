@@ -33,9 +33,7 @@ def hunt_bugs(
     methods = [*dict.fromkeys((*methods, *(ablated(methods[0]) if options["ablate"] else ())))]
     refuse_bad(names, methods)
     paths = {"--json": None if json == "-" else json, "--heat-map": options["picture"]}
-    written = outputs(
-        {name: path for name, path in paths.items() if path is not None}, options["force"], (scenario or "",)
-    )
+    written = outputs(paths, options["force"], (scenario or "",))
     found, show = [], say if json != "-" else lambda line: None
     for method in methods:
         for each in hunt_all(names, method, jobs, repeat):

@@ -18,7 +18,7 @@ from playground.search.placement.report import as_json, print_plots, print_table
 def compare(asked: Question, strategies: Sequence[str], plot: bool, json: str | None, force: bool) -> None:
     if plot and json == "-":
         raise BadInput("--plot and --json - both write to standard output; use one of them")
-    written = outputs({"--json": json}, force) if json not in (None, "-") else {}
+    written = outputs({"--json": json}, force) if json != "-" else {}
     answers = [_ask(name, asked) for name in chosen(strategies)]
     if json == "-":
         say_json(as_json(asked, answers))

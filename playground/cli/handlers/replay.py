@@ -56,7 +56,7 @@ def replay(argument: str, options: Options) -> ReplayReport:
     recording = to_play(stored)
     end = _end(options.until) if options.until else recording.until
     paths = {FILE: options.events.file, HISTORY: options.history}
-    files = outputs({name: path for name, path in paths.items() if path is not None}, options.force, (argument,))
+    files = outputs(paths, options.force, (argument,))
     if options.as_typed and not any(each.typed for each in recording.interventions) and not stored.origin.verdict:
         tell("playground: this file does not hold the commands as they were typed, so they stay as they were resolved")
     work = _Replay(stored, recording, end, options)

@@ -108,7 +108,7 @@ def _outputs(options: Options, names: list[str]) -> dict[str, Output]:
     """The files to write, by option. Raises BadInput before anything runs if one of them cannot be written."""
     paths = {"--json": options.json, "--history": options.history, "--save": options.save, FILE: options.events.file}
     paths |= {"--junit": options.junit, "--html": options.html}
-    asked = {option: path for option, path in paths.items() if path is not None and (option, path) != ("--json", "-")}
+    asked = {option: path for option, path in paths.items() if (option, path) != ("--json", "-")}
     return outputs(asked, options.force, (*names, options.given))
 
 

@@ -93,7 +93,7 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
     if options.program:
         find_program(options.program)
     paths = {"--save": options.save, "--history": options.history}
-    files = outputs({option: path for option, path in paths.items() if path is not None}, options.force, tuple(what))
+    files = outputs(paths, options.force, tuple(what))
     binding = Binding(_address(options.host), 0 if options.program and options.port is None else options.port)
     if binding.warning:
         tell(f"playground: {binding.warning}")

@@ -32,7 +32,7 @@ class Files:
     """`paths` are by option, None where it was not given. Raises BadInput at once if one cannot be written."""
 
     def __init__(self, paths: Mapping[str, str | None], force: bool, inputs: tuple[str, ...]) -> None:
-        given = {option: path for option, path in paths.items() if path is not None}
+        given = dict(paths)
         self._prints_json = given.get("--json") == "-"
         if self._prints_json:
             del given["--json"]
