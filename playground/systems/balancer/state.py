@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from algorithms.balancer.balancer import Balancer
 from algorithms.balancer.view import BalancerView, WorkerView
+from algorithms.balancer.worker import Worker
 from algorithms.machine import counted
 from playground.status.state import ServiceState
 from playground.status.values import Health, Status
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
 
 
 OVERLOAD = 5
-"""The workers are overloaded if they owe this many answers each, on average."""
+"""The workers are overloaded if they have this many jobs each, on average."""
 
 
 class BalancerState(ServiceState):
@@ -35,11 +36,15 @@ class BalancerState(ServiceState):
     def out_of_rotation(self, balancer: Balancer) -> list[str]:
         return [name for name, missed in balancer.pool.items() if missed > self.settings.unhealthy_after]
 
+    def queues(self, name: str) -> dict[str, int]:
+        """The jobs at each worker in reach. The balancer's count has those on slow links, and none that timed out."""
+        workers = self.servers.reached(name, self.balancers[name].pool)
+        machines = {each: self.world.machine(each, self.service) for each in workers}
+        return {each: len(it.queue) for each, it in machines.items() if isinstance(it, Worker)}
+
     def is_overloaded(self, name: str) -> bool:
-        """Jobs that went to a worker that is gone wait for another reason than the load."""
-        balancer = self.balancers[name]
-        owed = [balancer.outstanding[each] for each in self.servers.reached(name, balancer.pool)]
-        return sum(owed) >= OVERLOAD * max(1, len(owed))
+        queues = self.queues(name)
+        return sum(queues.values()) >= OVERLOAD * max(1, len(queues))
 
     @property
     def status(self) -> Status:
@@ -64,11 +69,12 @@ class BalancerState(ServiceState):
             health = Health.DOWN if is_alone else Health.DEGRADED
             return Status(health, f"no worker for {name}", f"{name} reaches none of its workers.")
         if unnoticed := [each for each in missing if each not in out]:
-            sentence = f"{name} cannot reach {listed(unnoticed)}, but still sends jobs there."
+            sentence = f"{name} gets no answer from {listed(unnoticed, 3)}, but still sends jobs there."
             episode = "health check" if self.settings.health_checks else ""
             return Status(Health.DEGRADED, self.servers.short_absence(missing), sentence, episode)
         if self.is_overloaded(name):
-            return Status(Health.DEGRADED, "overloaded", f"Requests pile up at {counted(len(working), 'worker')}.")
+            busy = sum(jobs >= OVERLOAD for jobs in self.queues(name).values())
+            return Status(Health.DEGRADED, "overloaded", f"Requests pile up at {counted(busy, 'worker')}.")
         if out:
             headline = f"{len(balancer.pool) - len(out)} of {len(balancer.pool)} workers"
             return Status(Health.DEGRADED, headline, f"{they(out, 'is', 'are', 3)} out of rotation.")

@@ -71,6 +71,6 @@ class BalancerNarrator(Narrator):
         if not self._is_overloaded and state.is_overloaded(name):
             self.say("Requests arrive faster than the workers finish them.", (name,), Health.DEGRADED)
             self._is_overloaded = True
-        elif self._is_overloaded and len(balancer.pending) <= len(balancer.pool) - len(out):
+        elif self._is_overloaded and (queues := state.queues(name)) and sum(queues.values()) <= len(queues):
             self.say("The backlog is gone.", (name,), is_outcome=True)
             self._is_overloaded = False

@@ -26,9 +26,8 @@ class PrimaryTracer(Tracer):
         self._command, self._tries = command, Tries(trail, "primary")
         self.key, self.label, self.is_write = command.key, label_of(command), not isinstance(command, kv.Get)
         self._identity = ("", 0)
-        self._holders: dict[str, None] = {}
-        self._backups: list[str] = []
-        """The holders that have got the write from a primary. A former primary is no reason to answer."""
+        self._holders: dict[str, int] = {}
+        """By server: the first version of its state that had the write."""
         self._order = (0, "", 0)
         """That of the newest state with the write. A primary with a smaller one will give way to it."""
         self._servers: list[str] = []
@@ -66,13 +65,11 @@ class PrimaryTracer(Tracer):
         if has_it:
             self._order = max(self._order, machine.state.order)
         if has_it and node not in self._holders:
-            self._holders[node] = None
-            self.trail.note_write(turn)
+            self._holders[node] = machine.state.version
+            text = f"{node} gets the primary's state with the write, and saves it."
             if machine.is_primary:
-                self.trail.tell(f"{node} {effect_of(self._command)} at once, and saves its state.", node)
-            else:
-                self._backups.append(node)
-                self.trail.tell(f"{node} gets the primary's state with the write, and saves it.", node)
+                text = f"{node} {effect_of(self._command)} at once, and saves its state."
+            self.trail.tell_write(turn, text)
         elif node in self._holders and not has_it:
             del self._holders[node]
             lost = "" if self._holders else " No server has it now."
@@ -82,18 +79,19 @@ class PrimaryTracer(Tracer):
             self.trail.tell(text + lost, node, tone="bad")
 
     def _answers(self, node: str, response: ClientResponse) -> None:
-        backups = [each for each in self._holders if each != node and each in self._backups]
+        """The primary goes by its acknowledgements. No answer leaves while its disk refuses a write."""
+        if self.trail.world.node(node).disk.file(self.trail.service).blocked or self.trail.is_refused(node):
+            return
+        backups, is_alone = self.trail.machine(node).backups, self.holders() == (node,)
         if not self.is_write:
             text = f"{node} answers from its own state: {holds(self.key, response.value)}."
-        elif backups and (lacking := self._lacking()):
-            text = f"{node} answers without waiting for {listed(lacking)}."
-        elif backups:
-            text = f"{they(sorted(backups), 'has', 'have')} saved the write too, so {node} answers."
+        elif is_alone:
+            text = f"{node} answers although no backup has the write. If {node} fails now, the write can be lost."
+        elif silent := [name for name, each in backups.items() if each.version < self._holders.get(node, 0)]:
+            text = f"{node} answers without waiting for {listed(silent)}."
         else:
-            text = f"{node} answers although no backup has the write. If {node} fails now, the write is lost."
-        self.trail.tell_once(
-            ("answers", node), text, node, tone="waiting" if self.is_write and not backups else "plain"
-        )
+            text = f"{they(sorted(backups), 'has', 'have')} saved the write too, so {node} answers."
+        self.trail.tell_once(("answers", node), text, node, tone="waiting" if is_alone else "plain")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:
         if isinstance(message, StateUpdate) and target not in self._holders and self._has_it(message):
@@ -109,13 +107,13 @@ class PrimaryTracer(Tracer):
         if lacking := self._lacking():
             heir = lacking[0] if len(lacking) == 1 else "a backup that lacks it"
             return "ok", f"The write is lost if {heir} takes over now."
-        return "ok", "Every server has the write."
+        return "ok", "Every server has the write." if self._servers[1:] else ""
 
     def _lacking(self) -> list[str]:
-        return [name for name in self._servers if name not in self._holders]
+        return [name for name in self._servers if name not in self.holders()]
 
     def assurance(self) -> Tone:
-        return "waiting" if self._lacking() else "good"
+        return "waiting" if self._lacking() or len(self._servers) < 2 else "good"
 
     def loss(self) -> str:
         """A primary that is cut off or paused still has the write until it gives way."""
@@ -126,10 +124,10 @@ class PrimaryTracer(Tracer):
         return f"the primary {name} does not have it" if primaries[name].order > self._order else ""
 
     def holders(self) -> tuple[str, ...]:
-        return tuple(self._holders)
+        return tuple(name for name in self._holders if not self.trail.is_refused(name))
 
     def remarks(self) -> Sequence[Remark]:
-        return [Remark(name, f"has {self.label}", "good") for name in self._holders if self.trail.machine(name)]
+        return [Remark(name, f"has {self.label}", "good") for name in self.holders() if self.trail.machine(name)]
 
     def unfinished(self) -> str:
         lacking = self._lacking()

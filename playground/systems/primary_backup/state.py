@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
+from algorithms.machine import counted
 from algorithms.primary_backup.machine import PrimaryBackupMachine
 from algorithms.primary_backup.view import PrimaryBackupView
 from nodes.world import World
@@ -74,14 +75,21 @@ class PrimaryBackupState(ServiceState):
         primary = primaries[0] if primaries else ""
         orphans = [name for name in members if self.servers.runs(name) and not self.servers.hears(name, primary)]
         due, heir = self.servers.first_timer("takeover", orphans)
-        wait = f"{heir} hears no primary and takes over in {lasting(max(0, due - self.world.now))}."
+        when = f"in {lasting(due - self.world.now)}" if due > self.world.now else "now"
+        wait = f"{heir} hears no primary and takes over {when}."
         if not primary:
-            sentence = wait if heir else "No server is running."
-            return Status(Health.DOWN, "no primary", sentence, "fail-over" if heir else "", due=due)
+            sentence = wait if heir else f"No {'primary' if self.members else 'server'} is running."
+            headline = "primary is paused" if self.leaders else "no primary"
+            return Status(Health.DOWN, headline, sentence, "fail-over" if heir else "", due=due)
+        if not heir and (full := self.servers.full_disks(members)):
+            return Status(Health.DEGRADED, "disk full", f"{primary} is the primary; {full}.")
         if missing := [name for name in members[primary].others if not self.servers.talk(primary, name)]:
             sentence = wait if heir else f"{primary} is the primary; {self.servers.absence(missing)}."
             headline = self.servers.short_absence(missing)
             return Status(Health.DEGRADED, headline, sentence, "fail-over" if heir else "", due=due)
+        if silent := [each.name for each in members[primary].view().backups if each.given_up]:
+            sentence = f"{primary} is the primary, and has not heard {listed(silent)} lately."
+            return Status(Health.DEGRADED, f"{counted(len(silent), 'backup')} silent", sentence)
         rest = " and copies its state to the backups" if members[primary].others else ", without backups"
         return Status(Health.OK, "healthy", f"{primary} is the primary{rest}.")
 

@@ -32,6 +32,7 @@ class PrimaryBackupLog(ReplicatedLog):
 
 class PrimaryBackupNarrator(Narrator):
     cues = (rules.TAKE_OVER, rules.GIVE_WAY, rules.GIVE_UP)
+    timer = "takeover"
 
     def __init__(self, *given: Any) -> None:
         super().__init__(*given)
@@ -51,7 +52,8 @@ class PrimaryBackupNarrator(Narrator):
         name, machine = turn.node, state.machines[turn.node]
         if cites(turn, rules.TAKE_OVER):
             rivals = [each for each in state.primaries if each != name]
-            text = f"{name} has heard no primary for {lasting(machine.patience)} and takes over."
+            silence = self.world.now - self.timer_set[name] if name in self.timer_set else machine.patience
+            text = f"{name} has heard no primary for {lasting(silence)} and takes over."
             if rivals:
                 text = f"{name} takes over, but {they(rivals, 'is', 'are')} primary too: a split brain."
             if machine.state.epoch == 1 and not self._has_begun:
@@ -59,7 +61,7 @@ class PrimaryBackupNarrator(Narrator):
             self.say(text, (name, *rivals), Health.DOWN if rivals else Health.OK, is_outcome=True)
             self._has_begun = True
         elif cites(turn, rules.GIVE_WAY):
-            winner = machine.state.primary
+            winner, self.timer_set[name] = machine.state.primary, turn.at
             text = f"{name} gives way to {winner} and drops any writes that {winner} lacks."
             self.say(text, (name, winner), Health.DEGRADED, is_outcome=True)
         elif self.settings.replication != "asynchronous":  # Otherwise it has never waited.

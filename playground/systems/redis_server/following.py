@@ -53,7 +53,7 @@ class WriteTracer(Tracer):
         for target, reply in sends(turn, Reply):
             if (target, reply.number) == (trail.client, self._number) and reply.written is not None:
                 self._position, self._holders[node] = reply.written, None
-                trail.tell(f"{node} carries out the write, and answers without waiting for a replica.", node)
+                trail.tell_write(turn, f"{node} carries out the write, and answers without waiting for a replica.")
         self._look_at_server(turn, self._state(node))
 
     def _look_at_server(self, turn: Turn, state: Replication) -> None:
@@ -66,7 +66,7 @@ class WriteTracer(Tracer):
             self.trail.tell(f"The replicas promote {node} to primary.{fate}", node)
         if has_it and node not in self._holders:
             self._holders[node] = None
-            self.trail.tell(f"Replica {node} gets the write.", node)
+            self.trail.tell_write(turn, f"Replica {node} gets the write.")
         elif node in self._holders and not has_it:
             del self._holders[node]
             why = "its disk had not kept it" if type(turn.event) is Started else "the primary does not have it"

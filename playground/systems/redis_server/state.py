@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
+from algorithms.machine import counted
 from algorithms.redis_server.machine import DOWN, Replication
 from playground.status.state import Member, ServiceState
 from playground.status.values import Health, Status
@@ -62,12 +63,20 @@ class RedisState(ServiceState):
         orphans = [name for name in self.replications if servers.runs(name) and not servers.hears(name, primary)]
         hopeful = (name for name in orphans if len(servers.reached(name, orphans)) >= self.replications[name].quorum)
         due, heir = servers.first_timer(DOWN, hopeful)
-        wait = f"{heir} hears no primary and tries to take over in {lasting(max(0, due - self.world.now))}."
+        when = f"in {lasting(due - self.world.now)}" if due > self.world.now else "now"
+        wait = f"{heir} hears no primary and tries to take over {when}."
         if not primary:
             why = "too few replicas are in touch to promote one" if self.settings.failover else "fail-over is off"
             idle = f"No primary runs, and {why}." if orphans else "No server is running."
-            return Status(Health.DOWN, "no primary", wait if heir else idle, "fail-over" if heir else "", due=due)
-        if missing := [name for name in servers.names if name != primary and not servers.talk(primary, name)]:
+            headline = "primary is paused" if self.leaders else "no primary"
+            return Status(Health.DOWN, headline, wait if heir else idle, "fail-over" if heir else "", due=due)
+        if not heir and (full := servers.full_disks(servers.names)):
+            return Status(Health.DEGRADED, "disk full", f"{primary} is the primary; {full}.")
+        missing = [name for name in servers.names if not servers.talk(primary, name)]
+        if not heir and (count := len(servers) - len(missing) - 1) < (needed := self.settings.min_replicas_to_write):
+            sentence = f"{primary} reaches {counted(count, 'replica')}, and needs {needed} to go on taking writes."
+            return Status(Health.DEGRADED, "too few replicas", sentence)
+        if missing:
             sentence = wait if heir else f"{primary} is the primary; {servers.absence(missing)}."
             return Status(
                 Health.DEGRADED, servers.short_absence(missing), sentence, "fail-over" if heir else "", due=due

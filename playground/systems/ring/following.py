@@ -9,11 +9,13 @@ from algorithms.ring.commands import Delete, Found, Read, Write
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.messages import Fetch, Fetched, ReadRequest, RingResponse, Store, Stored, WriteRequest
 from algorithms.ring.state import State
-from algorithms.ring.versions import Versions, covers, live_values
+from algorithms.ring.versions import Versions, covers, join, live_values
 from nodes.observation import Turn
 from playground.session.plugin.followed import Remark, Tone
 from playground.session.plugin.following import Following, Tracer, Trail, sends, shown
 from playground.status.words import lasting, listed, they
+from playground.systems.ring.lookup import newest
+from playground.systems.ring.state import KEY_CELL
 
 POSITIONS = 1 << 64
 
@@ -113,7 +115,8 @@ class RingTracer(Tracer):
         if state.settings.placement == "modulo":
             bucket = ring.range_of(self.position)
             hashed = f"{node} hashes {key} into bucket {bucket} of {len(ring.bounds)}."
-            walked = f"Bucket {bucket} modulo {len(ring.nodes)} machines leads to {copies}."
+            rule = f" modulo {len(ring.nodes)} machines" if all(each.weight == 1 for each in ring.members) else ""
+            walked = f"Bucket {bucket}{rule} leads to {copies}."
         else:
             hashed = f"{node} hashes {key} to a point {self.position / POSITIONS:.0%} of the way round the ring."
             walked = f"Walking clockwise from there, it meets {copies}."
@@ -208,18 +211,17 @@ class WriteTracer(RingTracer):
         if not self._is_in(versions):
             if node in self._holders:
                 del self._holders[node]
-                if node in self.replicas:
+                if node in self._state(node).homes(self.key):
                     self.trail.tell(f"{node} no longer has the write.", node, tone="waiting")
             return
         if node in self._holders:
             return
         self._holders[node] = None
-        self.trail.note_write(turn)
         if type(event) is Received:
-            self._stored(node, event, versions)
+            self._tell_conflict(node, versions)
+            self.trail.tell_write(turn, self._arrival(node, event.source, event.message), event.source)
 
-    def _stored(self, node: str, event: Received, versions: Versions) -> None:
-        source, message = event.source, event.message
+    def _tell_conflict(self, node: str, versions: Versions) -> None:
         assert isinstance(self._request, WriteRequest), "Only a write that was sent can be stored."
         if self._request.version not in versions.siblings:
             text = f"{node} has a version that wins over this write, and keeps that one."
@@ -227,16 +229,17 @@ class WriteTracer(RingTracer):
         elif len(versions.siblings) > 1:
             text = f"{node} has a version that the writer had not seen, and keeps both: {values_of(versions)}."
             self.trail.tell_once("siblings", text, node, tone="waiting")
-        if node in self._hints.get(source, ()) and isinstance(message, Store):
-            self.trail.tell(f"{source} delivers its hint, so {node} has the write.", node, source)
-        elif not isinstance(message, Store):
+
+    def _arrival(self, node: str, source: str, message: Record) -> str:
+        """How the write has come; empty if the coordinator still waits, since its steps say that."""
+        if not isinstance(message, Store):
             how = "takes over keys from" if self._state(node).moving is not None else "compares its keys with"
-            self.trail.tell(f"{node} {how} {source}, and copies the write.", node, source)
-        elif self._is_answered and node in self.replicas:
-            is_own = (source, message.operation) == self._operation
-            self.trail.tell(
-                f"{node} gets the write {'a little later' if is_own else f'from {source}, as a repair'}.", node
-            )
+            return f"{node} {how} {source}, and copies the write."
+        if (source, message.operation) in self._earlier:
+            return f"{node} now gets the write too." if self._is_answered else ""
+        if node in self._hints.get(source, ()):
+            return f"{source} delivers its hint, so {node} has the write."
+        return f"{node} gets the write from {source}, as a repair."
 
     def _look_at_hints(self, turn: Turn) -> None:
         node, hints = turn.node, self._state(turn.node).hints
@@ -246,8 +249,10 @@ class WriteTracer(RingTracer):
             if target not in self._hints.get(node, ()):
                 self.trail.note_write(turn)
                 text = f"{target} lacks the write, so {node} keeps it for {target} as a hint."
-                if target in self._holders:
+                if target in self.holders():
                     text = f"{node} keeps a hint for {target}, and does not know that {target} has the write."
+                if not self.trail.can_write(node):
+                    text = f"{node} is to keep a hint for {target}, but its disk does not take it."
                 self.trail.tell_once(("hint", node, target), text, node, tone="waiting")
         if targets:
             self._hints[node] = targets
@@ -280,7 +285,7 @@ class WriteTracer(RingTracer):
         return "" if self._holders or self._hints else "no node has it"
 
     def holders(self) -> tuple[str, ...]:
-        return tuple(self._holders)
+        return tuple(name for name in self._holders if not self.trail.is_refused(name))
 
     def remarks(self) -> Sequence[Remark]:
         concerned = dict.fromkeys((*self.replicas, *self._holders, *self._hints, self._operation[0]))
@@ -301,11 +306,15 @@ class WriteTracer(RingTracer):
         return Remark(node, "has answered" if self._is_answered else "has given up")
 
     def unfinished(self) -> str:
-        lacking = [name for name in self.replicas if name not in self._holders]
+        """A change of members can relieve a replica of the key."""
+        homes, state = self.replicas, newest(self.trail.world, self.trail.service)
+        if homes and state is not None:
+            homes = state.hash_ring.homes(self.key, len(homes))
+        lacking = [name for name in homes if name not in self.holders()]
         if not lacking or not (self._holders or self._hints):
             return ""
         keepers = [name for name, targets in self._hints.items() if set(targets) & set(lacking)]
-        how = f"{they(keepers, 'keeps', 'keep')} a hint" if keepers else "Only a repair can bring it"
+        how = f"{they(keepers, 'keeps', 'keep')} a hint" if keepers else "No node keeps a hint"
         return f"{they(lacking, 'lacks', 'lack')} the write. {how}."
 
 
@@ -318,8 +327,17 @@ class ReadTracer(RingTracer):
     def __init__(self, trail: Trail, command: Read) -> None:
         super().__init__(trail, command)
         self.label = f"{shown(command.key)}?"
-        self._before = {name: self._state(name).storage.get(self.key) for name in trail.running(RingMachine)}
+        self._before = {name: self._held(name) for name in trail.world.names}
         self._repairing: dict[str, None] = {}
+
+    def _held(self, node: str) -> Versions:
+        """With its hints. A node that is down still has its disk."""
+        saved = self.trail.world.node(node).disk.durable.cells.get((self.trail.service, KEY_CELL + self.key))
+        held = saved if isinstance(saved, Versions) else Versions()
+        if not isinstance(self.trail.machine(node), RingMachine):
+            return held
+        state = self._state(node)
+        return join(held, state.hints.for_key(self.key, state.last_write_wins), state.last_write_wins)
 
     def _at_server(self, turn: Turn) -> None:
         reply = self._reply(turn)
@@ -333,27 +351,29 @@ class ReadTracer(RingTracer):
         for target, message in sends(turn, Store):
             if (turn.node, message.operation) == self._operation:
                 self._repairing[target] = None
-                text = f"{target} had an older version, so {turn.node} sends it the newest (read repair)."
+                text = f"{target} was behind, so {turn.node} sends it what it lacked (read repair)."
                 self.trail.tell_once(("repair", target), text, turn.node, target)
         if type(turn.event) is Received and turn.node in self._repairing:
-            self._look_for_repair(turn.node, turn.event.source, turn.event.message)
+            self._look_for_repair(turn, turn.event.source, turn.event.message)
 
-    def _look_for_repair(self, node: str, source: str, message: Record) -> None:
+    def _look_for_repair(self, turn: Turn, source: str, message: Record) -> None:
         if isinstance(message, Store) and (source, message.operation) == self._operation:
-            del self._repairing[node]
-            self.trail.tell(f"{node} stores {values_of(message.versions)}, and is up to date.", node)
+            del self._repairing[turn.node]
+            held = values_of(self._state(turn.node).storage.get(self.key))
+            self.trail.tell_write(turn, f"{turn.node} takes the repair, and now has {held}.")
 
     def _succeeds(self, node: str, response: RingResponse) -> None:
-        found = values_of(response.versions)
-        text = f"{node} takes the newest of these versions, and answers {found}{self._without()}."
+        found, wins = response.versions, self._state(node).last_write_wins
+        how = ("finds no version", "takes the newest of these versions", "finds versions of which none is the newest")
+        text = f"{node} {how[min(2, len(found.siblings))]}, and answers {values_of(found)}{self._without()}."
         self.trail.tell_once(("answers", node), text, node)
         newer = [
             name
             for name, versions in self._before.items()
-            if any(not covers(response.versions.clock, each.dot) for each in versions.siblings)
+            if live_values(join(found, versions, wins)) != live_values(found)
         ]
         if newer:
-            text = f"That answer is stale: it misses a write that {they(newer, 'had', 'had')} before the read began."
+            text = f"That answer is stale: it misses a write that {listed(newer)} had before the read began."
             self.trail.tell_once("stale", text, *newer, tone="bad")
 
     def carried(self, source: str, target: str, message: Record) -> str | None:

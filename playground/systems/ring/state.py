@@ -4,16 +4,20 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from functools import cached_property
+from functools import cached_property, lru_cache
 from itertools import permutations
 from typing import TYPE_CHECKING, Any
 
+from msgspec.structs import replace
+
 from algorithms.machine import Ok, counted
+from algorithms.placement.ring import HashRing
 from algorithms.ring.commands import FILES, Found, Read
 from algorithms.ring.machine import RingMachine
 from algorithms.ring.membership import DEAD, SUSPECTED
+from algorithms.ring.ranges import gains
 from algorithms.ring.state import State
-from algorithms.ring.table import Ring
+from algorithms.ring.table import Ring, placement
 from algorithms.ring.versions import Versions
 from algorithms.ring.view import RingClientView
 from nodes.world import World
@@ -22,7 +26,7 @@ from playground.status.servers import SPLIT
 from playground.status.state import Member, Past, ServiceState
 from playground.status.values import SENTENCE, Health, Status
 from playground.status.words import lasting, listed, they
-from playground.systems.ring.lookup import servers, table
+from playground.systems.ring.lookup import alive, servers, table
 from playground.systems.ring.movement import Change, movement
 
 if TYPE_CHECKING:
@@ -30,6 +34,8 @@ if TYPE_CHECKING:
 
 KEY_CELL = "key/"
 """The prefix of the cells with keys (algorithms/ring/state.py)."""
+MOST_COPIES = 10_000
+"""In a larger store, it takes too long to count each key's copies at each look."""
 
 
 class RingState(ServiceState):
@@ -115,9 +121,40 @@ class RingState(ServiceState):
         return unrest(self.world, self.service)
 
     @property
+    def has_stuck_shards(self) -> bool:
+        return self._shortage is not None
+
+    @cached_property
+    def _shortage(self) -> Status | None:
+        """Why writes fail, if they must. Reads may still succeed, so the clients' answers need not show it."""
+        settings, full = self.settings, self.servers.full(self.ring.everyone)
+        able, w = [{*side} - {*full} for side in self.sides], settings.w
+        if (most := max(map(len, able), default=0)) < w:
+            sentence = f"A write needs {counted(w, 'node')}, and only {most} can work together."
+            if full:
+                sentence = f"A write needs {counted(w, 'node')}; {self.servers.full_disks(full)}."
+            elif self.is_split:
+                sentence = f"No side has the {w} nodes that a write needs."
+            return Status(Health.DOWN if most < settings.r else Health.DEGRADED, "no write quorum", sentence)
+        if (settings.sloppy_quorum and settings.hinted_handoff) or not (full or self.missing):
+            return None
+        groups = _replica_sets(placement(self.ring.members, settings), min(settings.n, len(self.ring.members)))
+        if any(all(len(side & group) < w for side in able) for group in groups):
+            sentence = f"Some keys lack the {counted(w, 'working replica')} that a write needs."
+            return Status(Health.DEGRADED, "some writes fail", sentence)
+        return None
+
+    @property
     def status(self) -> Status:
         if not self.present:
-            return Status(Health.DOWN, "no node runs", "No node is running.")
+            noun = "member" if any(map(self.servers.runs, self.states)) else "node"
+            return Status(Health.DOWN, f"no {noun} runs", f"No {noun} is running.")
+        status = self._activity()
+        if self._shortage is not None and status.episode == "failure detection":
+            return replace(status, health=self._shortage.health, headline=self._shortage.headline)
+        return self._shortage or status
+
+    def _activity(self) -> Status:
         if self.is_split:
             return self._split()
         if self.ring.coming and not self.missing:
@@ -126,10 +163,16 @@ class RingState(ServiceState):
             return self._detection(undecided)
         if not self.missing and (cut := self.servers.broken_link(self.present)):
             return Status(Health.DEGRADED, self.servers.short_cuts(self.present), f"{cut}.")
+        if self.ring.coming:
+            return self._rebalance()
+        if full := self.servers.full_disks(self.present):
+            return Status(Health.DEGRADED, "disk full", f"{full}, and cannot confirm writes.")
         if self.owed:
             return self._hand_off()
-        if self.missing:
-            return self._rebalance() if self.ring.coming else self._absence()
+        return self._absence() if self.missing else self._whole()
+
+    def _whole(self) -> Status:
+        """All members run, can talk, and owe each other no hints."""
         if doubted := list({**self.suspected, **self.dead}):
             sentence = f"{they(doubted, 'runs', 'run')}, but not every node knows that yet."
             return Status(Health.DEGRADED, "catching up", sentence, "hand-off")
@@ -137,8 +180,20 @@ class RingState(ServiceState):
             return Status(Health.OK, "changing members", "The nodes are agreeing on a change of members.", "rebalance")
         if transfer := self._transfer():
             return transfer
-        copies = min(self.settings.n, len(self.present))
-        return Status(Health.OK, "healthy", f"Each key lives on {copies} of the {counted(len(self.present), 'node')}.")
+        copies, nodes = min(self.settings.n, len(self.present)), counted(len(self.present), "node")
+        if short := self._short_of(copies):
+            sentence = f"{counted(short, 'key')} {'has' if short == 1 else 'have'} fewer than {copies} copies."
+            return Status(Health.DEGRADED, "copies are missing", sentence)
+        return Status(Health.OK, "healthy", f"Each key belongs on {copies} of the {nodes}.")
+
+    def _short_of(self, copies: int) -> int:
+        """The keys with fewer copies, as after a wiped disk. Deleted keys and writes under way do not count."""
+        stores = [each.storage.keys for each in self.states.values()]
+        if (held := sum(map(len, stores))) > MOST_COPIES or held >= copies * len(set().union(*stores)):
+            return 0
+        busy = {each.key for state in self.states.values() for each in state.operations.values() if each.is_write}
+        counts = Counter(key for store in stores for key in store)
+        return len({key for store in stores for key in store if counts[key] < copies and alive(store[key])} - busy)
 
     def _transfer(self) -> Status | None:
         """A client is writing or reading a file. It is stuck if it has had to ask for a chunk again."""
@@ -160,8 +215,6 @@ class RingState(ServiceState):
         return sorted((timer.due, watcher, name) for timer, watcher, name in timers if timer is not None)
 
     def _split(self) -> Status:
-        if len(self.sides[0]) < self.settings.w:
-            return Status(Health.DEGRADED, SPLIT, f"No side has the {self.settings.w} nodes that a write needs.")
         if not self.is_estranged:
             running = [name for side in self.sides for name in side]
             due = max({name: due for due, _, name in reversed(self._verdicts(running))}.values(), default=0)
@@ -193,14 +246,13 @@ class RingState(ServiceState):
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence, "failure detection", due=due)
 
     def _absence(self) -> Status:
-        if len(self.present) < self.settings.w:
-            sentence = f"A write needs {self.settings.w} nodes, and only {len(self.present)} can work together."
-            return Status(Health.DEGRADED, "no write quorum", sentence)
         kept = Counter({pair: count for pair, count in self.hints.items() if pair[1] in self.missing})
         sentence = f"{self.servers.absence(self.missing)}."
         if hints := kept.total():
             what = "a write" if hints == 1 else "writes"
             sentence = f"The others keep {counted(hints, 'hint')}: {what} for {listed(self.targets(kept), 3)}."
+            if hints < (total := self.hints.total()):
+                sentence = f"The others keep {total:,} hints, {hints:,} of them for {listed(self.targets(kept), 3)}."
         return Status(Health.DEGRADED, self.servers.short_absence(self.missing), sentence)
 
     def holders(self, hints: Iterable[tuple[str, str]]) -> list[str]:
@@ -221,14 +273,30 @@ class RingState(ServiceState):
         )
 
     def _rebalance(self) -> Status:
-        if absent := [name for name in self.missing if name not in self.ring.names]:
-            return Status(Health.DEGRADED, "rebalance is stuck", f"{self.servers.absence(absent)} and cannot join.")
-        arrived, total = self.copies
-        if arrived == total:
+        (arrived, total), servers, ring = self.copies, self.servers, self.ring
+        count = f"{arrived:,} of {total:,} copies {'has' if arrived == 1 else 'have'} arrived"
+        full, idle = servers.full(ring.everyone), [name for name in self.missing if not servers.runs(name)]
+        if full or idle:
+            held = {name for each in self.states.values() if each.ring == ring for name in each.transition.held}
+            awaited = {*gains(ring.members, ring.coming, self.settings)} - held
+            voters = {*ring.names} - {*full, *idle}
+            is_stuck = self.settings.membership == "agreed" and 2 * len(voters) <= len(ring.names)
+            why = servers.full_disks(full) if awaited & {*full} or not idle else servers.absence(idle)
+            sentence = f"{count}; {why}." if total else f"{why}."
+            if is_stuck or awaited & {*full, *idle}:
+                return Status(Health.DEGRADED, "rebalance cannot end", sentence)
+        elif arrived == total:
             done = f"All {total:,} copies have arrived; the" if total > 1 else "The"
-            return Status(Health.DEGRADED, "rebalancing", f"{done} nodes complete the change.", "rebalance")
-        sentence = f"{arrived:,} of {total:,} copies {'has' if arrived == 1 else 'have'} arrived."
-        return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=arrived / total)
+            sentence = f"{done} nodes complete the change."
+        else:
+            sentence = f"{count}."
+        progress = arrived / total if arrived < total else None
+        return Status(Health.DEGRADED, "rebalancing", sentence, "rebalance", progress=progress)
+
+
+@lru_cache(maxsize=4)
+def _replica_sets(ring: HashRing, n: int) -> frozenset[frozenset[str]]:
+    return frozenset(frozenset(ring.preference_list_at(number, n)) for number in range(len(ring.bounds)))
 
 
 # ---------------------------------------------------------------- calm

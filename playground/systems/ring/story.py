@@ -7,7 +7,7 @@ from typing import Any, ClassVar
 
 from msgspec import Struct
 
-from algorithms.machine import Record, Save, counted
+from algorithms.machine import Record, Save, TimerFired, counted
 from algorithms.ring import rules
 from algorithms.ring.commands import Delete, Read, Write
 from algorithms.ring.machine import RingMachine
@@ -164,7 +164,7 @@ class RingNarrator(Narrator):
     def narrate(self, state: RingState, turn: Turn | None) -> None:
         self._tell_epoch(state, turn)
         self._has_delivered |= turn is not None and cites(turn, rules.HINTS_DELIVERED)
-        self._tell_suspicion(state)
+        self._tell_suspicion(state, turn)
         self._tell_hints(state)
         if state.is_split:
             self._tell_split(state)
@@ -200,11 +200,13 @@ class RingNarrator(Narrator):
         machines = (each for node in self.world.nodes.values() for each in node.machines.values())
         return any(isinstance(each, RingMachine) and each.state.settings.placement == "modulo" for each in machines)
 
-    def _tell_suspicion(self, state: RingState) -> None:
-        """Nodes that go missing together share their lines."""
+    def _tell_suspicion(self, state: RingState, turn: Turn | None) -> None:
+        """Nodes that go missing together share their lines. Hearsay gets none, nor does an outdated probe."""
+        prober = turn.node if turn is not None and type(turn.event) is TimerFired else ""
         for name, watcher in state.suspected.items():
             if name not in (*self._suspected, *self._dead) and (name in state.missing or not self._hinted):
-                if not self._suspected and not self._is_estranged:
+                is_silent = not self.servers.talk(watcher, name) or self.servers.are_hindered((watcher, name))
+                if watcher == prober and is_silent and not self._suspected and not self._is_estranged:
                     text = f"{watcher} gets no answer from {name}, and suspects it."
                     self.say(text, (watcher, name), Health.DEGRADED)
                 self._suspected.append(name)
@@ -212,12 +214,10 @@ class RingNarrator(Narrator):
     def _tell_hints(self, state: RingState) -> None:
         stuck = [pair for pair in state.hints - state.owed if pair[1] in state.ring.everyone]
         if stuck and not self._hinted:
-            holders, targets = state.holders(stuck), state.targets(stuck)
-            text = f"{they(holders, 'stands', 'stand')} in for {listed(targets)}: the missed writes are kept as hints."
-            if state.is_split:  # No side stands in for the ring, so this speaks of one node.
-                holders, targets = holders[:1], state.targets(pair for pair in stuck if pair[0] == holders[0])
-                text = f"{holders[0]} cannot reach {listed(targets)}, and keeps the missed writes as hints."
-            self.say(text, (*holders, *targets), Health.DEGRADED)
+            holder = state.holders(stuck)[0]  # It may be a stand-in or a coordinator, and speaks for no other.
+            targets = state.targets(pair for pair in stuck if pair[0] == holder)
+            text = f"{holder} cannot reach {listed(targets)}, and keeps the missed writes as hints."
+            self.say(text, (holder, *targets), Health.DEGRADED)
             self._has_delivered = False
         hinted = {*self._hinted, *(target for _, target in stuck)}
         self._hinted = [name for name in state.ring.everyone if name in hinted]
@@ -250,8 +250,11 @@ class RingNarrator(Narrator):
         dead = [name for name in state.ring.everyone if name in self._suspected and name in state.dead]
         if dead and len(dead) == len(self._suspected):
             text = f"{they(dead, 'has', 'have')} stayed silent, and {'are' if dead[1:] else 'is'}"
-            text += " declared dead."
-            self.say(text, (state.dead[self._suspected[-1]], *dead), Health.DEGRADED, is_outcome=True)
+            text, watcher = f"{text} declared dead.", state.dead[self._suspected[-1]]
+            if name := next(filter(self.servers.runs, dead), ""):  # The fault may as well be the watcher's.
+                watcher = state.dead[name]
+                text = f"{name} still runs, but is declared dead by {watcher}."
+            self.say(text, (watcher, *dead), Health.DEGRADED, is_outcome=True)
             self._suspected, self._dead = [], [*self._dead, *dead]
 
     def _tell_returns(self, state: RingState) -> None:

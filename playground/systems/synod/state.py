@@ -96,22 +96,30 @@ class SynodState(ServiceState):
         usual, missing = super().status, self.servers.missing(self.voters)
         if usual.health is Health.DOWN:
             return usual
-        present = [name for name in self.voters if name not in missing]
+        present, full = [name for name in self.voters if name not in missing], self.servers.full(self.voters)
         if len(self.chosen) > 1:
             return Status(Health.DEGRADED, "two values chosen", "Agreement is broken: two values are chosen.")
         if not self.chosen and not self.has_quorum(present):
             needed = max(self.quorums.phase_1, self.quorums.phase_2)
             shortage = f"Only {len(present)} of {len(self.voters)} acceptors can work together"
             return Status(Health.DOWN, "no quorum", f"{shortage}, and {needed} are needed.")
+        if full:
+            can_choose = self.chosen or self.has_quorum([name for name in present if name not in full])
+            usual = Status(Health.DEGRADED if can_choose else Health.DOWN, "disk full", self.servers.full_disks(full))
         trouble = "" if usual.health is Health.OK else f"; {usual.sentence.removesuffix('.')}"
+        if not trouble and not self.chosen and self._proposers[1:]:
+            usual = Status(Health.DEGRADED, "proposers compete", "")
         return Status(usual.health, usual.headline, f"{self._progress}{trouble}.")
+
+    @property
+    def _proposers(self) -> list[str]:
+        return [name for name, view in self.views.items() if view.phase != "idle" and self.servers.runs(name)]
 
     @property
     def _progress(self) -> str:
         if self.chosen:
             return f"The value {brief(self.chosen[0], LONGEST_VALUE)} is chosen"
-        runs = self.servers.runs
-        if proposers := [name for name, view in self.views.items() if view.phase != "idle" and runs(name)]:
+        if proposers := self._proposers:
             return f"{they(proposers, 'tries', 'try', 3)} to get a value chosen"
         return "No value has a quorum" if self.votes else "No value is chosen yet"
 

@@ -1,11 +1,15 @@
 """What the sentences about the ring claim, in the form of `claims` and `step_claims`."""
 
 import re
+from collections import Counter
 
+from algorithms.machine import Send
+from algorithms.ring.table import placement
+from helpers.screen.claims import are_full
 from helpers.screen.patterns import anything, names_in
-from helpers.screen.step_claims import acts, has
+from helpers.screen.step_claims import has
 
-CHANGES = ("add node n6", "remove node {a}")
+CHANGES = ("add node n6", "remove node {a}", "weight {a} 2")
 """Commands that come among the random faults."""
 
 
@@ -15,7 +19,10 @@ def side_hints(f, text):
 
 
 def joins(f, text, moved, _):
-    return (f.settings.placement == "modulo") != ("ring" in text) and moved in (None, len(f.moves()))
+    return ("weights" in text or (f.settings.placement == "modulo") != ("ring" in text)) and moved in (
+        None,
+        len(f.moves()),
+    )
 
 
 def all_know(f, names):
@@ -27,12 +34,51 @@ def deliverable(f, targets=None):
     return sum(count for pair, count in f.hints(targets=targets).items() if f.talk(*pair))
 
 
+def writers(f):
+    return [{name for name in side if not are_full(f, [name])} for side in f.ring_sides]
+
+
+def lacks_quorum(f, needed=None):
+    return needed in (None, f.settings.w) and all(len(each) < f.settings.w for each in writers(f))
+
+
+def some_keys_lack_quorum(f, needed):
+    table, settings, sides = placement(f.ring.members, f.settings), f.settings, writers(f)
+    homes = ({*table.homes(f"key {number}", settings.n)} for number in range(5_000))
+    is_strict = not (settings.sloppy_quorum and settings.hinted_handoff)
+    is_short = any(all(len(each & side) < settings.w for side in sides) for each in homes)
+    return is_strict and is_short and needed in (None, settings.w)
+
+
+def cannot_end(f):
+    """A receiver of copies or a majority of the members can save nothing."""
+    able = set().union(*writers(f))
+    lacks_majority = 2 * len(able & {*f.ring.names}) <= len(f.ring.names)
+    return f.ring.coming and (lacks_majority or any(name not in able for _, name in f.moves()))
+
+
+def are_short(f, count, copies):
+    held = Counter(key for name in f.up for key in f.state(name).storage.keys)
+    short = sum(each < (copies or f.settings.n) for each in held.values())
+    busy = sum(len(f.state(it).operations) for it in f.up)
+    return short > 0 and (count is None or short - busy <= count <= short)
+
+
 RING = {
-    "Each key lives on <#> of the <#> nodes": lambda f, copies, count: (
-        (copies, count) == (f.settings.n, len(f.ring.names))
+    "copies are missing|<#> keys? {has} fewer than <#> copies": are_short,
+    "Each key belongs on <#> of the <#> nodes": lambda f, copies, count: (
+        (copies, count) == (min(count, f.settings.n), len(f.ring.names))
+        and not any(are_full(f, [name]) for name in f.ring.names)
         and all(len(f.reach(name, f.ring.names)) == count for name in f.ring.names)
     ),
-    "no write quorum|A write needs 2 nodes, and only 1 can work together": lambda f: len(f.running) < 3,
+    "no member runs|No member is running": lambda f: not f.ring_sides,
+    "no write quorum|A write needs <#> nodes?": lacks_quorum,
+    "A write needs <#> nodes, and only <#> can work together": lambda f, needed, count: (
+        lacks_quorum(f, needed) and [count] == [len(each) for each in f.ring_sides]
+    ),
+    "some writes fail|Some keys lack the <#> working replicas? that a write needs": some_keys_lack_quorum,
+    "disk full": lambda f: any(are_full(f, [name]) for name in f.running),
+    "<ns> (has a full disk|have full disks)(, and cannot confirm writes)?": are_full,
     "No side has the <#> nodes that a write needs": lambda f, count: all(len(each) < count for each in f.ring_sides),
     "The sides have yet to declare each other dead": lambda f: len(f.ring_sides) > 1 and not f.is_estranged,
     "(No answer crosses the split, so t|T)he sides take each other for dead": lambda f: f.is_estranged,
@@ -51,9 +97,14 @@ RING = {
     "<n> suspects <n>, and declares it dead in <t>": lambda f, watcher, name, time: (
         f.believes(name, "suspected", [watcher]) and f.timer_in(watcher, f"suspicion {name}", time)
     ),
-    "<n> gets no answer from <n>, and suspects it": lambda f, watcher, name: f.believes(name, "suspected", [watcher]),
+    "<n> gets no answer from <n>, and suspects it": lambda f, watcher, name: (
+        f.believes(name, "suspected", [watcher]) and f.has_timed_out(watcher)
+    ),
+    "<n> still runs, but is declared dead by <n>": lambda f, name, watcher: (
+        len(f.ring_sides) == 1 and f.runs(name) and f.believes(name, "dead", [watcher])
+    ),
     "<ns> {has} stayed silent, and {is} declared dead": lambda f, names: (
-        len(f.ring_sides) == 1 and all(f.believes(name, "dead") for name in names)
+        len(f.ring_sides) == 1 and all(f.believes(name, "dead") and not f.runs(name) for name in names)
     ),
     "<ns> answers? again, and every running node knows it": all_know,
     "<ns> runs?, but not every node knows that yet": lambda f, names: all(
@@ -61,21 +112,22 @@ RING = {
     ),
     "The others keep <#> hints?: (a write|writes) for <ns>": lambda f, count, names: (
         len(f.ring_sides) == 1
+        and count == f.hints().total()
         and (count == f.hints(targets=names).total() or len(names) == 2 < len(f.servers) - len(f.running))
     ),
-    "<ns> stands? in for <ns>: the missed writes are kept as hints": lambda f, holders, targets: (
-        len(f.ring_sides) == 1 and all(f.hints([name], targets) for name in holders)
+    "The others keep <#> hints, <#> of them for <ns>": lambda f, total, count, names: (
+        len(f.ring_sides) == 1 and (total, count) == (f.hints().total(), f.hints(targets=names).total())
     ),
     "hints to hand back": deliverable,
     "<#> hints? must still go to <ns>": lambda f, count, _: count == deliverable(f),
     "<ns> {is} back, and the running nodes have handed over (its|their) hints": lambda f, names: (
         all(map(f.runs, names)) and not f.hints(targets=names)
     ),
-    "rebalancing|rebalance is stuck|The nodes complete the change": lambda f: f.ring.coming,
+    "rebalancing|The nodes complete the change": lambda f: f.ring.coming,
     "changing members|The nodes are agreeing on a change of members": lambda f: any(
         f.state(it).proposal for it in f.up
     ),
-    "<ns> {is} <why> and cannot join": lambda f, *values: f.is_absent(*values),
+    "rebalance cannot end": cannot_end,
     "<*>, so <#> of the <#> copies of keys must move": joins,
     "<#> of <#> copies {has} arrived": lambda f, count, total: (count, total) == (f.arrived(), len(f.moves())),
     "All <#> copies have arrived": lambda f, count: count == f.arrived() == len(f.moves()),
@@ -94,15 +146,44 @@ def ring_waits(w, name, names):
     return any(not set(names) & set(each.responses) for each in operations)
 
 
+def sent(w, name, kind):
+    """By target: the messages of this kind in the node's turn, which is the latest."""
+    sends = (each for each in w.f.turn.effects if type(each) is Send and w.f.turn.node == name)
+    return {each.target: each.message for each in sends if type(each.message).__name__ == kind}
+
+
+def operation_of(w, name):
+    return [each for each in w.f.state(name).operations.values() if each.key == w.token][-1]
+
+
+def asks(w, name, names, count, whom):
+    own = operation_of(w, name)
+    return {*names} <= {*own.asked} and count == own.wanted and (whom == "them") != bool(own.next_owners)
+
+
+def hashes(w, name, percent, bucket, buckets):
+    place = w.f.state(name).storage.position(w.token) / 2**64
+    return percent == round(100 * place) if buckets is None else bucket == int(place * w.f.settings.buckets)
+
+
+def answers(w, name, values):
+    found = (each.versions.siblings for each in sent(w, name, "RingResponse").values())
+    return values in ([each.value for each in siblings] for siblings in found)
+
+
+def responds(w, name, reason):
+    return any(reason in each.reason for each in sent(w, name, "RingResponse").values())
+
+
 STEPS = {
-    "<n> has (nothing|1)|<n> takes the newest of these versions, and answers <*>": anything,
     "There is no leader: any machine can coordinate": anything,
-    "<n> hashes <*>": acts,
+    r"<n> hashes \w+ (to a point <#>% of the way round the ring|into bucket <#> of <#>)": hashes,
     "(Walking clockwise from there, it meets|Bucket .* leads to) <ns>: <*>": lambda w, names, _: any(
         tuple(names) == w.f.state(each).hash_ring.homes(w.token, w.f.settings.n) for each in w.f.up
     ),
-    "<n> (sends the write to|asks) <ns>, and waits for [WR]=2 of <*> to answer": acts,
-    "That is <#> of [WR]=2": lambda w, count: count <= 2,
+    "<n> (sends the write to|asks) <ns>, and waits for [WR]=<#> of <*> to answer": asks,
+    "That is <#> of W=<#>": lambda w, count, needed: count <= w.copies and count < needed == w.f.settings.w,
+    "That is <#> of R=<#>": lambda w, count, needed: count <= needed == w.f.settings.r,
     "<ns> {has} confirmed it: W=2 is reached, so <n> answers( without waiting for <ns>)?": lambda w, names, _, rest: (
         len(names) >= 2 and all(w.has(name) or w.hint(name) for name in names) and not set(names) & set(rest or ())
     ),
@@ -113,14 +194,34 @@ STEPS = {
     "<n> keeps a hint for <n>, and does not know that <n> has the write": lambda w, holder, name, _: (
         w.hint(holder) and w.has(name)
     ),
+    "<n> (gets the write|is to keep a hint for <n>), but its disk does not take it": lambda w, name, _: (
+        are_full(w.f, [name]) or not w.f.world.node(name).up
+    ),
     "<n> delivers its hint, so <n> has the write": lambda w, _, name: w.has(name),
-    "<n> (gets the write (a little later|from <n>, as a repair)|(compares its|takes over) keys <*>)": has,
-    "<n> sees too few replicas alive for a quorum, and refuses the (write|read)": acts,
-    "<n> stops waiting: too few of the replicas that it needs have answered": acts,
+    "<n> (now gets the write too|gets the write from <n>, as a repair|(compares its|takes over) keys <*>)": has,
+    "<n> sees too few replicas alive for a quorum, and refuses the (write|read)": lambda w, name: responds(
+        w, name, "Unavailable"
+    ),
+    "<n> stops waiting: too few of the replicas that it needs have answered": lambda w, name: responds(
+        w, name, "Timeout"
+    ),
     "<ns> lacks? the write": lambda w, names: w.lacks(*names),
     "<ns> keeps? a hint": lambda w, names: w.hint(*names),
-    "Only a repair can bring it": lambda w: (
-        not any(w.hint(each) and w.f.hints([each], [w.subject]) for each in w.f.running)
+    "No node keeps a hint": lambda w: (
+        not any(w.hint(each) and w.f.state(each).hints.get(w.subject, w.token) for each in w.f.up)
     ),
+    # Reads. The only value that a token ever has is 1.
+    "<n> has 1": lambda w, name: w.has(name) or w.hint(name),
+    "<n> has nothing": lambda w, name: w.lacks(name),
+    "<n> finds no version, and answers nothing( without waiting for <ns>)?": lambda w, name, _: answers(w, name, []),
+    "<n> takes the newest of these versions, and answers <#>( without waiting for <ns>)?": lambda w, name, value, _: (
+        answers(w, name, [value])
+    ),
+    "That answer is stale: it misses a write that <ns> had before the read began": lambda w, _: (
+        w.copies and answers(w, w.f.turn.node, [])
+    ),
+    "<n> was behind, so <n> sends it what it lacked .read repair.": lambda w, name, by: name in sent(w, by, "Store"),
+    "<n> takes the repair, and now has 1": has,
+    "The repair has not reached <ns>": lambda w, names: w.lacks(*names),
     "<n> still waits for <ns>, to repair what is behind": ring_waits,
 }

@@ -1,27 +1,54 @@
 """What the sentences about primaries, the balancer and the synod claim, in the form of `claims` and `step_claims`."""
 
+from helpers.screen.claims import are_full
 from helpers.screen.patterns import anything
 from helpers.screen.step_claims import has
 
+DISKS = {
+    "disk full": lambda f: any(are_full(f, [name]) for name in f.running),
+    "<ns> (has a full disk|have full disks)": are_full,
+}
+
+
+def unheard(f, name):
+    backups, settings = f.machine(name).backups, f.settings
+    return [it for it in backups if backups[it].silent * settings.heartbeat_interval > settings.takeover_timeout]
+
+
 PRIMARIES = {
+    **DISKS,
     "split brain|two primaries": lambda f: len(f.primaries) > 1,
-    "no primary": lambda f: not f.primaries,
+    "no primary": lambda f: not any(map(f.leads, f.up)),
+    "No primary is running": lambda f: not f.primaries,
+    "primary is paused": lambda f: not f.primaries and any(map(f.leads, f.up)),
+    "<#> backups? silent": lambda f, count: count == len(unheard(f, *f.primaries)),
+    "<n> is the primary, and has not heard <ns> lately": lambda f, name, names: (
+        f.primaries == [name] and names == unheard(f, name)
+    ),
+    "too few replicas": lambda f: len(f.reach(*f.primaries)) <= f.settings.min_replicas_to_write,
+    "<n> reaches <#> replicas?, and needs <#> to go on taking writes": lambda f, name, count, needed: (
+        len(f.reach(name)) - 1 == count < needed == f.settings.min_replicas_to_write
+    ),
     "No primary runs, and fail-over is off": lambda f: not f.primaries and not f.settings.failover,
     "No primary runs, and too few replicas are in touch to promote one": lambda f: (
         not f.primaries and not any(map(f.has_majority, f.running))
     ),
     "<ns> each act as primary": lambda f, names: set(names) <= set(f.primaries) and len(f.primaries) > 1,
-    "only one's data will survive": anything,
+    "only one's data will survive": lambda f: len({f.state(name).order for name in f.primaries}) > 1,
     "only <n>'s data will survive": lambda f, name: all(
         f.state(each).configuration.epoch <= f.state(name).configuration.epoch for each in f.primaries
     ),
-    "<n> is the primary( and copies its (state|writes) to the (backups|replicas))?": lambda f, name: (
-        f.primaries == [name]
+    "<n> is the primary": lambda f, name: f.primaries == [name],
+    "<n> is the primary and copies its (state|writes) to the (backups|replicas)": lambda f, name: (
+        f.primaries == [name] and f.reach(name) == f.servers and not DISKS["disk full"](f)
     ),
     "<n> hears no primary and (takes over|tries to take over) in <t>": lambda f, name, time: (
         not any(f.hears(name, each) for each in f.primaries)
         and any(f.timer_in(name, it, time) for it in ("takeover", "down"))
         and (f.service == "primary_backup" or f.has_majority(name))
+    ),
+    "<n> hears no primary and (takes over|tries to take over) now": lambda f, name: any(
+        (timer := f.world.timer(name, f.service, it)) and timer.due <= f.world.now for it in ("takeover", "down")
     ),
     "Nothing replaces it": lambda f: not f.settings.failover,
     "The (backups|replicas) wait for its heartbeats": lambda f: f.running and not f.primaries,
@@ -54,16 +81,21 @@ def router(f):
     return next((name for name in f.running if hasattr(f.machine(name), "pool")), "")
 
 
+def queues(f):
+    return [len(f.machine(name).queue) for name in f.reach(router(f), f.machine(router(f)).pool)]
+
+
 BALANCER = {
     "no balancer|No balancer is running, so no request reaches a worker": lambda f: not router(f),
     "(no worker for )?<n>( reaches none of its workers)?": lambda f, name: not f.reach(name, f.machine(name).pool),
-    "<n> cannot reach <ns>, but still sends jobs there": lambda f, name, names: (
+    "<n> gets no answer from <ns>, but still sends jobs there": lambda f, name, names: (
         not f.reach(name, names) and not any(out(f, name, [each]) for each in names)
     ),
-    "overloaded|The backlog is gone": anything,
-    "Requests (pile up at <#> workers?|arrive faster than the workers finish them)": lambda f, _: (
-        sum(bool(f.reach(router(f), it.tried[-1:])) for it in f.machine(router(f)).pending.values()) >= 5
+    "overloaded|Requests arrive faster than the workers finish them": lambda f: (
+        sum(queues(f)) >= 5 * len(queues(f)) > 0
     ),
+    "Requests pile up at <#> workers?": lambda f, count: count == sum(jobs >= 5 for jobs in queues(f)) > 0,
+    "The backlog is gone": lambda f: sum(queues(f)) <= len(queues(f)),
     "<#> of <#> workers": lambda f, count, _: (
         count == sum(not out(f, router(f), [it]) for it in f.machine(router(f)).pool)
     ),
@@ -85,6 +117,7 @@ def accepted(f, value):
 
 
 SYNOD = {
+    **DISKS,
     "no quorum|Only <#> of 5 acceptors can work together, and 3 are needed": lambda f, count: (
         count in (None, most := max(len(f.reach(name)) for name in f.servers)) and most < 3
     ),
@@ -95,6 +128,7 @@ SYNOD = {
     "<ns> tr(y|ies) to get a value chosen": lambda f, names: all(
         f.runs(it) and f.machine(it).view().phase != "idle" for it in names
     ),
+    "proposers compete": lambda f: sum(f.machine(name).view().phase != "idle" for name in f.running) > 1,
     "<n> begins ballot <*> and asks for promises": lambda f, name, it: str(f.machine(name).view().ballot) == it,
     "<n> has <#> promises and (proposes <*>|must propose <*>, which an acceptor has accepted before)": (
         lambda f, name, count, own, other: (
@@ -113,12 +147,15 @@ STEPS = {
         names[0] or names[1]
     ),
     "<ns> {has} saved the write too, so <n> answers": lambda w, names, _: w.has(*names),
-    "<n> answers without waiting for <ns>": lambda w, name, names: w.has(name) and w.lacks(*names),
-    "<n> answers although no backup has the write": has,
-    "If <n> fails now, the write is lost": has,
+    "<n> answers without waiting for <ns>": lambda w, name, names: (
+        w.has(name) and all(w.f.machine(name).backups[each].version < w.f.state(name).version for each in names)
+    ),
+    "<n> answers although no backup has the write": lambda w, name: w.has(name) and w.copies == 1,
+    "If <n> fails now, the write can be lost": has,
     "The write is lost if (<n>|a backup that lacks it) takes over now": lambda w, name: (
         w.lacks(name) if name else w.copies < len(w.f.voters)
     ),
     "Every server has the write": lambda w: w.has(*w.f.voters),
-    "<n> adopts the new primary's state, and drops the write": lambda w, name: w.lacks(name),
+    "<n> drops the write: <*>": lambda w, name, _: w.token not in repr(w.f.state(name).log.entries),
+    "<n> adopts the new primary's state, and drops the write": lambda w, name: w.token not in repr(w.f.state(name)),
 }

@@ -10,6 +10,8 @@ from algorithms.balancer.settings import BalancerSettings
 from algorithms.balancer.view import BalancerView, WorkerView
 from playground.runs.statistics import percentile
 from playground.session.spec import ServiceSpec
+from playground.status.timeline import Timeline
+from playground.status.values import Health
 from playground.systems.balancer.report import imbalance
 from tui.drawing.canvas import Canvas
 from tui.drawing.glyphs import Role
@@ -86,10 +88,12 @@ def _queues(moment: Moment, spec: ServiceSpec) -> Iterator[Queue]:
 def _score(moment: Moment, spec: ServiceSpec) -> tuple[str, ...]:
     balancers = _balancer_views(moment, spec.name)
     took = sorted(each for view in balancers for each in view.latencies)
+    if any(health is Health.DOWN for _, health in Timeline.of(moment.world, spec.name).healths[-1:]):
+        took = []  # The answers from before an outage would make it look fast.
     p50, p99 = (f"{percentile(took, percent) / 1_000:.0f}" if took else "-" for percent in (50, 99))
     uneven = imbalance([each.served + each.jobs for each in _queues(moment, spec) if each.role is Role.WORKER])
     failed = str(sum(view.failed for view in balancers)) if balancers else "-"
-    return spec.name, p50, p99, f"{uneven / 100:.2f}" if uneven else "-", failed, _policy(spec)
+    return spec.name, p50, p99, f"{uneven / 100:.2f}" if uneven and balancers else "-", failed, _policy(spec)
 
 
 def draw_tile(canvas: Canvas, scene: Scene) -> None:
@@ -142,7 +146,7 @@ def _is_cut_off(scene: Scene, pool: PoolFrame, worker: str) -> bool:
 def _queue(row: Canvas, queue: Queue, most: int, is_cut_off: bool) -> None:
     colors, has_served = row.colors, row.width > 44
     if queue.role is Role.DOWN:
-        row.text(0, 0, "down", colors.vermilion)
+        row.text(0, 0, "stopped" if row.is_up(queue.node) else "down", colors.vermilion)
         return
     trouble = "cut off" if is_cut_off else "slow" if queue.slow else ""
     word = queue.role.value if queue.role is not Role.WORKER else trouble

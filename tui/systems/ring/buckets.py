@@ -42,7 +42,7 @@ def draw_buckets(canvas: Canvas, scene: Scene, spread: Spread, move: Move, key: 
             canvas.sign(x + (pitch - 1) // 2, top + 3, "↑", canvas.colors.bright, "a bucket that gets another owner")
     flow = Flow(canvas.part(0, parts * height + 1 + (len(rows) == 1), canvas.width, canvas.height))
     if len(rows) == 1:
-        flow.say(f"Bucket i belongs to node i mod {_divisor(spread.new)}.")
+        flow.say(f"node = bucket mod {_divisor(spread.new)}")
         return
     changed = sum(spread.old.owner_of_range(number) != spread.new.owner_of_range(number) for number in range(count))
     verb = "change" if spread.is_moving else "changed"

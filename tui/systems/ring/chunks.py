@@ -76,7 +76,7 @@ def draw_file(canvas: Canvas, scene: Scene, spread: Spread, file: File) -> None:
             )
         if room < canvas.width - left:
             held = sum(chunk_key(file.name, number) in spread.stored[name] for number in range(file.chunks))
-            canvas.text(left + columns * pitch + 1, y, f"has {held}" if canvas.is_up(name) else "is down")
+            canvas.text(left + columns * pitch + 1, y, spread.idle.get(name, f"has {held}"))
     y, states = len(servers) + 1, _progress(scene, file)
     canvas.chip(0, y, file.client)
     for column, number in enumerate(numbers):
@@ -88,8 +88,8 @@ def _copy(cell: Canvas, spread: Spread, node: str, name: str) -> None:
     glyphs, color = cell.look.glyphs, cell.color_of(node)
     homes = spread.new.homes(name, spread.settings.n) if name in spread.keys else ()
     if name in spread.stored[node]:
-        if not cell.is_up(node):
-            cell.sign(0, 0, "✕" * cell.width, cell.colors.faint, "a chunk on a node that is down")
+        if node in spread.idle:
+            cell.sign(0, 0, "✕" * cell.width, cell.colors.faint, "a chunk on a node that does not run")
         elif homes and node not in homes:
             cell.sign(0, 0, glyphs.compacted * cell.width, color, "a chunk that this node hands over")
         else:

@@ -33,6 +33,7 @@ class Copy(Enum):
     BEHIND = "is behind"
     NOTHING = "has nothing"
     DOWN = "down"
+    IDLE = "does not run"
     HINT = "hint for"
     STRAY = "hands it on"
 

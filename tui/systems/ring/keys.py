@@ -73,22 +73,30 @@ def key_face(
     hints = [each for each in hints if each[2].siblings]
     lww = settings.conflicts == "last_write_wins"
     all_ = reduce(lambda a, b: join(a, b, lww), [*held.values(), *(each[2] for each in hints)], NOTHING)
+    running = [name for name, node in nodes.items() if service in node.machines and not node.paused]
+
+    def copy(name: str) -> Copy:
+        if name not in running:
+            return Copy.IDLE if name in nodes and nodes[name].up else Copy.DOWN
+        if name not in (*homes, *later):
+            return Copy.STRAY
+        return Copy.NOTHING if held[name].clock == NOTHING.clock else Copy.WHOLE if held[name] == all_ else Copy.BEHIND
+
     at = ring.position(key)
     homes, later = ring.homes(key, settings.n), coming.homes(key, settings.n) if coming else ()
     replicas = [
-        Replica(home, _copy(own, all_, nodes.get(home)), sibling_words(own), token / TOP)
+        Replica(home, copy(home), sibling_words(held.get(home, NOTHING)), token / TOP)
         for home, token in zip(homes, tokens_of(ring, at, homes), strict=True)
-        for own in (held.get(home, NOTHING),)
     ]
     replicas += [
-        Replica(name, _copy(versions, all_, nodes[name]) if name in later else Copy.STRAY, sibling_words(versions))
+        Replica(name, copy(name), sibling_words(versions))
         for name, versions in held.items()
         if name not in homes and (versions.clock != NOTHING.clock or name in later)
     ]
     replicas += [Replica(name, Copy.HINT, sibling_words(found), target=to) for name, to, found in hints]
-    down = [each.node for each in replicas[: len(homes)] if each.copy is Copy.DOWN]
-    spare = [name for name in ring.walk(ring.range_of(at)) if name not in (*homes, *later) and name in nodes]
-    spare = [name for name in spare if nodes[name].up] if settings.sloppy_quorum and settings.hinted_handoff else []
+    down = [home for home in homes if home not in running]
+    spare = [name for name in ring.walk(ring.range_of(at)) if name not in (*homes, *later) and name in running]
+    spare = spare if settings.sloppy_quorum and settings.hinted_handoff else []
     stand_ins = [name for name in spare if any(disks[name].stands_in(home, key) for home in homes)]
     for home, name in zip(down, spare, strict=False) if is_connected else ():
         if all(to != home for _, to, _ in hints):
@@ -99,14 +107,6 @@ def key_face(
     stops = [(sign, name, tokens_of(table, at, (name,))[0] / TOP)
              for table, found in walks if table for name, sign in found.items()]  # fmt: skip
     return KeyFace(key, at / TOP, sibling_words(all_), tuple(replicas), later if later != homes else (), tuple(stops))
-
-
-def _copy(versions: Versions, all_: Versions, node: Node | None) -> Copy:
-    if node is None or not node.up:
-        return Copy.DOWN
-    if versions.clock == NOTHING.clock:
-        return Copy.NOTHING
-    return Copy.WHOLE if versions == all_ else Copy.BEHIND
 
 
 def tokens_of(ring: HashRing, position: int, homes: tuple[str, ...]) -> tuple[int, ...]:

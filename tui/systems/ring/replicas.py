@@ -13,7 +13,7 @@ from tui.systems.ring.frame import Copy, KeyFace, Replica
 from tui.systems.ring.keys import key_face
 from tui.systems.ring.spread import Spread
 
-SIGNS = {Copy.WHOLE: "✓", Copy.DOWN: "✕", Copy.BEHIND: "…", Copy.NOTHING: "…", Copy.STRAY: "→"}
+SIGNS = {Copy.WHOLE: "✓", Copy.DOWN: "✕", Copy.IDLE: "✕", Copy.BEHIND: "…", Copy.NOTHING: "…", Copy.STRAY: "→"}
 WORDS = {each: each.value for each in Copy} | {Copy.WHOLE: "", Copy.DOWN: "is down"}
 
 
@@ -60,7 +60,7 @@ def _sign(canvas: Canvas, x: int, y: int, replica: Replica) -> int:
     if replica.copy is Copy.HINT:
         meaning = "hints: writes that a node keeps for a replica that it cannot reach"
         return canvas.sign(x, y, canvas.look.glyphs.kinds[Kind.HINT], colors.gold, meaning)
-    color = {Copy.WHOLE: colors.mint, Copy.DOWN: colors.vermilion}.get(replica.copy, colors.gold)
+    color = {"✓": colors.mint, "✕": colors.vermilion}.get(SIGNS[replica.copy], colors.gold)
     return canvas.sign(x, y, SIGNS[replica.copy], color, f"a replica of the key that {WORDS[replica.copy] or 'has it'}")
 
 
@@ -73,7 +73,7 @@ def draw_key(canvas: Canvas, face: KeyFace) -> None:
     """A heading, and a row for each node that has the key, or should have it."""
     colors, names = canvas.colors, max((len(each.node) for each in face.replicas), default=0)
     title = f"{canvas.look.glyphs.chosen} {clip(visible(face.key), max(4, canvas.width - 14))} "
-    place = "lives on" if face.values and not face.coming else "belongs on"
+    place = "lives on" if all(each.values for each in face.replicas if each.token) and not face.coming else "belongs on"
     siblings = f"{len(face.values)} siblings" if len(face.values) > 1 else place
     canvas.fitted(
         canvas.text(0, 0, title, colors.bright, bold=True), 0, siblings, colors.gold if len(face.values) > 1 else ""

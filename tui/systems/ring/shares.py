@@ -63,8 +63,8 @@ def _owned(spread: Spread, move: Move, names: tuple[str, ...], width: int) -> di
 def _held(row: Canvas, spread: Spread, name: str) -> None:
     """The bar with its number, then the hints. The bar's room and scale stay the same when hints or nodes come."""
     colors, mark = row.colors, row.look.glyphs.kinds[Kind.HINT]
-    if not row.is_up(name):
-        row.text(0, 0, "down" if row.width >= 4 else "", colors.vermilion)
+    if word := spread.idle.get(name):
+        row.text(0, 0, word if len(word) <= row.width else "✕", colors.vermilion)
         return
     counts, count, x = [len(each) for each in spread.stored.values()], len(spread.stored[name]), 0
     # A full bar is a copy of every key, unless the nodes are so many that all bars would be short.
@@ -80,12 +80,12 @@ def _held(row: Canvas, spread: Spread, name: str) -> None:
         row.explain(mark, colors.gold, "hints: writes that a node keeps for a replica that it cannot reach")
 
 
-def members_of(canvas: Canvas, scene: Scene, spread: Spread) -> list[Member]:
+def members_of(scene: Scene, spread: Spread) -> list[Member]:
     """The servers for the graph, each with its copies, and with its hints or its part in a move."""
 
     def member(name: str) -> Member:
-        if not canvas.is_up(name):
-            return Member(name, "down")
+        if name in spread.idle:
+            return Member(name, spread.idle[name], ill=True)
         caption = counted(len(spread.stored[name]), "key") if name in spread.ring.everyone else "no member"
         if spread.hints[name]:
             return Member(name, caption, remark=counted(spread.hints[name], "hint"), tone="waiting")

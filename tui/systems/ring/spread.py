@@ -47,6 +47,8 @@ class Spread(Struct, frozen=True, eq=False):
     """Whether to say what hash mod n would move. It knows no weights, and a store that uses it speaks for itself."""
     stored: Mapping[str, Collection[str]]
     """The keys on each node."""
+    idle: Mapping[str, str]
+    """The nodes that do not run: `down`, `stopped` or `paused`."""
     hints: Mapping[str, int]
     hinted: Collection[str]
     """Keys of which some node keeps a hint."""
@@ -92,7 +94,8 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
     ring = newest(rings or {f"{each.epoch}": each for each in saved if isinstance(each, Ring)}, moment.aim.selected)
     ring = ring or first_ring(spec.members or moment.aim.nodes, settings)
     names = frozenset(key for each in stored.values() for key in islice(each, MOST_KEYS // len(stored)))
-    change, beats, moves = Timeline.of(moment.world, spec.name).memory, None, dict[str, list[str]]()
+    timeline = Timeline.of(moment.world, spec.name)
+    change, beats, moves = timeline.memory, None, dict[str, list[str]]()
     old, new = placement(ring.members, settings), placement(ring.goal, settings)
     if isinstance(change, Change) and change.after == ring.goal:
         old = placement(change.before, settings)
@@ -114,6 +117,7 @@ def take_spread(moment: Moment, spec: ServiceSpec) -> Spread:
         moves=moves,
         has_rival=not has_modulo and old.nodes != new.nodes,
         stored=stored,
+        idle={name: timeline.servers.trouble(name) for name in stored if not timeline.servers.runs(name)},
         hints=hints,
         hinted=hinted,
         believers=tuple(tuple(name for name, own in rings.items() if own == table) for table in tables),

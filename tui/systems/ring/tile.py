@@ -71,7 +71,7 @@ class _Tile:
             draw_shares(canvas.part(width - side, top, side, height - max(0, top)), scene, spread, self._move)
         note = canvas.part(0, height, width, 1)
         is_wanted = bool(scene.chosen or scene.followed) and not spread.is_moving
-        if not is_wanted and any(count for name, count in spread.hints.items() if canvas.is_up(name)):
+        if not is_wanted and any(count for name, count in spread.hints.items() if name not in spread.idle):
             note.fitted(0, 0, f"{note.look.glyphs.kinds[Kind.HINT]} keeps hints for others", note.colors.gold)
         elif not is_wanted and spread.moves:
             note.fitted(0, 0, moved_words(spread, width), note.colors.text)
@@ -118,6 +118,9 @@ class _Tile:
         self._scene.steady(strip, "strip", lambda own: draw_file(own, self._scene, self._spread, file))
 
     def _picture(self, canvas: Canvas) -> None:
+        """For the keys, a node whose service is stopped is as good as down."""
+        stopped = (name for name, word in self._spread.idle.items() if word == "stopped")
+        canvas.machines = {**canvas.machines, **{name: canvas.machines[name]._replace(up=False) for name in stopped}}
         if self._spread.settings.placement == "modulo":
             draw_buckets(canvas, self._scene, self._spread, self._move, self._key)
         else:
@@ -125,7 +128,7 @@ class _Tile:
 
     def _machines(self, canvas: Canvas) -> None:
         """The graph, or the machines in one row."""
-        graph = Graph(members_of(canvas, self._scene, self._spread), wording=_words, has_mesh=True)
+        graph = Graph(members_of(self._scene, self._spread), wording=_words, has_mesh=True)
         if fits(self._scene, canvas.width, canvas.height):
             draw_graph(canvas, self._scene, graph)
         elif canvas.height >= 2 and canvas.width >= 16:

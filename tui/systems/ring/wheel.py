@@ -258,6 +258,8 @@ class Wheel:
         noun, copies = "key" if count == "1" else "keys", min(spread.settings.n, len(self._new.nodes))
         keys, tokens = f"{count} {noun}", counted(len(self._new.bounds), "token")
         each = f"{copies} cop{'y' if copies == 1 else 'ies'} each"
+        if (held := sum(map(len, spread.stored.values()))) < copies * len(spread.keys):
+            each = f"{held:,} cop{'y' if held == 1 else 'ies'}"
         if self._is_crowded:  # Not all tokens are named, so they cannot be counted on the ring.
             return (keys, each, tokens), (keys, tokens), (keys,), (count, noun)
         return (keys, each), (keys,), (count, noun)
