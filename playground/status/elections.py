@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Any, ClassVar, NamedTuple
 
 from playground.io import wording
+from playground.status.servers import Servers
 from playground.status.state import Leader, ServiceState
 from playground.status.values import Health, Status
 from playground.status.words import are_needed, lasting, they
@@ -162,6 +163,11 @@ class ElectionState(ServiceState):
             return self._election()
         return Status(Health.DOWN, f"no {self.quorum_noun}", f"{self.shortage}.")
 
+    @property
+    def _electorate(self) -> Servers:
+        """A voter is cut off even if it reaches servers that have no vote."""
+        return Servers(self.world, self.service, [name for name in self.world.names if name not in self.voters])
+
     def _full(self, names: Sequence[str]) -> list[str]:
         return [name for name in names if self.servers.runs(name) and self.world.node(name).disk.full]
 
@@ -201,9 +207,9 @@ class ElectionState(ServiceState):
             rest = "" if self.servers.are_hindered(present) else rest
             return Status(Health.OK, "healthy", f"{leads}{rest}.")
         is_tight = min(spare(own.to_commit, present), spare(own.to_win, present)) <= 0
-        headline = f"no spare {self.vote_noun}" if is_tight else self.servers.short_absence(missing)
+        headline = f"no spare {self.vote_noun}" if is_tight else self._electorate.short_absence(missing)
         deposed = [each.node for each in self.leaders if each.node in missing and self.servers.runs(each.node)]
-        rest = f"{deposed[0]} still thinks that it leads" if deposed else self.servers.absence(missing)
+        rest = f"{deposed[0]} still thinks that it leads" if deposed else self._electorate.absence(missing)
         return Status(Health.DEGRADED, headline, f"{leads}; {rest}.")
 
     def _election(self) -> Status:
@@ -217,7 +223,7 @@ class ElectionState(ServiceState):
             return Status(Health.DOWN, "leader is cut off", sentence, "election")
         is_lost = old in self.voters and old not in self.eligible
         title = "The old leader" if old in self.members and not self.members[old].leads else "The leader"
-        cause = f"{title} {self.servers.absence([old])}" if is_lost else "Nobody leads"
+        cause = f"{title} {self._electorate.absence([old])}" if is_lost else "Nobody leads"
         wait = f"; {first} times out in {lasting(max(0, due - self.world.now))}" if first else ""
         if first and due - self.world.now > FAR_OFF:
             wait = ", and no timer runs out soon"

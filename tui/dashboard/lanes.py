@@ -24,10 +24,10 @@ TO_COME = 0.5
 LINES = {Health.OK: ("─", "healthy"), Health.DEGRADED: ("╍", "degraded"), Health.DOWN: ("▄", "down")}
 
 FAULTS = {
-    Sort.DOWN: ("✕", "a machine went down"),
+    Sort.DOWN: ("✕", "a machine or a service went down"),
     Sort.TROUBLE: ("╳", "the network or a machine was disturbed"),
-    Sort.UP: ("↑", "a machine started"),
-    Sort.HEALED: ("↺", "the network was healed"),
+    Sort.UP: ("↑", "a machine or a service started"),
+    Sort.HEALED: ("↺", "a fault ended"),
 }
 
 

@@ -96,7 +96,8 @@ def arrange(servers: Names, clients: Names, blocked: frozenset[tuple[str, str]])
     groups = sorted(_connected(servers, touch), key=lambda group: -len(group))
     reached = {each: [group for group in groups if any(touch(each, name) for name in group)] for each in clients}
     sides = tuple(Side(group, tuple(each for each in clients if reached[each] == [group])) for group in groups)
-    cuts = (cut for side in sides for cut in _cuts(side, blocked))
+    in_touch = (Side(group, tuple(each for each in clients if group in reached[each])) for group in groups)
+    cuts = (cut for side in in_touch for cut in _cuts(side, blocked))
     shared = tuple(each for each in clients if len(reached[each]) > 1)
     return Topology(sides, shared, tuple(each for each in clients if not reached[each]), tuple(cuts))
 

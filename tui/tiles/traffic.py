@@ -131,7 +131,8 @@ def _label(words: str) -> str:
     kept = (words if cell_len(words) <= LONGEST_LABEL else words.partition(";")[0]).split(" ")
     while len(kept) > 1 and cell_len(" ".join(kept)) > LONGEST_LABEL:
         del kept[-2 if len(kept) > 2 and kept[-2].isdigit() else -1 :]
-    return clip(" ".join(kept).rstrip(",:"), LONGEST_LABEL)
+    is_phrase = kept[-1] not in ("the", "a", "of", "to", "for", "in", "from")
+    return clip(" ".join(kept).rstrip(",:") if is_phrase else words, LONGEST_LABEL)
 
 
 @lru_cache(maxsize=512)

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import Note, SetTimer, TimerFired
 from nodes.agenda import Arrival
-from nodes.faults import Fault, Kill, Pause, PowerLoss, Restart, StopService, When
+from nodes.faults import Fault, Kill, LinkFault, Pause, PowerLoss, Restart, StopService, When
 from nodes.observation import Booted, Crashed, Injected, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks.harm import Harm
@@ -69,7 +69,7 @@ class Monitor:
         """Become the world's last observer, so as to tell of losses in the turn in which a watcher finds them."""
         for observer in (self._notice, *(each.observe for each in self.services.values())):
             self._world.remove_observer(observer)
-        self._world.add_observer(Watch(self._notice, nodes=(), after_faults=self._tell_load))
+        self._world.add_observer(Watch(self._notice, nodes=(), after_faults=self._end_command))
         for name, service in self.services.items():
             self._world.add_observer(Watch(service.observe, name, after_faults=service.look))
 
@@ -132,7 +132,9 @@ class Monitor:
         elif type(seen) is Booted and seen.life == 1 and seen.at == self._world.node(seen.node).booted_at > 0:
             self.tell(Line(seen.at, "", f"Added the machine {seen.node}.", (seen.node,)))
 
-    def _tell_load(self) -> None:
+    def _end_command(self) -> None:
+        if self._faults and isinstance(self._faults[-1], LinkFault):
+            self._faults = []  # Together with the next command's links, a sentence could only count them.
         before, self._load = self._load, load_of(self._world, self._spec)
         if self._load != before:
             level = "the usual level" if self._load == 1 else f"{self._load:g} times the usual"
@@ -309,5 +311,8 @@ class ServiceMonitor:
             return replace(status, headline=RECOVERING, sentence=sentence)
         if status.health is not Health.OK and status.episode:
             return status
+        unserved = self.requests.unserved(self._world.now)
+        if leads and unserved and not state.servers.reached(state.leader, unserved):
+            return replace(status, headline=UNSERVED, sentence=f"{leads}, but {listed(unserved)} cannot reach it.")
         start = f"{leads}, but no" if leads else "No"
         return replace(status, headline=UNSERVED, sentence=f"{start} request has succeeded for {lasting(stalled)}.")

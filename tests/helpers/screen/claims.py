@@ -42,7 +42,7 @@ COMMON = {
         (not name or f.leads(name)) and f.world.now - f.answered_at >= 0.94 * time
     ),
     "<n> is not served": lambda f, name: name in f.waiting or name in f.failed_at,
-    "<n> leads, but <n> cannot reach it": lambda f, name, client: f.leads(name) and not f.talk(name, client),
+    "<n> leads, but <ns> cannot reach it": lambda f, name, clients: f.leads(name) and not f.reach(name, clients),
     "<n> leads now, but the clients have yet to get through": lambda f, name: f.leads(name),
     "<ns> {has} waited (up to )?<t> for an answer": lambda f, names, time: (
         set(names) <= set(f.stuck) and f.world.now - min(f.waiting.values()) >= 0.94 * time

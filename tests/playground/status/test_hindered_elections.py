@@ -100,3 +100,14 @@ def test_what_goes_through_the_log_and_changes_nothing_is_no_write(command):
 
 def test_a_fault_of_all_links_does_not_count_those_of_hidden_clients():
     assert "Made all links among n1, n2, n3, n4, n5 and their clients lose" in story(after("lose * -- * 5%"))
+
+
+def test_a_voter_that_reaches_only_servers_without_a_vote_is_wholly_cut_off():
+    hunt = after("members n1 n2 n3", then=100)
+    hunt.do("partition n2 n3 | n1 n4 n5")
+    assert hunt.monitor.status("raft").sentence == "n3 leads term 1; n1 is cut off."
+
+
+def test_two_cuts_are_two_sentences_and_the_leader_is_not_blamed_for_them():
+    hunt = after("isolate app1", "cut app2 -- n3", then=700)
+    assert story(hunt).endswith("Cut the link between app2 and n3. n3 leads, but app1 and app2 cannot reach it.")

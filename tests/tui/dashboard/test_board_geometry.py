@@ -40,6 +40,12 @@ def test_a_client_stands_on_the_side_that_it_reaches():
     assert (found.shared, found.stranded, found.cuts) == (("c2",), ("c3",), ())
 
 
+def test_a_client_that_reaches_both_sides_still_shows_its_own_cut():
+    blocked = both_ways(["n2"], ["n1", "n3", "n4"]) | both_ways(["c1"], ["n3"])
+    found = topology(SERVERS, ("c1",), frozenset(blocked))
+    assert (found.shared, found.cuts) == (("c1",), (Cut(("n3",), ("c1",), False),))
+
+
 def test_a_bridge_and_a_deaf_node_are_cuts_and_no_sides():
     bridged = topology(SERVERS, (), frozenset(both_ways(["n1", "n2"], ["n4"])))
     assert bridged.cuts == (Cut(("n1", "n2"), ("n4",), False),)
