@@ -74,7 +74,7 @@ class Trail:
         return not (disk.full or disk.fails_next)
 
     def liars(self, nodes: Sequence[str]) -> list[str]:
-        """Those of the nodes whose disks report a sync that they have not done."""
+        """The `nodes` whose disks report a sync that they have not done."""
         return [name for name in nodes if self.world.node(name).disk.lying]
 
     def note_write(self, turn: Turn) -> None:
