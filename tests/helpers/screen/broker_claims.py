@@ -212,6 +212,10 @@ BROKER = {
     "All replicas of the <#> partitions are in sync": lambda f, count: (
         count == len(f.partitions()) and in_sync(f) and not moving(f)
     ),
+    "<ns> {is} no longer out of sync": lambda f, names: not any(lagging(it) & {*names} for it in f.partitions()),
+    "metadata differ|<ns> {has} metadata that the controller <n> has lost": lambda f, *_: (
+        sum("wipe" in each.text for each in f.session.interventions) > 1
+    ),
     "All replicas are in sync again": lambda f: in_sync(f) and not moving(f),
     "All replicas but the new ones are in sync again": in_sync,
     "<leaders>": new_leaders,

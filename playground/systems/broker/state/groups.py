@@ -84,7 +84,10 @@ class GroupState:
     @property
     def lag(self) -> int:
         """How many readable records the group has not read."""
-        return sum(max(0, self._ends[key][1] - position) for key, position in self.positions.items())
+        return sum(map(self._lag_in, self.positions))
+
+    def _lag_in(self, key: TopicPartition) -> int:
+        return max(0, self._ends[key][1] - self.positions[key]) if key in self.positions else 0
 
     @property
     def is_behind(self) -> bool:
@@ -128,13 +131,13 @@ class GroupState:
         return min((each.due for each in timers if each is not None), default=0)
 
     def hindrance(self, leaders: Mapping[TopicPartition, str], names: Callable[[list[TopicPartition]], str]) -> str:
-        """A sentence on a member that cannot fetch from a partition's leader; empty if all can."""
+        """A sentence on a member that cannot fetch unread records from their leader; empty if all can."""
         servers = self._servers
         for member in self.group.members.values():
             name, client = member.client, client_of(servers.world, member.client, servers.service)
             if client is None or not servers.runs(name):
                 continue
-            for key in member.assignment:
+            for key in sorted(filter(self._lag_in, member.assignment), key=self._lag_in, reverse=True):
                 leader, asked = leaders.get(key), client.session.leader(key)
                 if leader and asked not in ("", leader) and not servers.talk(asked, leader):  # Or it would redirect.
                     return f"{name} still takes {asked} for the leader of {names([key])}, and gets nothing new."

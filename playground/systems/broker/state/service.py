@@ -67,10 +67,19 @@ class BrokerState(ServiceState):
     @cached_property
     def image(self) -> Image:
         """The newest metadata. Brokers that have restarted have them only on their disks until a controller leads."""
-        images = [state.image for state in self.states.values()]
+        images = [state.image for name, state in self.states.items() if name not in self.diverged]
         if not self.leader and self.timeline.memory is not None:
             images.append(self.timeline.memory)
         return max(images, key=lambda image: image.offset, default=None) or Image()
+
+    @cached_property
+    def diverged(self) -> list[str]:
+        """The brokers that have committed metadata which the controller lacks, as after a majority's disks are lost."""
+        if not self.leader:
+            return []
+        own, epoch = self.states[self.leader].image, self.states[self.leader].active.epoch
+        images = ((name, each.image) for name, each in self.states.items() if each.raft.current_term <= epoch)
+        return [name for name, it in images if it.offset >= own.offset and it.brokers != own.brokers]
 
     @property
     def memory(self) -> Image:
@@ -248,6 +257,9 @@ class BrokerState(ServiceState):
             return Status(Health.DOWN, "no broker runs", "No broker is running.")
         if not self.image.active_brokers() and not self.partitions and any(map(self.reaches_majority, self.states)):
             return Status(Health.DOWN, "starting", "The brokers elect a controller and register with it.", "start")
+        if self.diverged:
+            sentence = f"{they(self.diverged, 'has', 'have', 3)} metadata that the controller {self.leader} has lost."
+            return Status(Health.DEGRADED, "metadata differ", sentence)
         return (
             self._fail_over()
             or self._unavailable()

@@ -54,6 +54,8 @@ class BrokerNarrator(Narrator):
         self._leaders: dict[TopicPartition, str] = {}
         self._lagging: list[tuple[str, TopicPartition]] = []
         """The replicas that were last out of sync, until it has been told that none is."""
+        self._fallen: list[str] = []
+        """The brokers of which the last word is that they have fallen behind."""
         self._moved: dict[TopicPartition, PartitionRecord] = {}
         """The partitions of the present reassignment, as they last were while they moved."""
         self._moving_since: int | None = None
@@ -158,6 +160,9 @@ class BrokerNarrator(Narrator):
             where = state.names(key for each, key in new if each == name)
             text = f"{name} had fallen behind in {where}, and no longer counts as in sync."
             self.say(text, (*by, name), Health.DEGRADED)
+        if lagging and (back := [name for name in self._fallen if name not in dict(lagging)]):
+            self.say(f"{they(back, 'is', 'are')} no longer out of sync.", (*by, *back))
+        self._fallen = [name for name in sorted(dict(lagging)) if name in (*self._fallen, *dict(new))]
         if lagging:
             self._lagging = lagging
         elif self._lagging and state.partitions and not state.blocked():

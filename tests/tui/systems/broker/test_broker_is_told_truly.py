@@ -58,6 +58,8 @@ def test_the_status_names_what_holds_the_service_back(actions, words):
     ("actions", "words"),
     [
         (("disk n4 full", 300), "n4 is out of disk space, so nothing commits in"),
+        slow(("partition n1 n2 n3 | n3 n4 n5", 2_600), "c2 still takes n5 for the leader of p4"),
+        slow(("cut n4 -> n5", "cut n2 -> n3", 1_700, "heal n5", 900), "n5 is no longer out of sync."),
         slow(("kill c1", 500, "kill c2", "add consumer", 1_500), "The coordinator has not heard c1 for too long"),
         (("consume orders --group audit on c7", 200, "pause c1", 50), "so nobody in billing reads p0, p1 and p2."),
         (
@@ -100,6 +102,15 @@ def test_a_leader_that_is_to_leave_has_its_mark_beside_the_crown():
         text = board.text("broker", (40, 24))
         assert "♛-n4" in text
         assert "- leaving" in text
+
+
+@pytest.mark.slow
+def test_metadata_that_the_controller_has_lost_are_not_drawn_as_the_newest():
+    with closing(Watched()) as board:
+        board.do("kill n1 n2 n5", "disk n1 n2 n5 wipe", "restart n1 n2 n5", then=1_000 * MS)
+        text = board.text("broker", (80, 16))
+        assert "n3 and n4 have metadata that the controller n2 has lost." in text
+        assert "no leader" not in text
 
 
 def test_the_log_of_a_stopped_broker_says_so():
