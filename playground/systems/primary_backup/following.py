@@ -82,7 +82,8 @@ class PrimaryTracer(Tracer):
         """The primary goes by its acknowledgements. No answer leaves while its disk refuses a write."""
         if self.trail.world.node(node).disk.file(self.trail.service).blocked or self.trail.is_refused(node):
             return
-        backups, is_alone = self.trail.machine(node).backups, self.holders() == (node,)
+        backups, holders = self.trail.machine(node).backups, filter(None, map(self.trail.machine, self.holders()))
+        is_alone = self.is_write and all(each.is_primary for each in holders)  # A dead predecessor is no backup.
         if not self.is_write:
             text = f"{node} answers from its own state: {holds(self.key, response.value)}."
         elif is_alone:

@@ -173,7 +173,7 @@ class RingState(ServiceState):
 
     def _whole(self) -> Status:
         """All members run, can talk, and owe each other no hints."""
-        if doubted := list({**self.suspected, **self.dead}):
+        if doubted := [name for name in self.present if name in self.suspected or name in self.dead]:
             sentence = f"{they(doubted, 'runs', 'run')}, but not every node knows that yet."
             return Status(Health.DEGRADED, "catching up", sentence, "hand-off")
         if any(state.proposal is not None for state in self.states.values()):

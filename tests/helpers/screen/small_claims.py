@@ -150,7 +150,9 @@ STEPS = {
     "<n> answers without waiting for <ns>": lambda w, name, names: (
         w.has(name) and all(w.f.machine(name).backups[each].version < w.f.state(name).version for each in names)
     ),
-    "<n> answers although no backup has the write": lambda w, name: w.has(name) and w.copies == 1,
+    "<n> answers although no backup has the write": lambda w, name: (
+        w.has(name) and all(map(w.f.leads, filter(w.has, w.f.up)))
+    ),
     "If <n> fails now, the write can be lost": has,
     "The write is lost if (<n>|a backup that lacks it) takes over now": lambda w, name: (
         w.lacks(name) if name else w.copies < len(w.f.voters)

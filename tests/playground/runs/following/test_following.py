@@ -149,7 +149,7 @@ def test_a_read_repairs_the_replica_that_missed_a_write():
     session.do("cut * -> replica(x, 3) of Store")
     follow(session, "put x 5")
     session.do("heal")
-    assert_told(follow(session, "get x"), "read repair", "stores 5")
+    assert_told(follow(session, "get x"), "read repair", "now has 5")
 
 
 def test_a_record_goes_from_its_key_to_the_committed_offset():
