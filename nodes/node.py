@@ -54,7 +54,7 @@ class Node:
     """The state of one node. `machines` is empty while it is down."""
 
     def __init__(
-        self, name: str, factories: Mapping[str, Factory], disk: Disk, service_time: int, network: Network
+        self, name: str, factories: Mapping[str, Factory], disk: Disk, service_time: int, network: Network | None = None
     ) -> None:
         self.name = name
         self.factories = dict(factories)
@@ -73,6 +73,8 @@ class Node:
     @property
     def links(self) -> dict[str, Link]:
         """For plug-ins of earlier releases: `Network.link` for every other node, by its name."""
+        if self._network is None:
+            return {}
         return {other: self._network.link(self.name, other) for other in self._network.links_from if other != self.name}
 
     def clear(self) -> None:
