@@ -60,7 +60,7 @@ def test_a_killed_leader_and_its_return_are_told_phase_by_phase():
     )
     assert_told(
         sorted(told["ring"], key=lambda line: "hints" not in line),
-        rf".* in for {old}: the missed writes are kept as hints.",
+        rf".* cannot reach {old}, and keeps the missed writes as hints.",
         rf"n\d gets no answer from {old}, and suspects it.",
         f"{old} has stayed silent, and is declared dead.",
     )
@@ -102,11 +102,11 @@ def test_a_group_tells_who_comes_and_goes_and_who_reads_what():
     session, monitor = watched(showcase())
     assert after(session, monitor, "consume orders --group billing on c3", 500 * MS)["broker"] == [
         "c3 joins the group billing, which rebalances.",
-        "c1 and c2 have given up all partitions, so nobody reads until the rebalance ends.",
+        "c1 and c2 have given up all partitions, so billing reads nothing until the rebalance ends.",
         "The group billing is stable: c1 reads p0 and p1; c2 reads p2 and p3; c3 reads p4 and p5.",
     ]
     assert after(session, monitor, "kill c2")["broker"][:2] == [
-        "c2 is down, so nobody reads p2 and p3. The group billing does not know yet.",
+        "c2 is down, so nobody in billing reads p2 and p3. The group does not know yet.",
         "The coordinator has not heard c2 for too long, so the group billing rebalances.",
     ]
     told = after(session, monitor, "consume stop on c3", 500 * MS)["broker"]
@@ -118,7 +118,7 @@ def test_a_reassignment_has_a_beginning_and_an_end():
     session, monitor = watched(showcase())
     after(session, monitor, "ring: add node n6", 500 * MS)
     told = after(session, monitor, "reassign orders/0 n1 n2 n6")["broker"]
-    assert re.fullmatch("A reassignment was requested: the brokers begin to copy p0 to .*n6.", told[0])
+    assert re.fullmatch("A reassignment asks the brokers to copy p0 to .*n6.", told[0])
     assert re.fullmatch("The reassignment is complete: .*n6 holds? replicas of p0.", told[-1])
 
 
@@ -167,8 +167,9 @@ def test_a_rebalance_that_cannot_end_is_told_with_its_cause():
     after(session, monitor, "kill n1 n2", 3 * SECOND)
     after(session, monitor, "kill n4")
     told = after(session, monitor, "restart n1", 7 * SECOND)["broker"]
-    cause = "The group's own log lacks in-sync replicas, so no rebalance can end."
-    assert (told.count(cause), monitor.status("broker").sentence) == (1, cause)
+    cause = "The group billing cannot rebalance: its log lacks in-sync replicas."
+    assert told.count(cause) == 1
+    assert monitor.status("broker").sentence == "Safe writes and the rebalance need more in-sync replicas."
 
 
 def test_why_explains_the_very_turn_that_a_line_tells_of():
