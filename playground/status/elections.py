@@ -168,27 +168,24 @@ class ElectionState(ServiceState):
         """A voter is cut off even if it reaches servers that have no vote."""
         return Servers(self.world, self.service, [name for name in self.world.names if name not in self.voters])
 
-    def _full(self, names: Sequence[str]) -> list[str]:
-        return [name for name in names if self.servers.runs(name) and self.world.node(name).disk.full]
-
     @cached_property
     def lack_of_room(self) -> str:
         """`n1 has a full disk`, if every quorum in reach needs a server that can save neither an entry nor a vote."""
-        full, hopes = self._full(self.voters), [self.leader] if self.leader else self.eligible
+        full, hopes = self.servers.full(self.voters), [self.leader] if self.leader else self.eligible
         if not full or not hopes:
             return ""
         for name in hopes:
             own, able = self.everyone[name], [each for each in self.reached(name) if each not in full]
             if spare(own.to_commit if self.leader else own.to_win, able) >= 0:
                 return ""
-        return they(full, "has a full disk", "have full disks")
+        return self.servers.full_disks(full)
 
     def _led(self) -> Status:
         own, present = self.everyone[self.leader], self.reached(self.leader)
         leads = f"{self.leader} leads {self.term_noun} {own.aim}"
         missing = [name for name in own.voters if name not in present]
-        if full := self._full(present):
-            return Status(Health.DEGRADED, "disk full", f"{leads}; {they(full, 'has a full disk', 'have full disks')}.")
+        if full := self.servers.full_disks(present):
+            return Status(Health.DEGRADED, "disk full", f"{leads}; {full}.")
         if self.behind:
             who = they(self.behind, "is", "are")
             headline = f"{who} behind" if len(self.behind) < 3 else f"{len(self.behind)} are behind"

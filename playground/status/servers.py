@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from algorithms.machine import counted
+from nodes.node import Node
 from nodes.world import World
 from playground.status.values import HEADLINE
 from playground.status.words import listed, they
@@ -13,6 +14,15 @@ SMALL = 32
 """In a cluster of more servers, it takes too long to examine every link at each look."""
 
 CUT_OFF, SPLIT = "cut off", "network is split"
+
+
+def hindrance(node: Node) -> str:
+    """What holds back a node that runs: `disk full`, `slow` or `slow disk`; empty if nothing does."""
+    if node.disk.full:
+        return "disk full"
+    if node.service_time > node.usual_service_time:
+        return "slow"
+    return "slow disk" if node.disk.latency > node.disk.usual_latency else ""
 
 
 class Servers:
@@ -103,15 +113,6 @@ class Servers:
         count = len(self.cuts(among))
         return "a link is cut" if count == 1 else f"{count} links are cut"
 
-    def hindrance(self, name: str) -> str:
-        """What holds back a node that runs: `disk full`, `slow` or `slow disk`; empty if nothing does."""
-        node = self.world.node(name)
-        if node.disk.full:
-            return "disk full"
-        if node.service_time > node.usual_service_time:
-            return "slow"
-        return "slow disk" if node.disk.latency > node.disk.usual_latency else ""
-
     def full(self, among: Iterable[str]) -> list[str]:
         """The nodes of `among` that run, and can save nothing."""
         return [name for name in among if self.runs(name) and self.world.node(name).disk.full]
@@ -123,7 +124,8 @@ class Servers:
     def are_hindered(self, among: Sequence[str]) -> bool:
         """Whether a fault can make answers between these nodes late or lose them, even if all can `talk`."""
         links = (link for name in among for link in self.world.network.links_from[name].values())
-        return any(each.is_disturbed and each.target in among for each in links) or any(map(self.hindrance, among))
+        is_disturbed = any(each.is_disturbed and each.target in among for each in links)
+        return is_disturbed or any(hindrance(self.world.node(name)) for name in among)
 
     def first_timer(self, timer: str, among: Iterable[str]) -> tuple[int, str]:
         """When this timer runs out first on one of these servers, and on which; (0, "") if it is set on none."""

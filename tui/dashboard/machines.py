@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.session.load import load_of
+from playground.status.servers import hindrance
 from playground.status.words import listed
 from tui.dashboard.picture import Picture, draw_box
 from tui.drawing.canvas import Canvas
@@ -150,9 +151,7 @@ def _trouble(picture: Picture, name: str) -> list[str]:
     node = picture.run.session.world.node(name)
     if stopped := [picture.called(each) for each in node.factories if each not in node.machines]:
         return [f"{listed(stopped)} stopped", "stopped"]
-    timeline = next(iter(picture.run.session.timelines.values()))  # Any will do, and an exported page selects none.
-    words = timeline.servers.hindrance(name)
-    words = words or ("disk lies" if node.disk.lying else "")
+    words = hindrance(node) or ("disk lies" if node.disk.lying else "")
     return [words, words.replace("disk", "").strip()] if words else []
 
 

@@ -158,7 +158,7 @@ class GroupState:
 
 def _phase(group: Group, called: Callable[[ConsumerMember | Member], str]) -> str:
     if group.state == ASSIGNING:
-        return f"The coordinator of {group.name} computes a new target at the next heartbeat."
+        return f"The group {group.name} gets a new target at the next heartbeat."
     if group.consumer is not None:
         members, epoch = group.consumer.members, group.consumer.assignment_epoch
         if revoking := sorted({called(each): None for each in members if each.revoking}):
