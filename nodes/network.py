@@ -167,6 +167,11 @@ class Link:
         return any((self.extra, self.loss, self.duplicate, self.reorder, self.limit, self.held, self.kinds))
 
     @property
+    def undelivered(self) -> float:
+        """The share of packets that do not arrive, apart from `kinds`. The screen and the checks go by it."""
+        return 1.0 if self.blocked or self.held else self.loss
+
+    @property
     def is_disturbed(self) -> bool:
         """Whether a fault is active, other than a cut or a partition."""
         return self.disordered or self.latency != self.usual
@@ -326,7 +331,7 @@ class Network:
     def carries(self, source: str, target: str) -> bool:
         """Whether packets can arrive: the link is neither blocked nor held, and does not lose them all."""
         link = self.links_from[source].get(target)
-        return link is None or link.plain or not (link.blocked or link.held or link.loss >= 1)
+        return link is None or link.plain or link.undelivered < 1
 
     def partition(self, groups: tuple[tuple[str, ...], ...]) -> list[Link]:
         """Separate the nodes named in `groups`. Returns the links that this blocks."""

@@ -17,7 +17,6 @@ from playground.io.escaping import brief
 from playground.io.wording import value_words
 from playground.session.plugin.followed import Remark, Step, Tone
 from playground.session.workload import Workload
-from playground.status.servers import Servers
 
 M = TypeVar("M", bound=Record)
 
@@ -59,10 +58,6 @@ class Trail:
         """The node's machine of this service, without a workload around it; None while it is down."""
         machine = self.world.machine(node, self.service)
         return machine.client if isinstance(machine, Workload) else machine
-
-    def can_talk(self, one: str, other: str) -> bool:
-        """Whether both nodes run, and messages pass between them in both directions."""
-        return Servers(self.world, self.service, ()).talk(one, other)
 
     def running(self, kind: type) -> list[str]:
         """The nodes that run a machine of this class."""

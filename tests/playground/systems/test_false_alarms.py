@@ -158,6 +158,11 @@ WITHOUT_EXEMPTION = {
         "watch-before-read",
         'before the watch event "data changed" for /a',
     ),
+    "broker-consumer-gets-no-fetch-through": (
+        ("broker.checks.stalled_readers:Readers._is_apart", "way.undelivered", "way.loss"),
+        "no-stalled-reader",
+        "c2 has been at offset 0",
+    ),
     "keeper-two-snapshots-in-one-turn": (
         ("keeper.checks.servers:ServerRules._moved", "*saved,", "*(),"),
         "total-order",

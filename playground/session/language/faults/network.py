@@ -14,7 +14,7 @@ _NORMALLY = "deliver {messages} normally again"
 def _slow(fault: faults.Slow) -> Wording:
     if not fault.extra:
         event = "Traffic {links} no longer has an extra delay."
-        return Wording(Sort.TROUBLE, "no longer slow", event, "Restored {links}.")
+        return Wording(Sort.HEALED, "no longer slow", event, "Stopped slowing {links}.")
     event = "Traffic {links} gets an extra delay of {time}."
     return Wording(Sort.TROUBLE, "slower by {time}", event, "Slowed {links} by {time}.", time="extra")
 
@@ -22,7 +22,7 @@ def _slow(fault: faults.Slow) -> Wording:
 def _delay(fault: faults.Delay) -> Wording:
     if fault.latency is None:
         event = "Traffic {links} has its usual latency again."
-        return Wording(Sort.TROUBLE, "takes its usual time", event, "Set the latency of {links} to the usual one.")
+        return Wording(Sort.HEALED, "takes its usual time", event, "Set the latency of {links} to the usual one.")
     event = "Traffic {links} now has a latency of {time}."
     return Wording(Sort.TROUBLE, "takes {time}", event, "Set the latency of {links} to {time}.", time="latency")
 
@@ -30,7 +30,7 @@ def _delay(fault: faults.Delay) -> Wording:
 def _limit(fault: faults.Limit) -> Wording:
     if not fault.bytes_per_second:
         event = "Traffic {links} has its full bandwidth again."
-        return Wording(Sort.TROUBLE, "no longer limited", event, "Restored {links}.")
+        return Wording(Sort.HEALED, "no longer limited", event, "Lifted the limit on {links}.")
     event = "Traffic {links} is limited to {bytes_per_second:,} bytes per second."
     story = "Limited {links} to {bytes_per_second:,} bytes a second."
     return Wording(Sort.TROUBLE, "limited to {bytes_per_second:,} B/s", event, story)
